@@ -15,7 +15,7 @@ use sim::{Outcome, Scenario, World};
 use timeline::EventIndex;
 use trace::protocol::{LIVE, RunId, Verdict};
 use trace::tape::{InFlightFrame, NodeSegment, TAPE_BYTES_MAX, TapeSegment};
-use trace::{CallNumber, ClientEvent, Faults, RunEvent, RunEventKind, UserAction};
+use trace::{CallNumber, ClientEvent, Faults, RunEvent, RunEventKind, SimulatedFault, UserAction};
 
 use crate::event_stream::{EventStream, Section, Source, TapeReplay};
 use crate::packed_log::PackedLog;
@@ -158,7 +158,20 @@ pub(crate) struct Branch {
     pub(crate) start_hash: u64,
     /// What a person did in the branch.
     pub(crate) acts: Vec<(Instant, UserAction)>,
+    /// The changes of disk speeds in the runs before it.
+    inherited: Vec<SimulatedFault>,
     pub(crate) world: World<'static>,
+}
+
+impl Branch {
+    /// Returns all changes of disk speeds up to an instant, in order. A branch from there continues with these disks.
+    pub(crate) fn slow_disks_at(&self, at: Instant) -> Vec<SimulatedFault> {
+        let own = self.acts.iter().filter_map(|(when, act)| match act {
+            UserAction::Simulate(fault @ SimulatedFault::SlowDisk(..)) if *when <= at => Some(fault),
+            _ => None,
+        });
+        self.inherited.iter().chain(own).cloned().collect()
+    }
 }
 
 impl Run {
@@ -280,13 +293,18 @@ impl Run {
         run.record.limit(BRANCH_BYTES_MAX);
         run.record.forget_before(Instant(at.0.saturating_sub(REMEMBERED_US)));
         run.chronicle.inherit_losses(&parent.chronicle, at);
-        let mut world = World::from_tape(tape, at, frames.clone(), seed, parent.links());
+        let inherited = parent
+            .branch
+            .as_ref()
+            .map_or(Vec::new(), |branch| branch.slow_disks_at(at));
+        let mut world = World::from_tape_after(tape, at, frames.clone(), seed, parent.links(), &inherited);
         world.inherit_faults(parent.faults(), run.record.open_faults());
         run.branch = Some(Branch {
             frames,
             seed,
             start_hash: tape.cluster_at(at).hash(),
             acts: Vec::new(),
+            inherited,
             world,
         });
         run

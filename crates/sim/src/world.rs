@@ -29,7 +29,7 @@ use cluster::host::{Fact, Request, RequestId};
 use cluster::node::{Node, NodeConfig, NodeOutbox};
 use cluster::slow_disks::SlowDisks;
 use netem::{Fate, Link, LinkSettings};
-use raft_core::{Config, Instant, NodeId};
+use raft_core::{Config, Duration, Instant, NodeId};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use trace::tape::NodeSegment;
@@ -80,6 +80,8 @@ pub struct World<'a> {
     /// The thousandths of messages that are delayed very long, and the shortest delay in microseconds.
     heavy_tail: Option<(u16, u64)>,
     callers: Vec<SimClient>,
+    /// Whether a person has made all answers to clients get lost.
+    loses_answers: bool,
     /// Events whose time is known: frames, requests, replies, restarts and the ends of faults.
     scheduled: EventQueue<Event>,
     due: due::DeadlineCache,
@@ -130,6 +132,8 @@ struct NodeSlot {
     id: NodeId,
     node: Option<Node>,
     disk: Disk,
+    /// The duration of each flush, if a person has made the disk slow.
+    flush_takes: Option<Duration>,
     boot: u32,
     /// The configuration of each boot, except for the boot's number and seed.
     config: NodeConfig,
@@ -197,6 +201,7 @@ impl<'a> World<'a> {
             remembers_frames: settings.faults.has(FaultKind::OldMessages),
             heavy_tail: None,
             callers: (clients_from..clients_from + clients).map(caller).collect(),
+            loses_answers: false,
             scheduled: EventQueue::new(),
             due: due::DeadlineCache::not_asked(),
             next_fault: 0,
@@ -400,6 +405,7 @@ impl NodeSlot {
             id,
             node: None,
             disk: Disk::new(&settings.rules),
+            flush_takes: None,
             boot: 0,
             config: NodeConfig {
                 raft,

@@ -6,7 +6,7 @@ use std::fmt;
 use cluster::host::{MessageAction, MessageId};
 use ftqueue::Operation;
 use netem::LinkSettings;
-use raft_core::{NodeId, Timing};
+use raft_core::{Duration, NodeId, Timing};
 use serde::{Deserialize, Serialize};
 
 /// An action on a cluster at an instant.
@@ -44,6 +44,37 @@ pub enum UserAction {
     FireTimer(NodeId),
     /// Lets a client call an operation.
     Submit(Operation),
+    /// Causes a fault that only the simulator can produce.
+    Simulate(SimulatedFault),
+}
+
+/// A fault of a disk or a client in a branch. The scripts of lessons cause them.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum SimulatedFault {
+    /// Makes each further flush of a node take this long; `None` ends the fault.
+    SlowDisk(NodeId, Option<Duration>),
+    /// Crashes a node so that its disk keeps the first half of what it was writing.
+    TornWrite(NodeId),
+    /// Loses all answers to clients from now on, or ends that.
+    LostAnswers(bool),
+    /// Makes all clients stop waiting for their operations.
+    GiveUp,
+    /// Lets a client that takes this node for the leader call an operation.
+    SubmitTo(NodeId, Operation),
+}
+
+impl fmt::Display for SimulatedFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            SimulatedFault::SlowDisk(node, Some(takes)) => write!(f, "flushes of {node} take {} ms", takes.0 / 1_000),
+            SimulatedFault::SlowDisk(node, None) => write!(f, "the disk of {node} is fast again"),
+            SimulatedFault::TornWrite(node) => write!(f, "crash {node} in the middle of a write"),
+            SimulatedFault::LostAnswers(true) => f.write_str("answers to clients are lost"),
+            SimulatedFault::LostAnswers(false) => f.write_str("answers reach clients again"),
+            SimulatedFault::GiveUp => f.write_str("the clients give up"),
+            SimulatedFault::SubmitTo(node, operation) => write!(f, "send {} to {node}", operation.short()),
+        }
+    }
 }
 
 impl fmt::Display for UserAction {
@@ -74,6 +105,7 @@ impl fmt::Display for UserAction {
             }
             UserAction::FireTimer(node) => write!(f, "fire the timer of {node}"),
             UserAction::Submit(operation) => f.write_str(&operation.short()),
+            UserAction::Simulate(fault) => fault.fmt(f),
         }
     }
 }

@@ -16,7 +16,7 @@ mod faults;
 pub mod protocol;
 pub mod tape;
 
-pub use act::UserAction;
+pub use act::{SimulatedFault, UserAction};
 pub use client::ClientEvent;
 pub use cuts::cut_from;
 pub use event::{CallNumber, RunEvent, RunEventKind};

@@ -2,9 +2,9 @@
 
 use cluster::node::NodeInput;
 use netem::LinkSettings;
-use raft_core::NodeId;
+use raft_core::{NodeId, TIMEOUT_MAX};
 use trace::tape::TapeSegment;
-use trace::{Faults, RunEventKind, UserAction};
+use trace::{Faults, RunEventKind, SimulatedFault, UserAction};
 
 use super::{FAULTS_BY_HAND_FROM, World};
 use crate::check::Violation;
@@ -25,7 +25,7 @@ impl World<'_> {
         self.due.is_stale = true;
         match act.clone() {
             UserAction::Crash(id) => {
-                self.lose_power(id);
+                self.lose_power(id, UnflushedTail::Lost);
                 Ok(())
             }
             UserAction::Start(id) => self.start(id),
@@ -54,14 +54,63 @@ impl World<'_> {
             }
             UserAction::FireTimer(id) => self.input_to(id, NodeInput::FireTimer),
             UserAction::Submit(operation) => {
-                let callers = (0..).zip(&self.callers);
-                let idlest = callers.min_by_key(|(_, caller)| caller.unfinished());
-                if let Some(client) = idlest.map(|(client, _)| client) {
+                if let Some(client) = self.idlest_client() {
                     self.submit(client, operation);
                 }
                 Ok(())
             }
+            UserAction::Simulate(fault) => {
+                self.simulate(&fault);
+                Ok(())
+            }
         }
+    }
+
+    fn simulate(&mut self, fault: &SimulatedFault) {
+        match *fault {
+            SimulatedFault::SlowDisk(id, takes) => {
+                self.fault_by_hand(format!("disk {}", id.0), takes.map(|_| fault.to_string()));
+                self.inherit(fault);
+            }
+            SimulatedFault::LostAnswers(are_lost) => {
+                self.fault_by_hand("answers".to_owned(), are_lost.then(|| fault.to_string()));
+                self.inherit(fault);
+            }
+            SimulatedFault::TornWrite(id) => self.lose_power(id, UnflushedTail::Torn { per_mille: 500 }),
+            SimulatedFault::GiveUp => {
+                for client in 0..self.callers.len() {
+                    self.callers[client].forget_waiting();
+                    self.callers[client].client.cancel(self.now);
+                    self.client_works(client);
+                }
+            }
+            SimulatedFault::SubmitTo(id, ref operation) => {
+                let Some(client) = self.idlest_client() else { return };
+                // A client ignores a leader of an earlier term than it knows.
+                let term = self.nodes().map(|node| node.view().term).max().unwrap_or_default();
+                self.callers[usize::from(client)].client.leading(self.now, id, term);
+                self.submit(client, operation.clone());
+            }
+        }
+    }
+
+    /// Applies the lasting part of a fault, without reporting it.
+    pub(super) fn inherit(&mut self, fault: &SimulatedFault) {
+        match *fault {
+            SimulatedFault::SlowDisk(id, takes) => {
+                if let Some(place) = self.member(id) {
+                    self.slots[place].flush_takes = takes.map(|takes| takes.min(TIMEOUT_MAX));
+                }
+            }
+            SimulatedFault::LostAnswers(are_lost) => self.loses_answers = are_lost,
+            SimulatedFault::TornWrite(_) | SimulatedFault::GiveUp | SimulatedFault::SubmitTo(..) => {}
+        }
+    }
+
+    /// Returns the client with the fewest unfinished operations.
+    fn idlest_client(&self) -> Option<u16> {
+        let idlest = (0..).zip(&self.callers).min_by_key(|(_, caller)| caller.unfinished());
+        idlest.map(|(client, _)| client)
     }
 
     /// Returns the index of a member, if it exists.
@@ -73,11 +122,8 @@ impl World<'_> {
         self.member(id).map_or(Ok(()), |place| self.input(place, input))
     }
 
-    fn lose_power(&mut self, id: NodeId) {
-        if self
-            .member(id)
-            .is_some_and(|place| self.crash(place, UnflushedTail::Lost))
-        {
+    fn lose_power(&mut self, id: NodeId, tail: UnflushedTail) {
+        if self.member(id).is_some_and(|place| self.crash(place, tail)) {
             self.fault_by_hand(format!("pause {}", id.0), None);
             self.fault_by_hand(format!("crash {}", id.0), Some(format!("{id} crashed")));
         }
@@ -98,7 +144,7 @@ impl World<'_> {
     /// Empties the disk of a member, which crashes if it runs. The member can be started again, whatever was wrong with
     /// its disk, and has lost all its votes and entries.
     fn wipe(&mut self, id: NodeId) {
-        self.lose_power(id);
+        self.lose_power(id, UnflushedTail::Lost);
         let Some(place) = self.member(id) else { return };
         let slot = &mut self.slots[place];
         slot.disk = Disk::new(&slot.config.raft.rules);

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use cluster::node::{Node, NodeInput, NodeOutbox};
 use netem::LinkSettings;
 use raft_core::{COMPACT_AFTER_ENTRIES, Duration, Instant, NodeId, Rules, Timing};
+use trace::SimulatedFault;
 use trace::tape::{DiskState, InFlightFrame, Tape};
 
 use super::events::Event;
@@ -40,6 +41,19 @@ impl World<'static> {
         seed: u64,
         links: Option<LinkSettings>,
     ) -> World<'static> {
+        World::from_tape_after(tape, at, frames, seed, links, &[])
+    }
+
+    /// Creates a world like [`World::from_tape`], in which the lasting ones of these earlier faults continue. A tape does
+    /// not know them.
+    pub fn from_tape_after(
+        tape: &Tape,
+        at: Instant,
+        frames: Vec<InFlightFrame>,
+        seed: u64,
+        links: Option<LinkSettings>,
+        faults: &[SimulatedFault],
+    ) -> World<'static> {
         let moment = tape.cluster_at(at);
         let now = moment.at;
         let mut disks: Vec<Option<DiskState>> = (moment.nodes.iter())
@@ -64,6 +78,7 @@ impl World<'static> {
         };
         let mut world = World::without_nodes(Cow::Owned(scenario), CLIENTS_FROM);
         world.now = now;
+        faults.iter().for_each(|fault| world.inherit(fault));
         (world.reported, world.reports_nodes, world.audit) = (Some(Vec::new()), false, HistoryChecker::watched());
         world.segments = Some(Vec::new());
         for ((id, node), disk) in moment.nodes.into_iter().zip(disks) {

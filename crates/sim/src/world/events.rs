@@ -163,6 +163,7 @@ impl<'a> World<'a> {
                 self.input(place(to), NodeInput::Arrive { from, bytes })
             }
             Event::Request { to, request, body } => self.input(place(to), NodeInput::Request { request, body }),
+            Event::Reply { .. } if self.loses_answers => Ok(()),
             Event::Reply { from, request, reply } => {
                 let client = self.caller_of(request);
                 self.callers[client].client.receive(self.now, from, request, reply);

@@ -301,6 +301,9 @@ impl World<'_> {
     }
 
     pub(super) fn flush_time(&mut self, id: NodeId) -> Instant {
+        if let Some(takes) = self.slots[super::place(id)].flush_takes {
+            return self.now + takes;
+        }
         let (low, high) = self.scenario.settings.flush_us;
         let mut took = low + self.random.next_u64() % (high - low + 1);
         let (mut not_before, mut is_slow, mut outlasts) = (self.now, false, false);

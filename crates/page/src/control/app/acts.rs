@@ -47,6 +47,8 @@ impl App {
             UserAction::FireTimer(id) => self.fleet.borrow().send(id, ToNode::FireTimer),
             UserAction::SetTiming(timing) => self.fleet.borrow().broadcast(&ToNode::SetTiming(timing)),
             UserAction::Submit(operation) => self.submit(operation, |_| {}),
+            // No control offers these for the real cluster.
+            UserAction::Simulate(_) => {}
         }
     }
 
