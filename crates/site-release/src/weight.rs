@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
@@ -11,8 +11,8 @@ use site::files;
 /// The most that everything fetched up to the first leader may weigh, in kB (1,000 bytes) of brotli.
 pub const BUDGET_KB: usize = 240;
 
-/// What the page fetches only when the cluster runs: its names begin with these.
-const LATER: [&str; 2] = ["recorder", "split_"];
+/// What the page fetches only when the cluster runs: its paths within a build begin with these.
+const LATER: [&str; 4] = ["recorder", "split_", "later", "texts"];
 
 const BROTLI_QUALITY: u32 = 11;
 const BROTLI_WINDOW_BITS: u32 = 22;
@@ -45,7 +45,7 @@ impl Weight {
         let weigh = |path: &Path| -> Result<File> {
             let bytes = fs::read(site.join(path)).with_context(|| format!("{} cannot be read", path.display()))?;
             Ok(File {
-                name: path.file_name().unwrap_or_default().display().to_string(),
+                name: within_build(path).display().to_string(),
                 raw_bytes: bytes.len(),
                 brotli_bytes: brotli(&bytes)?.len(),
             })
@@ -106,6 +106,13 @@ impl fmt::Display for Weight {
         )?;
         write!(f, "{:<width$}  {:>9}  {later:>9}", "later", "")
     }
+}
+
+/// Returns a path without the folder of its build.
+fn within_build(path: &Path) -> PathBuf {
+    path.iter()
+        .skip_while(|part| part.to_string_lossy().starts_with("build-"))
+        .collect()
 }
 
 fn kb(bytes: usize) -> String {

@@ -7,8 +7,8 @@ use anyhow::{Context, Result, bail};
 
 use crate::compile::GLUE_GUARD;
 use crate::files::{copy, list, read, remove, write};
-use crate::policy;
 use crate::workspace::Workspace;
+use crate::{bundles, policy};
 
 /// The people that the site is made for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,13 +48,20 @@ pub fn folder(workspace: &Workspace, audience: Audience) -> PathBuf {
 /// # Errors
 /// A file cannot be read or written, or `index.html` lacks a place that the build fills in.
 pub fn lay_out(www: &Path, audience: Audience, out: &Path) -> Result<()> {
-    for path in list(www)? {
-        if path.extension().is_some_and(|extension| extension == "css") && audience == Audience::Visitors {
+    let style = bundles::later_style(www)?;
+    let is_for_visitors = audience == Audience::Visitors;
+    write(
+        &out.join("later.css"),
+        &if is_for_visitors { squeezed(&style) } else { style },
+    )?;
+    for path in list(www)?.into_iter().filter(|path| !bundles::contain(path)) {
+        if path.extension().is_some_and(|extension| extension == "css") && is_for_visitors {
             write(&out.join(&path), &squeezed(&read(&www.join(&path))?))?;
         } else if !SOURCES.iter().any(|source| path == Path::new(source)) {
             copy(&www.join(&path), &out.join(&path))?;
         }
     }
+    bundles::write_lessons(www, out)?;
     match audience {
         Audience::Developer => {
             name_build(out)?;

@@ -3,6 +3,7 @@
 //! `cargo xtask` and the build script of `ftq` call [`make`]. The steps that need large libraries are in two other packages, so that they compile
 //! beside the page: `site-glue` binds a module to JavaScript, `site-release` makes it small for visitors.
 
+mod bundles;
 pub mod compile;
 pub mod files;
 pub mod layout;

@@ -14,5 +14,7 @@ pub(crate) mod load;
 pub(crate) mod previous_page;
 pub(crate) mod recorder;
 pub(crate) mod script_api;
+#[allow(dead_code, reason = "the views of Learn read the texts")]
+pub(crate) mod site_files;
 pub(crate) mod site_storage;
 pub(crate) mod stored_settings;

@@ -5,11 +5,13 @@
 
 use std::cell::Cell;
 
+use js_sys::Promise;
 use leptos::prelude::WithUntracked;
+use wasm_bindgen_futures::JsFuture;
 
 use super::page;
 use crate::control::app::app;
-use crate::control::browser;
+use crate::control::{browser, site_files};
 
 /// How long the page waits for a first leader before it fetches the views, in wall milliseconds.
 const PATIENCE_MS: i32 = 1_000;
@@ -42,10 +44,24 @@ fn fetch() {
         let _ = browser::window().dispatch_event(&started);
     }
     browser::spawn(async {
-        if mount_all().await.is_err() {
-            browser::show_start_message(
-                "The cluster runs, but part of the page did not load. Check the connection and reload the page.",
-            );
+        if mount_all(site_files::add_style("later.css")).await.is_err() {
+            report_missing_part();
+        }
+    });
+}
+
+fn report_missing_part() {
+    browser::show_start_message(
+        "The cluster runs, but part of the page did not load. Check the connection and reload the page.",
+    );
+}
+
+/// Mounts the views when their style sheet is in force. Before that, they would appear in the wrong places.
+fn mount_with(style: Promise) {
+    browser::spawn(async {
+        match JsFuture::from(style).await {
+            Ok(_) => page::mount(),
+            Err(_) => report_missing_part(),
         }
     });
 }
@@ -58,14 +74,14 @@ fn fetch() {
     improper_ctypes,
     reason = "both sides are of one compiler"
 )]
-fn mount_all() -> Result<(), wasm_split_helpers::SplitLoaderError> {
-    page::mount();
+fn mount_all(style: Promise) -> Result<(), wasm_split_helpers::SplitLoaderError> {
+    mount_with(style);
     Ok(())
 }
 
 /// Mounts the views. In development, one module contains everything, because that compiles faster.
 #[cfg(not(feature = "split"))]
-async fn mount_all() -> Result<(), std::convert::Infallible> {
-    page::mount();
+async fn mount_all(style: Promise) -> Result<(), std::convert::Infallible> {
+    mount_with(style);
     Ok(())
 }
