@@ -76,6 +76,8 @@ pub enum ToNode {
     },
     /// The page has detached. Only processes receive this: they keep running without a page.
     PageDetached,
+    /// Follow these rules of Raft from now on. Processes ignore this: they keep real data.
+    SetRules(Rules),
 }
 
 /// A message from a node to the page.

@@ -12,7 +12,9 @@ use std::collections::VecDeque;
 
 use ftqueue::{Command, FtQueue, Output};
 use netem::LinkSettings;
-use raft_core::{Config, Duration, HardState, Input, Instant, LogIndex, NodeId, PersistId, Raft, Revision, View};
+use raft_core::{
+    Config, Duration, HardState, Input, Instant, LogIndex, NodeId, PersistId, Raft, Revision, Rules, View,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
@@ -217,6 +219,11 @@ impl Node {
             NodeInput::FireTimer if self.paused => {}
             NodeInput::FireTimer => self.step_core(Input::Expire, out),
             NodeInput::SetTiming(timing) => self.step_core(Input::SetTiming(timing), out),
+            NodeInput::SetRules(rules) => {
+                self.raft.set_rules(rules);
+                self.splits_hard_state = !rules.hard_state_in_one_record;
+                self.accepts_any_epoch = !rules.refuse_other_epoch;
+            }
             NodeInput::SetPaused(paused) => self.set_paused(paused, out),
             NodeInput::Synced { write, wall_us } if self.paused => {
                 self.deferred.push(NodeInput::Synced { write, wall_us })
@@ -376,7 +383,7 @@ impl Node {
     pub fn move_to_new_disk(&mut self) -> Vec<u8> {
         let view = self.raft.view();
         let (hard_state, last_index) = (hard_state_of(&view), view.last_index());
-        self.write_new_file(hard_state, last_index).0
+        self.write_new_file(hard_state, last_index, hard_state).0
     }
 
     /// Moves the node to a copy of its disk. Returns the bytes of a complete log file, and how many of them are flushed as far as the node
@@ -384,7 +391,10 @@ impl Node {
     pub fn copy_disk(&mut self) -> (Vec<u8>, usize) {
         let view = self.raft.view();
         let (hard_state, durable_index) = (view.durable_hard_state, view.durable_index);
-        self.write_new_file(hard_state, durable_index)
+        let mut latest = hard_state_of(&view);
+        // The copy must not remember a vote that the node never stores.
+        latest.voted_for = latest.voted_for.filter(|_| self.rules().persist_vote);
+        self.write_new_file(hard_state, durable_index, latest)
     }
 
     /// Returns the node as it would start after a crash at this moment: only with the data that it knows to be flushed.
@@ -400,7 +410,7 @@ impl Node {
 
     /// Writes a new log file: first the given state, which counts as flushed, and then everything after it. Returns the bytes of the
     /// file, and how many of them count as flushed.
-    fn write_new_file(&mut self, flushed: HardState, flushed_index: LogIndex) -> (Vec<u8>, usize) {
+    fn write_new_file(&mut self, flushed: HardState, flushed_index: LogIndex, latest: HardState) -> (Vec<u8>, usize) {
         // The core delays some writes until others are finished. The new file has to contain these too. If the core requested them
         // later, they would be in the file twice.
         let delayed = self.raft.write_all();
@@ -411,9 +421,8 @@ impl Node {
         // The old log had acknowledged all of this.
         self.writer.whole(view.snapshot, flushed, log, &mut file);
         let flushed_bytes = file.len();
-        let hard_state = hard_state_of(&view);
-        if hard_state != flushed || !rest.is_empty() {
-            self.writer.batch(Some(hard_state), None, rest, &mut file);
+        if latest != flushed || !rest.is_empty() {
+            self.writer.batch(Some(latest), None, rest, &mut file);
         }
         if delayed.is_some() {
             self.queue_write(delayed);
@@ -441,6 +450,11 @@ impl Node {
     /// Returns the epoch of the cluster that the node belongs to.
     pub fn epoch(&self) -> Epoch {
         self.writer.identity().epoch
+    }
+
+    /// Returns the rules that the node follows.
+    pub fn rules(&self) -> Rules {
+        self.raft.config().rules
     }
 
     /// Reports whether the node is paused.

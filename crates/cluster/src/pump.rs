@@ -268,6 +268,7 @@ impl<P: Platform> Pump<P> {
                 ToNode::AlterMessage { message, surgery } => NodeInput::AlterMessage { message, surgery },
                 ToNode::FireTimer => NodeInput::FireTimer,
                 ToNode::SetTiming(timing) => NodeInput::SetTiming(timing),
+                ToNode::SetRules(rules) => NodeInput::SetRules(rules),
                 ToNode::SetPaused(paused) => NodeInput::SetPaused(paused),
                 ToNode::Request { request, body } => NodeInput::Request { request, body },
             },

@@ -107,6 +107,13 @@ impl Machine for Replica {
         Some(Replica { queues, ..*self })
     }
 
+    fn set_rules(&mut self, rules: &Rules) {
+        *self = Replica {
+            queues: std::mem::take(&mut self.queues),
+            ..Replica::new(rules)
+        };
+    }
+
     /// Returns the largest size that postcard can need: 1 byte for a variant, 10 for a 64-bit number.
     fn wire_bytes(command: &Command) -> usize {
         match command {

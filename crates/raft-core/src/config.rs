@@ -105,9 +105,14 @@ macro_rules! rules {
         impl Rules {
             /// Returns all rules except one.
             pub fn without(rule: Rule) -> Rules {
-                let mut rules = Rules::default();
-                match rule { $( Rule::$variant => rules.$field = false, )+ }
-                rules
+                Rules::default().with(rule, false)
+            }
+
+            /// Returns these rules with one of them switched on or off.
+            #[must_use]
+            pub fn with(mut self, rule: Rule, is_on: bool) -> Rules {
+                match rule { $( Rule::$variant => self.$field = is_on, )+ }
+                self
             }
 
             /// Returns the rules that are switched off.

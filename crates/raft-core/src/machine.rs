@@ -25,4 +25,7 @@ pub trait Machine: Sized {
 
     /// Returns the approximate size of the command in a message. The core uses it to limit the size of messages.
     fn wire_bytes(command: &Self::Command) -> usize;
+
+    /// Follows other rules from now on. Only a machine that can switch off some of its own rules needs this.
+    fn set_rules(&mut self, _rules: &crate::Rules) {}
 }

@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     AppendEntries, Config, Duration, Entry, Event, FollowReason, HardState, IgnoreReason, Input, InstallSnapshot,
-    Instant, LogIndex, MEMBERS_MAX, Machine, Message, NodeId, Outbox, Revision, Role, Snapshot, Term, Timing,
+    Instant, LogIndex, MEMBERS_MAX, Machine, Message, NodeId, Outbox, Revision, Role, Rules, Snapshot, Term, Timing,
     TimingError, View,
 };
 use election::{Candidate, Timer};
@@ -197,6 +197,14 @@ impl<M: Machine> Raft<M> {
     /// Makes the node behave like another revision of the core, to replay inputs that were recorded with it.
     pub fn set_revision(&mut self, revision: Revision) {
         self.revision = revision;
+    }
+
+    /// Makes the node and its machine follow other rules from the next step on, to show what a rule is for.
+    ///
+    /// A rule that is switched on again does not repair what happened without it.
+    pub fn set_rules(&mut self, rules: Rules) {
+        self.config.rules = rules;
+        self.machine.set_rules(&rules);
     }
 
     /// Processes one input at `now`, and adds to `out` what the host must do. Equal to [`Raft::take`] and [`Raft::flush`].

@@ -1,5 +1,6 @@
 //! [`Recorder`]: all runs of a page, and the instant that the page shows.
 
+mod ablation;
 mod branches;
 mod comparison;
 mod deleted_runs;
@@ -310,6 +311,8 @@ impl Recorder {
                 self.view.panel_is_stale = true;
             }
             Request::Compare(run) => self.compare(run),
+            Request::WithAndWithout => self.compare(None),
+            Request::MarkRules(at, rules) => self.mark_rules(at, rules),
             Request::Extend => self.extend(),
             Request::Ask(ConfirmableAction::GoLive) => self.ask_go_live(),
             Request::Confirm(ConfirmableAction::GoLive) => self.go_live(),

@@ -268,7 +268,12 @@ fn wait_for_boot(arrivals: &Receiver<Arrival>, config: &ClusterConfig, id: NodeI
         match *message {
             ToNode::Boot(boot) => {
                 let members = config.members();
-                return Ok(Some(Boot { id, members, ..*boot }));
+                return Ok(Some(Boot {
+                    id,
+                    members,
+                    rules: Rules::default(),
+                    ..*boot
+                }));
             }
             ToNode::PageDetached => return Ok(None),
             _ => {}
@@ -385,6 +390,8 @@ impl Process<'_> {
                             self.attach_page(&mut pump, &boot);
                         }
                         ToNode::PageDetached => self.detach_page(&mut pump),
+                        // A process keeps real data, so it always follows all rules.
+                        ToNode::SetRules(_) => {}
                         message => waiting.push(Arrival::Message(Box::new(message), port)),
                     },
                     Arrival::Frame(peer, frame) if !self.is_in_epoch(&mut epoch, peer, &frame) => {}

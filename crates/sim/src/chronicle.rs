@@ -174,9 +174,10 @@ impl CheckedRun {
         self.returned = self.audit.judged().calls;
     }
 
-    /// Takes over which members had lost their data by an instant of `before`, and which writes were answered by
-    /// then, because that may have consequences here.
+    /// Takes over which members had lost their data by an instant of `before`, which rules were off and which
+    /// writes were answered by then, because that may have consequences here.
     pub fn inherit_losses(&mut self, before: &CheckedRun, at: Instant) {
+        self.tape.ablations.add(before.tape.ablations.until(at));
         self.lacking.clone_from(&before.lacking);
         self.lacking.retain(|_, (since, _)| *since <= at);
         self.losses.clone_from(&before.losses);

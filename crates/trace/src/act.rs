@@ -6,7 +6,7 @@ use std::fmt;
 use cluster::host::{MessageAction, MessageId};
 use ftqueue::Operation;
 use netem::LinkSettings;
-use raft_core::{Duration, NodeId, Timing};
+use raft_core::{Duration, NodeId, Rules, Timing};
 use serde::{Deserialize, Serialize};
 
 /// An action on a cluster at an instant.
@@ -46,6 +46,8 @@ pub enum UserAction {
     Submit(Operation),
     /// Causes a fault that only the simulator can produce.
     Simulate(SimulatedFault),
+    /// Replaces the rules of Raft that all nodes follow, also after a restart.
+    SetRules(Rules),
 }
 
 /// A fault of a disk or a client in a branch. The scripts of lessons cause them.
@@ -106,6 +108,7 @@ impl fmt::Display for UserAction {
             UserAction::FireTimer(node) => write!(f, "fire the timer of {node}"),
             UserAction::Submit(operation) => f.write_str(&operation.short()),
             UserAction::Simulate(fault) => fault.fmt(f),
+            UserAction::SetRules(rules) => f.write_str(&crate::rules::describe(rules)),
         }
     }
 }

@@ -14,6 +14,7 @@ mod event;
 pub mod export;
 mod faults;
 pub mod protocol;
+pub mod rules;
 pub mod tape;
 
 pub use act::{SimulatedFault, UserAction};

@@ -10,7 +10,7 @@ mod timeline;
 use cluster::Epoch;
 use cluster::clock::ClockSetting;
 use cluster::host::{Resume, ToNode};
-use raft_core::{Instant, NodeId};
+use raft_core::{Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};
@@ -130,6 +130,8 @@ pub enum FromRecorder {
     Retained(Retained),
     /// The verdict on the shown run.
     Verdict(Verdict),
+    /// The rules of Raft in the shown run.
+    Ablation(Ablation),
     /// The comparison of the shown run with another one.
     Comparison(Option<Comparison>),
     /// The messages in flight that a person can act on; `None` if that is impossible now.
@@ -229,4 +231,6 @@ pub struct Resumed {
     pub cut: Vec<NodeId>,
     /// The state from which the member continues; `None` if its disk has it.
     pub from: Option<Resume>,
+    /// The rules of Raft that the cluster followed.
+    pub rules: Rules,
 }

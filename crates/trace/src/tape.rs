@@ -12,11 +12,13 @@
 //! *Architecture Invariant:* a tape decides nothing. It gives each node exactly the inputs that the node had. No node
 //! receives a message before its sender has sent it; nodes on several processors have no other common order.
 
+mod ablations;
 mod disks;
 mod incarnation;
 mod reader;
 mod store;
 
+pub use ablations::Ablations;
 use cluster::codec::{self, DecodeError};
 use cluster::host::{Fact, Recovery};
 use cluster::node::{BootError, Node, NodeInput, WriteId};
@@ -68,6 +70,8 @@ impl std::error::Error for BeginError {}
 /// The recorded incarnations of all members of a run. The head of this file says how to drive it.
 #[derive(Debug)]
 pub struct Tape {
+    /// The rules without which nodes have run, as far as the tape is replayed.
+    pub ablations: Ablations,
     slots: Vec<NodeSlot>,
     store: Store,
     bytes_max: usize,
@@ -168,6 +172,7 @@ impl Tape {
 
     fn with(members: &[NodeId], bytes_max: usize, has_history: bool) -> Tape {
         Tape {
+            ablations: Ablations::default(),
             slots: members
                 .iter()
                 .map(|&id| NodeSlot {
@@ -285,6 +290,7 @@ impl Tape {
         let slot = &mut self.slots[place];
         let incarnation = slot.incarnations.get_mut(slot.current)?;
         let what = incarnation.replay_next(&mut self.store, facts);
+        self.ablations.observe(at, incarnation.head());
         slot.current += usize::from(incarnation.is_over());
         self.reached = self.reached.max(at);
         Some(Turn {
@@ -306,6 +312,7 @@ impl Tape {
             };
             let at = incarnation.started();
             let what = incarnation.replay_next(&mut self.store, facts);
+            self.ablations.observe(at, incarnation.head());
             self.reached = self.reached.max(at);
             turns.push(Turn {
                 node: slot.id,

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use netem::LinkSettings;
-use raft_core::{Config, Instant, NodeId, Term, Timing};
+use raft_core::{Config, Instant, NodeId, Rules, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
@@ -81,6 +81,8 @@ pub enum NodeInput {
     },
     /// Makes the timer expire now: a follower starts an election, a leader sends heartbeats.
     FireTimer,
+    /// A person switched rules of Raft off or on.
+    SetRules(Rules),
 }
 
 /// What the host has to do after a step. Each step adds to the fields, so one outbox can serve many steps.

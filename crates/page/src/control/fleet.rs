@@ -42,6 +42,8 @@ pub(crate) struct Fleet {
     slots: Vec<NodeSlot>,
     /// The settings of each direction of each link.
     links: Vec<((NodeId, NodeId), LinkSettings)>,
+    /// The rules of Raft with which nodes start.
+    pub(crate) rules: Rules,
 }
 
 /// A node and its Worker, if it runs.
@@ -77,6 +79,7 @@ impl Fleet {
             module: wasm_bindgen::module(),
             slots: members.iter().map(|&id| NodeSlot::empty(id)).collect(),
             links,
+            rules: Rules::default(),
         }
     }
 
@@ -191,7 +194,7 @@ impl Fleet {
         }
         boot.boot = self.slot(id).map_or(0, |slot| slot.boot);
         boot.members = self.members();
-        boot.rules = Rules::default();
+        boot.rules = self.rules;
         boot.links = self
             .links
             .iter()

@@ -3,8 +3,8 @@
 use cluster::host::Arriving;
 use raft_core::Instant;
 use trace::protocol::{
-    Clusters, Comparison, Confirmation, FromRecorder, LIVE, OnTheWay, Progress, Retained, RunSummary, TimelineView,
-    Tip, Verdict,
+    Ablation, Clusters, Comparison, Confirmation, FromRecorder, LIVE, OnTheWay, Progress, Retained, RunSummary,
+    TimelineView, Tip, Verdict,
 };
 
 use super::flights::Flights;
@@ -20,6 +20,8 @@ pub struct Panel {
     pub retained: Retained,
     /// What the checkers found in the shown run.
     pub verdict: Verdict,
+    /// The rules of Raft in the shown run.
+    pub ablation: Ablation,
     /// The comparison of the shown run with another one.
     pub comparison: Option<Comparison>,
     /// The messages in flight that can be changed. `None` while time runs in the present.
@@ -66,6 +68,7 @@ impl Panel {
             FromRecorder::Runs(runs) => self.runs = runs,
             FromRecorder::Retained(retained) => self.retained = retained,
             FromRecorder::Verdict(verdict) => self.verdict = verdict,
+            FromRecorder::Ablation(ablation) => self.ablation = ablation,
             FromRecorder::Comparison(comparison) => self.comparison = comparison,
             FromRecorder::OnTheWay(on_the_way) => self.on_the_way = on_the_way,
             FromRecorder::Changed(changed) => self.changed = changed,
@@ -158,6 +161,7 @@ mod tests {
             bytes: 0,
             notes: Vec::new(),
             is_shown: true,
+            is_ablated: false,
         };
         for (run, expected) in [
             (run(LIVE, "Live", None), "Live"),

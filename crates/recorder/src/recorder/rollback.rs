@@ -215,11 +215,13 @@ impl Recorder {
             None => Some(self.disk_at(run, *id, at)?.starts_as),
         };
         let down: Vec<Option<Node>> = moment.nodes.iter().map(down).collect();
+        let rules = self.rules_at(run, at);
         let resumed = |((id, node), last): (&(NodeId, Option<Node>), &Option<Node>)| Resumed {
             id: *id,
             runs: node.is_some(),
             paused: node.as_ref().is_some_and(Node::is_paused),
             cut: moment.cut_from(*id, last.as_ref()),
+            rules,
             from: None,
         };
         let resumed: Vec<Resumed> = moment.nodes.iter().zip(&down).map(resumed).collect();
@@ -480,6 +482,7 @@ impl Recorder {
                 runs: true,
                 paused: false,
                 cut: Vec::new(),
+                rules: Rules::default(),
                 from: None,
             });
             nodes = all.collect();

@@ -186,6 +186,7 @@ impl Recorder {
             bytes: if is_live { 0 } else { run.bytes() as u64 },
             notes: run.notes.iter().map(|(at, note)| (*at, note.clone())).collect(),
             is_shown: run.id == self.view.run,
+            is_ablated: !run.chronicle.tape.ablations.until(Instant::NEVER).is_empty(),
         }
     }
 

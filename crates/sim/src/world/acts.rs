@@ -49,6 +49,15 @@ impl World<'_> {
                 }
                 Ok(())
             }
+            UserAction::SetRules(rules) => {
+                self.fault_by_hand(trace::rules::FAULT.to_owned(), trace::rules::label(&rules.ablated()));
+                for place in 0..self.slots.len() {
+                    self.slots[place].config.raft.rules = rules;
+                    self.input(place, NodeInput::SetRules(rules))?;
+                    self.record_disk(place);
+                }
+                Ok(())
+            }
             UserAction::AlterMessage { to, message, surgery } => {
                 self.input_to(to, NodeInput::AlterMessage { message, surgery })
             }

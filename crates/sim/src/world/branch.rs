@@ -59,8 +59,13 @@ impl World<'static> {
         let mut disks: Vec<Option<DiskState>> = (moment.nodes.iter())
             .map(|(id, node)| node.is_none().then(|| tape.disk(*id, now)).flatten())
             .collect();
+        let rules = moment.nodes.iter().find_map(|(_, node)| node.as_ref().map(Node::rules));
         for ((id, _), disk) in moment.nodes.iter().zip(&mut disks) {
             if let Some(DiskState { starts_as, .. }) = disk {
+                // The rules may have changed while it was down.
+                if let Some(rules) = rules {
+                    starts_as.handle_input(now, NodeInput::SetRules(rules), &mut NodeOutbox::default());
+                }
                 // The other members know how its links changed while it was down.
                 let cut = moment.cut_from(*id, Some(starts_as));
                 set_links(starts_as, now, |peer, link| LinkSettings {

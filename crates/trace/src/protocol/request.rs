@@ -1,7 +1,7 @@
 //! Requests and questions of the page to the recorder, and the answers.
 
 use cluster::host::{MessageAction, MessageId, Recorded};
-use raft_core::{Instant, NodeId};
+use raft_core::{Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
 use super::{RunId, ViewRequest};
@@ -19,6 +19,10 @@ pub enum Request {
     ForgetDeleted,
     /// Shows another run beside the shown one; `None` ends the comparison.
     Compare(Option<RunId>),
+    /// Repeats the shown run with all rules of Raft, and compares the two.
+    WithAndWithout,
+    /// Marks on the timeline that a person has changed the rules of the live cluster at this instant.
+    MarkRules(Instant, Rules),
     /// Runs the shown branch for two more seconds.
     Extend,
     /// Asks for an action that needs confirmation. The recorder carries it out at once if it loses nothing; otherwise it asks first.

@@ -4,7 +4,7 @@ use std::fmt;
 
 use cluster::host::Arriving;
 use cluster::host::{LogPatch, MessageId, QueuesSummary, Status};
-use raft_core::{Instant, NodeId};
+use raft_core::{Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
 use super::{ConfirmableAction, RunId};
@@ -73,6 +73,8 @@ pub struct RunSummary {
     pub notes: Vec<(Instant, String)>,
     /// Whether it is the shown run.
     pub is_shown: bool,
+    /// Whether a node ran without a rule of Raft, in this run or before it branched.
+    pub is_ablated: bool,
 }
 
 /// How much of the shown run is stored. It changes only every ten seconds, so that the buttons near it do not move
@@ -130,6 +132,17 @@ pub struct Verdict {
     pub committed: u64,
     /// How many seconds the checkers are behind the nodes; `None` if that is negligible.
     pub behind_seconds: Option<u64>,
+}
+
+/// The rules of Raft in a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ablation {
+    /// The rules in force at the shown instant, if that is not the present of the live run.
+    pub rules: Rules,
+    /// The label that names all rules that were ever off; `None` if the run is not ablated.
+    pub label: Option<String>,
+    /// A sentence about the rule that would have prevented the run's violation.
+    pub finding: Option<String>,
 }
 
 /// Two runs at one instant.

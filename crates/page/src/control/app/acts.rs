@@ -47,6 +47,11 @@ impl App {
             UserAction::FireTimer(id) => self.fleet.borrow().send(id, ToNode::FireTimer),
             UserAction::SetTiming(timing) => self.fleet.borrow().broadcast(&ToNode::SetTiming(timing)),
             UserAction::Submit(operation) => self.submit(operation, |_| {}),
+            UserAction::SetRules(rules) => {
+                self.fleet.borrow_mut().rules = rules;
+                self.fleet.borrow().broadcast(&ToNode::SetRules(rules));
+                self.request(Request::MarkRules(self.now(), rules));
+            }
             // No control offers these for the real cluster.
             UserAction::Simulate(_) => {}
         }

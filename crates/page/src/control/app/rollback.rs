@@ -89,9 +89,10 @@ impl App {
         self.slot.epoch.set(epoch);
         self.set_time(at);
         {
-            // Links are restored as they were, too.
+            // Links and rules are restored as they were, too.
             let members = self.members();
             for node in &nodes {
+                self.fleet.borrow_mut().rules = node.rules;
                 for &to in &members {
                     self.fleet.borrow_mut().set_cut(node.id, to, node.cut.contains(&to));
                 }
