@@ -3,6 +3,7 @@
 //!
 //! Both directions are bytes of [`cluster::codec`]. A port, canvas or file is transferred with its message.
 
+mod learn;
 mod request;
 mod runs;
 mod timeline;
@@ -13,6 +14,7 @@ use cluster::host::{Resume, ToNode};
 use raft_core::{Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
+pub use self::learn::*;
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};
 pub use self::runs::*;
 pub use self::timeline::{AxisMode, COLOURS, Gesture, Kinds, TimelineView, Tip, ViewRequest};

@@ -1,0 +1,299 @@
+//! Reads the lines of a file into a [`Lesson`]. `docs/writing-lessons.md` describes the format.
+
+use std::iter::Peekable;
+use std::ops::RangeInclusive;
+
+use raft_core::{Instant, Rule, Rules};
+use trace::protocol::{Area, LessonKind, Level};
+
+use crate::lesson::{ActionKind, Choice, Demand, Expected, Instruction, Lesson, Step, Task};
+use crate::lines::{self, LessonError, Line};
+use crate::sentence::{Caption, Condition, Declared, Phrase};
+use crate::words::Part;
+
+/// The name of the node that a learner has chosen, in the reply to a wrong answer.
+pub(crate) const GUESS: &str = "guess";
+
+const KINDS: [(&str, LessonKind); 4] = [
+    ("lesson", LessonKind::Lesson),
+    ("situation", LessonKind::Situation),
+    ("misconception", LessonKind::Misconception),
+    ("challenge", LessonKind::Challenge),
+];
+const LEVELS: [(&str, Level); 3] = [
+    ("first contact", Level::FirstContact),
+    ("the paper", Level::Paper),
+    ("storage and time", Level::StorageAndTime),
+];
+const AREAS: [(&str, Area); 6] = [
+    ("ring", Area::Ring),
+    ("logs", Area::Logs),
+    ("queues", Area::Queues),
+    ("timeline", Area::Timeline),
+    ("console", Area::Console),
+    ("verdict", Area::Verdict),
+];
+
+impl Lesson {
+    /// Parses a lesson file. A translation has the lines that a learner reads, in the same order.
+    ///
+    /// # Errors
+    /// Returns the first line that is wrong.
+    pub fn read(text: &str, translation: Option<&str>) -> Result<Lesson, LessonError> {
+        let mut lines = lines::split(text)?;
+        if let Some(translation) = translation {
+            lines::translate(&mut lines, translation)?;
+        }
+        let mut reader = Reader {
+            lines: lines.into_iter().peekable(),
+            number: 1,
+            declared: Declared::new(),
+        };
+        reader.lesson().map_err(|why| LessonError::at(reader.number, why))
+    }
+}
+
+struct Reader {
+    lines: Peekable<std::vec::IntoIter<Line>>,
+    /// The number of the line that an error belongs to.
+    number: usize,
+    declared: Declared,
+}
+
+impl Reader {
+    fn next_if(&mut self, fits: impl FnOnce(&str) -> bool) -> Option<Line> {
+        let line = self.lines.next_if(|line| fits(line.key))?;
+        self.number = line.number;
+        Some(line)
+    }
+
+    fn lesson(&mut self) -> Result<Lesson, String> {
+        let mut lesson = Lesson::default();
+        while let Some(line) = self.next_if(|key| key != "step") {
+            read_head(&mut lesson, line)?;
+        }
+        if lesson.about.title.is_empty() || self.lines.peek().is_none() {
+            return Err("a lesson needs a line “title:” and then at least one line “step:”".to_owned());
+        }
+        let is_challenge = lesson.about.kind == LessonKind::Challenge;
+        while let Some(line) = self.next_if(|_| true) {
+            lesson.steps.push(self.step(line, is_challenge)?);
+        }
+        if is_challenge && !matches!(&lesson.steps[..], [step] if step.task.is_some() && lesson.run.is_none()) {
+            return Err("a challenge has exactly one step, with a script and a task".to_owned());
+        }
+        lesson.about.steps = lesson.steps.len() as u32;
+        Ok(lesson)
+    }
+
+    fn step(&mut self, heading: Line, is_challenge: bool) -> Result<Step, String> {
+        let mut step = Step {
+            title: heading.text,
+            line: heading.number,
+            ..Step::default()
+        };
+        let mut outside_task = None;
+        while let Some(line) = self.next_if(|key| key != "step") {
+            match (line.key, &mut step.task) {
+                ("say", _) => step.captions.push(self.caption(&line)?),
+                ("task", None) => {
+                    // The names of the script mean nothing on the live cluster.
+                    outside_task = (!is_challenge).then(|| std::mem::take(&mut self.declared));
+                    step.task = Some(self.task(&line)?);
+                }
+                (_, Some(task)) => self.add_to_task(task, &line)?,
+                ("right" | "wrong" | "answer", None) => self.add_answer(&mut step.expected, &line)?,
+                (_, None) => step.script.push((line.number, self.instruction(&line)?)),
+            }
+        }
+        if let Some(declared) = outside_task {
+            self.declared = declared;
+        }
+        self.number = step.line;
+        check_step(&step)?;
+        Ok(step)
+    }
+
+    fn instruction(&mut self, line: &Line) -> Result<Instruction, String> {
+        let text = &line.text;
+        Ok(match line.key {
+            "do" => Instruction::Do(Phrase::parse(text, &[Part::Action], &self.declared)?.1),
+            "wait" => Instruction::Wait(Condition::parse(text, &self.declared)?),
+            "check" => Instruction::Check(Condition::parse(text, &self.declared)?),
+            "name" => {
+                let (name, phrase) = self.name(text)?;
+                Instruction::Name(name, phrase)
+            }
+            "mark" => Instruction::Mark,
+            "after" => Instruction::After(instant(text).ok_or("write an instant like this: 2.5 s")?),
+            "ask" => Instruction::Ask(self.caption(line)?),
+            "light" => match one_of(text, &AREAS) {
+                Ok(area) => Instruction::LightArea(area),
+                Err(_) => Instruction::Light(Phrase::parse(text, &[Part::Nodes, Part::Entry], &self.declared)?.1),
+            },
+            key => return Err(misplaced(key)),
+        })
+    }
+
+    fn name(&mut self, text: &str) -> Result<(String, Phrase), String> {
+        let named = text
+            .split_once('=')
+            .map(|(name, meaning)| (name.trim().to_lowercase(), meaning));
+        let is_word = |name: &str| name.starts_with(char::is_alphabetic) && name.chars().all(char::is_alphanumeric);
+        let (name, meaning) = named
+            .filter(|(name, _)| is_word(name))
+            .ok_or("write a name like this: old = the leader")?;
+        let parts = [Part::Nodes, Part::Entry, Part::Number, Part::Numbers];
+        let (part, phrase) = Phrase::parse(meaning.trim(), &parts, &self.declared)?;
+        self.declared.insert(name.clone(), part);
+        Ok((name, phrase))
+    }
+
+    fn caption(&self, line: &Line) -> Result<Caption, String> {
+        Caption::parse(line.number, &line.text, &self.declared)
+    }
+
+    fn following_condition(&mut self) -> Result<Condition, String> {
+        let line = self.next_if(|key| key == "if");
+        let line = line.ok_or("the next line must be “if:”, with the condition under which this is true")?;
+        Condition::parse(&line.text, &self.declared)
+    }
+
+    fn following_reason(&mut self) -> Result<Option<Caption>, String> {
+        let line = self.next_if(|key| key == "because");
+        line.map(|line| self.caption(&line)).transpose()
+    }
+
+    fn add_answer(&mut self, expected: &mut Option<Expected>, line: &Line) -> Result<(), String> {
+        if line.key != "answer" && expected.is_none() {
+            *expected = Some(Expected::Choice(Vec::new()));
+        }
+        match expected {
+            Some(Expected::Choice(choices)) if line.key != "answer" => {
+                let (text, condition) = (self.caption(line)?, self.following_condition()?);
+                if condition.lasts.0 > 0 {
+                    return Err(
+                        "a choice is judged at one instant, so its condition cannot have a duration".to_owned(),
+                    );
+                }
+                choices.push(Choice {
+                    text,
+                    is_right: line.key == "right",
+                    condition,
+                    because: self.following_reason()?,
+                });
+            }
+            Some(_) => return Err(misplaced(line.key)),
+            None if line.text.eq_ignore_ascii_case("the instant") => *expected = Some(Expected::Instant),
+            None => {
+                let (_, nodes) = Phrase::parse(&line.text, &[Part::Nodes], &self.declared)?;
+                self.declared.insert(GUESS.to_owned(), Part::Nodes);
+                *expected = Some(Expected::Node(nodes, self.following_reason()?));
+                self.declared.remove(GUESS);
+            }
+        }
+        Ok(())
+    }
+
+    fn task(&mut self, line: &Line) -> Result<Task, String> {
+        let mut demands = Vec::new();
+        // The text of the task can use the names that follow it.
+        while let Some(line) = self.next_if(|key| key == "name") {
+            let (name, phrase) = self.name(&line.text)?;
+            demands.push(Demand::Name(name, phrase));
+        }
+        self.number = line.number;
+        let kinds = ActionKind::ALL.into_iter().map(|(_, kind)| kind);
+        Ok(Task {
+            allowed: kinds.filter(|kind| *kind != ActionKind::Wipe).collect(),
+            text: self.caption(line)?,
+            demands,
+            solution: None,
+        })
+    }
+
+    fn add_to_task(&mut self, task: &mut Task, line: &Line) -> Result<(), String> {
+        match (line.key, &mut task.solution) {
+            ("do" | "wait" | "check" | "name" | "mark", Some((_, script))) => {
+                script.push((line.number, self.instruction(line)?))
+            }
+            ("solution", None) => task.solution = Some((self.caption(line)?, Vec::new())),
+            ("goal", None) => task
+                .demands
+                .push(Demand::Goal(self.caption(line)?, self.following_condition()?)),
+            ("name", None) => {
+                let (name, phrase) = self.name(&line.text)?;
+                task.demands.push(Demand::Name(name, phrase));
+            }
+            ("allow", None) => {
+                let kinds = line.text.split(',').map(|word| one_of(word, &ActionKind::ALL));
+                task.allowed = kinds.collect::<Result<_, _>>()?;
+            }
+            (key, _) => return Err(misplaced(key)),
+        }
+        Ok(())
+    }
+}
+
+fn read_head(lesson: &mut Lesson, Line { key, text, .. }: Line) -> Result<(), String> {
+    let Lesson { about, setup, .. } = lesson;
+    match key {
+        "title" => about.title = text,
+        "summary" => about.summary = text,
+        "paper" => about.paper = text,
+        "kind" => about.kind = one_of(&text, &KINDS)?,
+        "level" => about.level = one_of(&text, &LEVELS)?,
+        "minutes" => about.minutes = number(&text, 1..=600)? as u32,
+        "nodes" => setup.nodes = number(&text, 1..=9)? as u8,
+        "seed" => setup.seed = number(&text, 0..=u64::MAX)?,
+        "snapshots" => setup.compact_after = number(&text, 1..=1_000_000)?,
+        "without" if !about.is_ablated => {
+            let rules: Vec<_> = Rule::ALL.iter().map(|rule| (rule.name(), *rule)).collect();
+            (setup.rules, about.is_ablated) = (Rules::without(one_of(&text, &rules)?), true);
+        }
+        "run" => lesson.run = Some(text.split_whitespace().collect()),
+        _ => return Err(misplaced(key)),
+    }
+    Ok(())
+}
+
+/// Checks that the lines of a step fit together.
+fn check_step(step: &Step) -> Result<(), &'static str> {
+    let questions = step
+        .script
+        .iter()
+        .filter(|(_, line)| matches!(line, Instruction::Ask(_)));
+    let has_goal = |task: &Task| task.demands.iter().any(|demand| matches!(demand, Demand::Goal(..)));
+    match (questions.count(), &step.expected, &step.task) {
+        (0, None, Some(task)) if !has_goal(task) => Err("a task needs a line “goal:”"),
+        (1, Some(Expected::Choice(all)), None) if !all.iter().any(|choice| choice.is_right) => {
+            Err("a question with choices needs a line “right:”")
+        }
+        (0, None, _) | (1, Some(_), None) => Ok(()),
+        _ => Err("a step can have a task, or one line “ask:” with “answer:” or with “right:” and “wrong:”"),
+    }
+}
+
+fn misplaced(key: &str) -> String {
+    format!("a line “{key}:” cannot stand here")
+}
+
+fn one_of<T: Copy>(text: &str, known: &[(&str, T)]) -> Result<T, String> {
+    let found = known.iter().find(|(word, _)| word.eq_ignore_ascii_case(text.trim()));
+    found.map(|(_, value)| *value).ok_or_else(|| {
+        let words: Vec<&str> = known.iter().map(|(word, _)| *word).collect();
+        format!("“{text}” is not one of these: {}", words.join(", "))
+    })
+}
+
+fn number(text: &str, range: RangeInclusive<u64>) -> Result<u64, String> {
+    let number = text.parse().ok().filter(|number| range.contains(number));
+    number.ok_or_else(|| format!("“{text}” is no whole number from {} to {}", range.start(), range.end()))
+}
+
+fn instant(text: &str) -> Option<Instant> {
+    let seconds: f64 = text.trim_end_matches(['s', 'S', ' ']).replace(',', ".").parse().ok()?;
+    (0.0..1e9)
+        .contains(&seconds)
+        .then(|| Instant((seconds * 1e6).round() as u64))
+}

@@ -1,0 +1,136 @@
+//! Splits a lesson file into lines of the form `key: text`, and puts a translation in.
+
+use std::fmt;
+
+/// The largest lesson file, in bytes. It has room for the link to a run and for hours of captions.
+pub const FILE_BYTES_MAX: usize = 256 * 1024;
+/// The most lines with a key.
+const LINES_MAX: usize = 2_000;
+
+/// The keys whose text a learner reads. A translation has only these.
+const TEXT_KEYS: [&str; 11] = [
+    "title", "summary", "step", "say", "ask", "right", "wrong", "because", "task", "goal", "solution",
+];
+const SCRIPT_KEYS: [&str; 19] = [
+    "kind",
+    "level",
+    "minutes",
+    "paper",
+    "nodes",
+    "seed",
+    "without",
+    "snapshots",
+    "run",
+    "do",
+    "wait",
+    "check",
+    "name",
+    "mark",
+    "after",
+    "light",
+    "answer",
+    "if",
+    "allow",
+];
+
+/// The reason why a lesson cannot be read or played.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LessonError {
+    /// The number of the line, from 1.
+    pub line: usize,
+    /// What is wrong there.
+    pub why: String,
+}
+
+impl LessonError {
+    pub(crate) fn at(line: usize, why: impl Into<String>) -> LessonError {
+        LessonError { line, why: why.into() }
+    }
+}
+
+impl fmt::Display for LessonError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "line {}: {}", self.line, self.why)
+    }
+}
+
+impl std::error::Error for LessonError {}
+
+/// A key with its text, which can continue on indented lines.
+#[derive(Debug)]
+pub(crate) struct Line {
+    pub(crate) number: usize,
+    pub(crate) key: &'static str,
+    pub(crate) text: String,
+}
+
+/// Returns the text of a file in UTF-8, UTF-16 or Windows-1252.
+pub fn text_of(bytes: &[u8]) -> String {
+    /// The characters of Windows-1252 from 0x80 to 0x9f. All others have their number in Unicode.
+    const WINDOWS: &str = "€ ‚ƒ„…†‡ˆ‰Š‹Œ Ž  ‘’“”•–—˜™š›œ žŸ";
+    let wide = |unit: fn([u8; 2]) -> u16| {
+        let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(unit).collect();
+        String::from_utf16_lossy(&units)
+    };
+    let narrow = |byte: &u8| {
+        let special = byte
+            .checked_sub(0x80)
+            .and_then(|place| WINDOWS.chars().nth(place.into()));
+        special.unwrap_or(char::from(*byte))
+    };
+    match bytes {
+        [0xff, 0xfe, ..] | [_, 0, ..] => wide(u16::from_le_bytes),
+        [0xfe, 0xff, ..] | [0, ..] => wide(u16::from_be_bytes),
+        _ => std::str::from_utf8(bytes).map_or_else(|_| bytes.iter().map(narrow).collect(), str::to_owned),
+    }
+}
+
+/// Returns the lines of a file, without comments and blank lines.
+pub(crate) fn split(text: &str) -> Result<Vec<Line>, LessonError> {
+    if text.len() > FILE_BYTES_MAX {
+        return Err(LessonError::at(1, "the file is larger than 256 KiB"));
+    }
+    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+    let mut lines: Vec<Line> = Vec::new();
+    for (number, whole) in (1..).zip(text.split(['\n', '\r'])) {
+        let line = whole.trim();
+        if line.is_empty() || line.starts_with('#') {
+            continue;
+        }
+        let keyed = line.split_once(':').and_then(|(key, text)| {
+            let mut keys = TEXT_KEYS.into_iter().chain(SCRIPT_KEYS);
+            Some((
+                keys.find(|known| known.eq_ignore_ascii_case(key.trim()))?,
+                text.trim().to_owned(),
+            ))
+        });
+        match (keyed, lines.last_mut()) {
+            (Some((key, text)), _) => lines.push(Line { number, key, text }),
+            (None, Some(last)) if whole.starts_with(char::is_whitespace) => last.text.extend([" ", line]),
+            (None, _) => {
+                let why = "a line must begin with a key, such as “title:”, “step:”, “do:”, “wait:” or “say:”, or be indented to continue the line before";
+                return Err(LessonError::at(number, why));
+            }
+        }
+        if lines.len() > LINES_MAX {
+            return Err(LessonError::at(number, "the file has more than 2,000 lines"));
+        }
+    }
+    Ok(lines)
+}
+
+/// Replaces each text that a learner reads by the next line of the translation.
+pub(crate) fn translate(lines: &mut [Line], translation: &str) -> Result<(), LessonError> {
+    let mut translated = split(translation)?.into_iter();
+    for line in lines.iter_mut().filter(|line| TEXT_KEYS.contains(&line.key)) {
+        let other = translated.next().filter(|other| other.key == line.key);
+        let lacks = || LessonError::at(line.number, "the translation lacks this line");
+        line.text = other.ok_or_else(lacks)?.text;
+    }
+    translated.next().map_or(Ok(()), |more| {
+        Err(LessonError::at(
+            more.number,
+            "the original lacks this line of the translation",
+        ))
+    })
+}

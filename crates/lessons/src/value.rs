@@ -1,0 +1,158 @@
+//! What the parts of a sentence mean at an instant.
+
+use std::ops::RangeInclusive;
+
+use cluster::host::{MessageId, MessageSummary};
+use ftqueue::{Command, Operation, Write};
+use raft_core::{LogIndex, NodeId, Payload, Term};
+use trace::UserAction;
+
+use crate::moment::{Counted, Member, Moment};
+
+/// The meaning of a phrase.
+#[derive(Clone, Debug)]
+pub(crate) enum Value {
+    Truth(bool),
+    /// Nodes by ascending id.
+    Nodes(Vec<NodeId>),
+    Count(RangeInclusive<u64>),
+    Number(u64),
+    Numbers(Vec<i64>),
+    Entry(WhichEntry),
+    Operation(Operation),
+    Operations(fn(&Operation) -> bool),
+    Event(Counted),
+    MessageKind(fn(&MessageSummary) -> bool),
+    /// Messages in flight, with their receivers.
+    Messages(Vec<(NodeId, MessageId)>),
+    Actions(Vec<UserAction>),
+    /// The phrase names something that does not exist at this instant, such as the leader during an election.
+    Missing,
+}
+
+/// Names a log entry.
+#[derive(Clone, Debug)]
+pub(crate) enum WhichEntry {
+    /// The entry at this index, whatever its term.
+    At(LogIndex),
+    Exactly(LogIndex, Term),
+    /// Each entry with this write. A client that retries can cause several.
+    With(Write),
+}
+
+impl WhichEntry {
+    /// Returns the indexes at which a member has the entry. Inside a snapshot, only an index can be recognized.
+    pub(crate) fn places(&self, member: &Member) -> Vec<LogIndex> {
+        let Some(view) = member.view() else { return Vec::new() };
+        let (index, is_there) = match *self {
+            WhichEntry::At(index) => (index, index > LogIndex::ZERO && index <= view.last_index()),
+            WhichEntry::Exactly(index, term) => (
+                index,
+                index < view.snapshot_index() || member.term_at(index) == Some(term),
+            ),
+            WhichEntry::With(ref wanted) => {
+                let entries = (view.snapshot_index().0 + 1..).map(LogIndex).zip(view.log);
+                let found = entries.filter(
+                    |(_, entry)| matches!(&entry.payload, Payload::Command(Command::Write { write, .. }) if write == wanted),
+                );
+                return found.map(|(index, _)| index).collect();
+            }
+        };
+        Vec::from_iter(is_there.then_some(index))
+    }
+
+    /// Reports whether a member has the entry at an index up to `last`.
+    pub(crate) fn is_within(&self, member: &Member, last: LogIndex) -> bool {
+        self.places(member).first().is_some_and(|index| *index <= last)
+    }
+
+    /// Returns a member that has the entry, the leader if possible, and the index there.
+    pub(crate) fn find(&self, moment: &Moment) -> Option<(NodeId, LogIndex)> {
+        let mut members = moment.leader().into_iter().chain(&moment.members);
+        members.find_map(|member| Some((member.id, *self.places(member).first()?)))
+    }
+
+    pub(crate) fn index(&self, moment: &Moment) -> Option<LogIndex> {
+        match self {
+            WhichEntry::At(index) | WhichEntry::Exactly(index, _) => Some(*index),
+            WhichEntry::With(_) => self.find(moment).map(|(_, index)| index),
+        }
+    }
+}
+
+impl Value {
+    pub(crate) fn is_true(&self) -> bool {
+        matches!(self, Value::Truth(true))
+    }
+
+    /// Returns the nodes; none if the value is missing.
+    pub(crate) fn nodes(&self) -> &[NodeId] {
+        if let Value::Nodes(nodes) = self { nodes } else { &[] }
+    }
+
+    /// Returns the first of the nodes.
+    pub(crate) fn member<'a>(&self, moment: &Moment<'a>) -> Option<Member<'a>> {
+        moment.member(*self.nodes().first()?).copied()
+    }
+
+    pub(crate) fn number(&self) -> Option<u64> {
+        if let Value::Number(number) = self {
+            Some(*number)
+        } else {
+            None
+        }
+    }
+
+    pub(crate) fn numbers(&self) -> Option<&[i64]> {
+        if let Value::Numbers(numbers) = self {
+            Some(numbers)
+        } else {
+            None
+        }
+    }
+
+    pub(crate) fn entry(&self) -> Option<&WhichEntry> {
+        if let Value::Entry(entry) = self {
+            Some(entry)
+        } else {
+            None
+        }
+    }
+
+    pub(crate) fn operation(&self) -> Option<Operation> {
+        if let Value::Operation(operation) = self {
+            Some(operation.clone())
+        } else {
+            None
+        }
+    }
+
+    pub(crate) fn messages(&self) -> &[(NodeId, MessageId)] {
+        if let Value::Messages(messages) = self {
+            messages
+        } else {
+            &[]
+        }
+    }
+
+    /// Reports whether a count such as "at least two" includes this number.
+    pub(crate) fn admits(&self, number: impl TryInto<u64>) -> bool {
+        matches!((self, number.try_into()), (Value::Count(range), Ok(number)) if range.contains(&number))
+    }
+
+    /// Returns the value as a caption shows it: in numbers only, so that it fits every language.
+    pub(crate) fn text(&self, moment: &Moment) -> Option<String> {
+        let numbers: Vec<String> = match self {
+            Value::Nodes(nodes) => nodes.iter().map(|node| node.0.to_string()).collect(),
+            Value::Numbers(numbers) => numbers.iter().map(i64::to_string).collect(),
+            Value::Number(number) => vec![number.to_string()],
+            Value::Entry(entry) => vec![entry.index(moment)?.to_string()],
+            _ => return None,
+        };
+        Some(if numbers.is_empty() {
+            "–".to_owned()
+        } else {
+            numbers.join(", ")
+        })
+    }
+}

@@ -1,0 +1,126 @@
+//! Sentences that are true or false at an instant.
+
+use ftqueue::Operation;
+use raft_core::{LogIndex, Role};
+
+use super::Form;
+use super::things::calls;
+use crate::moment::{Call, Member, Moment};
+use crate::value::{Value, WhichEntry};
+
+pub(super) const CONDITIONS: &[Form] = &[
+    ("CONDITION or CONDITION", |_, v| truth(v[0].is_true() || v[1].is_true())),
+    ("CONDITION and CONDITION", |_, v| {
+        truth(v[0].is_true() && v[1].is_true())
+    }),
+    ("not CONDITION", |_, v| truth(!v[0].is_true())),
+    ("the cluster is available", |m, _| truth(m.working_leader().is_some())),
+    ("the cluster is unavailable", |m, _| truth(m.working_leader().is_none())),
+    ("the cluster is healthy", |m, _| truth(m.is_healthy())),
+    ("the cluster agrees", |m, _| truth(agrees(m)?)),
+    ("the vote is split", |m, _| truth(is_split(m)?)),
+    ("a term had two leaders", |m, _| truth(m.past.had_two_leaders_in_a_term)),
+    ("a guarantee is violated", |m, _| truth(m.past.violation.is_some())),
+    ("all guarantees hold", |m, _| truth(m.past.violation.is_none())),
+    ("an answered write is lost", |m, _| truth(has_lost(m, |_| true)?)),
+    ("an answered push is lost", |m, _| {
+        truth(has_lost(m, |write| write.pushes().is_some())?)
+    }),
+    ("COUNT KIND STATE", |_, v| truth(v[0].admits(common(&v[1], &v[2])))),
+    ("every KIND STATE", |_, v| all_fit(&v[0], &v[1])),
+    ("NODES STATE", |_, v| all_fit(&v[0], &v[1])),
+    ("ENTRY is on COUNT disks", |m, v| {
+        truth(v[1].admits(holders(m, v[0].entry()?, |one| Some(one.view()?.durable_index))))
+    }),
+    ("ENTRY is in COUNT logs", |m, v| {
+        truth(v[1].admits(holders(m, v[0].entry()?, |one| Some(one.log_end().1))))
+    }),
+    ("ENTRY is committed", |m, v| truth(is_committed(m, v[0].entry()?))),
+    ("ENTRY is not committed", |m, v| truth(!is_committed(m, v[0].entry()?))),
+    ("CALL is answered", |m, v| any_call(m, &v[0], has_succeeded)),
+    ("CALL is refused", |m, v| {
+        any_call(m, &v[0], |call| matches!(call.ended, Some((_, Some(Err(_))))))
+    }),
+    ("CALL waits", |m, v| any_call(m, &v[0], |call| call.ended.is_none())),
+    ("CALL was given up", |m, v| {
+        any_call(m, &v[0], |call| matches!(call.ended, Some((_, None))))
+    }),
+    ("NUMBERS holds NUMBERS", |_, v| {
+        truth(v[0].numbers()? == v[1].numbers()?)
+    }),
+    ("COUNT MESSAGES is in flight", |_, v| {
+        truth(v[0].admits(v[1].messages().len()))
+    }),
+    ("NUMBER is COUNT", |_, v| truth(v[1].admits(v[0].number()?))),
+];
+
+fn truth(is_true: bool) -> Option<Value> {
+    Some(Value::Truth(is_true))
+}
+
+fn common(nodes: &Value, others: &Value) -> usize {
+    nodes.nodes().iter().filter(|id| others.nodes().contains(id)).count()
+}
+
+fn all_fit(nodes: &Value, fitting: &Value) -> Option<Value> {
+    truth(!nodes.nodes().is_empty() && common(nodes, fitting) == nodes.nodes().len())
+}
+
+fn any_call(moment: &Moment, which: &Value, fits: fn(&Call) -> bool) -> Option<Value> {
+    truth(calls(moment, which).into_iter().any(fits))
+}
+
+fn has_succeeded(call: &Call) -> bool {
+    matches!(call.ended, Some((_, Some(Ok(_)))))
+}
+
+/// Counts the members that have an entry within the part of their log that ends at `last`.
+fn holders(moment: &Moment, entry: &WhichEntry, last: impl Fn(&Member) -> Option<LogIndex>) -> usize {
+    let holds = |member: &&Member| last(member).is_some_and(|last| entry.is_within(member, last));
+    moment.members.iter().filter(holds).count()
+}
+
+fn is_committed(moment: &Moment, entry: &WhichEntry) -> bool {
+    let (index, term) = moment.past.committed;
+    let committed = |member: &Member| {
+        let own = member.view()?.commit_index;
+        Some(if member.term_at(index) == Some(term) {
+            own.max(index)
+        } else {
+            own
+        })
+    };
+    holders(moment, entry, committed) > 0
+}
+
+/// Reports whether all running nodes have stored and applied the whole log of the leader, and no client waits.
+fn agrees(moment: &Moment) -> Option<bool> {
+    let leader = moment.working_leader()?;
+    let last = leader.log_end().1;
+    let mut running = moment.members.iter().filter(|one| one.runs).filter_map(Member::view);
+    let are_level =
+        running.all(|view| (view.leader, view.last_applied, view.durable_index) == (Some(leader.id), last, last));
+    Some(are_level && moment.past.calls.iter().all(|call| call.ended.is_some()))
+}
+
+/// Reports whether all running nodes have voted in the latest term, for several candidates, and none has a majority.
+fn is_split(moment: &Moment) -> Option<bool> {
+    let term = moment.members.iter().map(Member::term).max()?;
+    let vote = |one: &Member| one.view()?.voted_for.filter(|_| one.term() == term);
+    let votes_for = |id| moment.members.iter().filter(|one| vote(one) == Some(id)).count();
+    let candidates = moment.members.iter().filter(|one| one.is(Role::Candidate)).count();
+    let is_open = |one: &Member| one.runs && vote(one).is_none() || votes_for(one.id) >= moment.majority();
+    Some(candidates > 1 && !moment.members.iter().any(is_open))
+}
+
+/// Reports whether a leader with a majority has committed a log without a write that succeeded.
+fn has_lost(moment: &Moment, counts: fn(&ftqueue::Write) -> bool) -> Option<bool> {
+    let leader = moment.working_leader()?;
+    // A snapshot does not say which writes it contains.
+    let view = leader.view().filter(|view| view.snapshot.is_none())?;
+    let is_lost = |call: &Call| {
+        matches!(&call.operation, Operation::Write(write)
+            if has_succeeded(call) && counts(write) && WhichEntry::With(write.clone()).places(leader).is_empty())
+    };
+    Some(leader.term_at(view.commit_index)? == view.term && moment.past.calls.iter().any(is_lost))
+}

@@ -1,0 +1,186 @@
+//! Phrases that name entries, numbers, calls and messages.
+
+use cluster::host::MessageSummary;
+use cluster::node::Node;
+use ftqueue::{Answer, Operation, Write};
+use raft_core::{LogIndex, Term};
+
+use super::Form;
+use crate::moment::{Call, Counted, Member, Moment};
+use crate::value::{Value, WhichEntry};
+
+pub(super) const ENTRIES: &[Form] = &[
+    ("entry NUMBER of term NUMBER", |_, v| {
+        exactly(LogIndex(v[0].number()?), Term(v[1].number()?))
+    }),
+    ("entry NUMBER", |_, v| {
+        Some(Value::Entry(WhichEntry::At(LogIndex(v[0].number()?))))
+    }),
+    ("the first entry of term NUMBER", |m, v| {
+        let term = Term(v[0].number()?);
+        let firsts = m.members.iter().filter_map(Member::view).filter_map(|view| {
+            let place = view.log.iter().position(|entry| entry.term == term)?;
+            Some(LogIndex(view.snapshot_index().0 + place as u64 + 1))
+        });
+        exactly(firsts.min()?, term)
+    }),
+    ("the last entry of NODES", |m, v| {
+        let (term, index) = v[0].member(m)?.log_end();
+        exactly(index, term)
+    }),
+    ("OPERATION", |_, v| match v[0].operation()? {
+        Operation::Write(write) => Some(Value::Entry(WhichEntry::With(write))),
+        Operation::Read(_) => None,
+    }),
+];
+
+pub(super) const COUNTS: &[Form] = &[
+    ("a", |_, _| Some(Value::Count(1..=u64::MAX))),
+    ("no", |_, _| Some(Value::Count(0..=0))),
+    ("a majority of", |m, _| {
+        Some(Value::Count(m.majority() as u64..=u64::MAX))
+    }),
+    ("at least NUMBER", |_, v| Some(Value::Count(v[0].number()?..=u64::MAX))),
+    ("at most NUMBER", |_, v| Some(Value::Count(0..=v[0].number()?))),
+    ("more than NUMBER", |_, v| {
+        Some(Value::Count(v[0].number()?.checked_add(1)?..=u64::MAX))
+    }),
+    ("less than NUMBER", |_, v| {
+        Some(Value::Count(0..=v[0].number()?.checked_sub(1)?))
+    }),
+    ("NUMBER", |_, v| Some(Value::Count(v[0].number()?..=v[0].number()?))),
+];
+
+pub(super) const NUMBERS: &[Form] = &[
+    ("NUMBER plus NUMBER", |_, v| {
+        number(v[0].number()?.checked_add(v[1].number()?)?)
+    }),
+    ("NUMBER minus NUMBER", |_, v| {
+        number(v[0].number()?.checked_sub(v[1].number()?)?)
+    }),
+    ("the term", |m, _| number(m.members.iter().map(Member::term).max()?.0)),
+    ("the term of NODES", |m, v| number(v[0].member(m)?.term().0)),
+    ("the last term of NODES", |m, v| number(v[0].member(m)?.log_end().0.0)),
+    ("the last index of NODES", |m, v| number(v[0].member(m)?.log_end().1.0)),
+    ("the commit index of NODES", |m, v| {
+        number(v[0].member(m)?.view()?.commit_index.0)
+    }),
+    ("the snapshot index of NODES", |m, v| {
+        number(v[0].member(m)?.view()?.snapshot_index().0)
+    }),
+    ("the votes of NODES", |m, v| {
+        number(v[0].member(m)?.view()?.votes.len() as u64)
+    }),
+    ("the timeout of NODES", |m, v| {
+        number(v[0].member(m)?.view()?.timeout.0 / 1_000)
+    }),
+    ("the index of ENTRY", |m, v| number(v[0].entry()?.index(m)?.0)),
+    ("the number of elections", |m, _| {
+        number(
+            m.members
+                .iter()
+                .map(|one| m.past.count(one.id, Counted::StartedElection))
+                .sum(),
+        )
+    }),
+    ("the number of KIND", |_, v| number(v[0].nodes().len() as u64)),
+    ("the elapsed time", |m, _| number(m.at.since(m.past.marked).0 / 1_000)),
+    ("the duration of CALL", |m, v| {
+        let call = *calls(m, &v[0]).last()?;
+        number(call.ended.map_or(m.at, |(at, _)| at).since(call.invoked).0 / 1_000)
+    }),
+    ("the answer to CALL", |m, v| {
+        match calls(m, &v[0]).last()?.ended?.1?.ok()? {
+            Answer::Qid(qid) => number(qid.0),
+            Answer::Item(item) => number(item.try_into().ok()?),
+            Answer::Size(size) => number(size),
+            Answer::Pushed => None,
+        }
+    }),
+];
+
+pub(super) const LISTS: &[Form] = &[
+    ("nothing", |_, _| Some(Value::Numbers(Vec::new()))),
+    ("queue NUMBER", |m, v| items(m.furthest()?, v[0].number()?)),
+    ("queue NUMBER of NODES", |m, v| {
+        items(v[1].member(m)?.node?, v[0].number()?)
+    }),
+];
+
+pub(super) const CALLS: &[Form] = &[
+    ("OPERATION", |_, v| Some(v[0].clone())),
+    ("an operation", |_, _| operations(|_| true)),
+    ("a write", |_, _| operations(|it| matches!(it, Operation::Write(_)))),
+    ("a read", |_, _| operations(|it| matches!(it, Operation::Read(_)))),
+    ("a push", |_, _| {
+        operations(|it| matches!(it, Operation::Write(write) if write.pushes().is_some()))
+    }),
+    ("a pop", |_, _| {
+        operations(|it| matches!(it, Operation::Write(Write::Pop { .. })))
+    }),
+];
+
+pub(super) const MESSAGES: &[Form] = &[("MESSAGE from NODES to NODES", |m, v| {
+    let Value::MessageKind(fits) = v[0] else { return None };
+    let mut messages = Vec::new();
+    for to in m.members.iter().filter(|to| to.runs && v[2].nodes().contains(&to.id)) {
+        let arriving = to.node?.arriving();
+        let fitting = arriving.filter(|it| v[1].nodes().contains(&it.message.from) && fits(&it.summary));
+        messages.extend(fitting.map(|it| (to.id, it.message)));
+    }
+    Some(Value::Messages(messages))
+})];
+
+pub(super) const MESSAGE_KINDS: &[Form] = &[
+    ("message", |_, _| messages(|_| true)),
+    ("vote request", |_, _| {
+        messages(|it| matches!(it, MessageSummary::RequestVote { .. }))
+    }),
+    ("vote", |_, _| {
+        messages(|it| matches!(it, MessageSummary::Vote { granted: true, .. }))
+    }),
+    ("heartbeat", |_, _| {
+        messages(|it| matches!(it, MessageSummary::Heartbeat { .. }))
+    }),
+    ("append", |_, _| {
+        messages(|it| matches!(it, MessageSummary::Append { .. }))
+    }),
+    ("acknowledgement", |_, _| {
+        messages(|it| matches!(it, MessageSummary::Matched { .. }))
+    }),
+    ("snapshot", |_, _| {
+        messages(|it| matches!(it, MessageSummary::Snapshot { .. }))
+    }),
+];
+
+/// Returns the calls that a phrase names. "push 1 42" is the latest such call of the run; "a push" is each one that had
+/// not ended at the last mark.
+pub(super) fn calls<'a>(moment: &Moment<'a>, which: &Value) -> Vec<&'a Call> {
+    let mut all = moment.past.calls.iter();
+    match which {
+        Value::Operation(operation) => Vec::from_iter(all.rfind(|call| call.operation == *operation)),
+        Value::Operations(fits) => all.filter(|call| !call.is_old && fits(&call.operation)).collect(),
+        _ => Vec::new(),
+    }
+}
+
+fn exactly(index: LogIndex, term: Term) -> Option<Value> {
+    Some(Value::Entry(WhichEntry::Exactly(index, term)))
+}
+
+fn number(number: u64) -> Option<Value> {
+    Some(Value::Number(number))
+}
+
+fn operations(fits: fn(&Operation) -> bool) -> Option<Value> {
+    Some(Value::Operations(fits))
+}
+
+fn messages(fits: fn(&MessageSummary) -> bool) -> Option<Value> {
+    Some(Value::MessageKind(fits))
+}
+
+fn items(node: &Node, qid: u64) -> Option<Value> {
+    let queue = node.queues().queues().find(|queue| queue.qid.0 == qid)?;
+    Some(Value::Numbers(queue.items.iter().copied().collect()))
+}

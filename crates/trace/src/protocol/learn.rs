@@ -1,0 +1,225 @@
+//! The messages about lessons. The recorder plays them and judges the learner; the page shows texts and keeps the progress.
+
+use raft_core::{Instant, LogIndex, NodeId};
+use serde::{Deserialize, Serialize};
+
+use crate::UserAction;
+
+/// A request of the gallery or of the lesson panel.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum LearnRequest {
+    /// Asks for the card of a file.
+    Describe(LessonFile),
+    /// Opens a lesson at the place where the learner left it.
+    Open(LessonFile, Bookmark),
+    /// Shows a step, counted from 0.
+    Go(u32),
+    /// Answers the open question with a choice or a member, counted from 0. For an instant, the shown one counts.
+    Answer(u32),
+    /// Takes the last action of a challenge back.
+    Undo,
+    /// Forgets all answers and actions, and shows the first step.
+    Restart,
+    /// Closes the lesson.
+    Close,
+}
+
+/// A report for the gallery or the lesson panel.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum LearnReport {
+    /// The card of a file: its name, its texts and the picture of its run.
+    Card(String, About, Vec<Stroke>),
+    /// The open lesson; `None` if there is none.
+    Lesson(Option<Box<LessonView>>),
+    /// Whether the shown instant moves forward by itself.
+    Playing(bool),
+}
+
+/// A lesson file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LessonFile {
+    /// The name under which the page keeps its progress.
+    pub name: String,
+    /// The contents.
+    pub text: String,
+    /// Its texts in the language of the page.
+    pub translation: Option<String>,
+}
+
+/// What the head of a lesson file says.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct About {
+    /// The title.
+    pub title: String,
+    /// What it shows, in a sentence.
+    pub summary: String,
+    /// Its kind.
+    pub kind: LessonKind,
+    /// Its level.
+    pub level: Level,
+    /// The author's estimate of how long it takes.
+    pub minutes: u32,
+    /// The section of the Raft paper.
+    pub paper: String,
+    /// The number of steps.
+    pub steps: u32,
+    /// Whether a rule of Raft is switched off.
+    pub is_ablated: bool,
+}
+
+/// The kinds of lesson files.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LessonKind {
+    /// Steps with questions and a task.
+    #[default]
+    Lesson,
+    /// A state of the cluster to explore.
+    Situation,
+    /// A run that refutes a common belief.
+    Misconception,
+    /// A goal to reach with few actions.
+    Challenge,
+}
+
+/// How much a lesson assumes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Level {
+    /// It assumes no term.
+    #[default]
+    FirstContact,
+    /// It follows the Raft paper.
+    Paper,
+    /// It is about disks, snapshots and timers.
+    StorageAndTime,
+}
+
+/// All lines of one style in the picture on a card.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Stroke {
+    /// The classes of the style sheet.
+    pub class: String,
+    /// The lines as the data of an SVG path, within 240 × 110.
+    pub path: String,
+}
+
+/// How far a learner has come. The page stores it between visits, so its fields must stay as they are.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Bookmark {
+    /// A checksum of the script. With another script, the answers and actions mean nothing.
+    pub script: u32,
+    /// The shown step.
+    pub step: u32,
+    /// The steps that are seen, answered or solved, with the answer: a place in the list, or microseconds.
+    pub done: Vec<(u32, u64)>,
+    /// The actions in a challenge.
+    pub attempt: Vec<(Instant, UserAction)>,
+    /// The fewest actions that have solved the challenge, and the link to that run.
+    pub best: Option<(u32, String)>,
+}
+
+/// The shown step of a lesson.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LessonView {
+    /// The name of the file.
+    pub name: String,
+    /// Its head.
+    pub about: About,
+    /// The progress.
+    pub bookmark: Bookmark,
+    /// The heading of the step.
+    pub title: String,
+    /// Its question.
+    pub question: Option<QuestionView>,
+    /// Its task.
+    pub task: Option<TaskView>,
+    /// Its paragraphs; none until the question is answered or the task is solved.
+    pub captions: Vec<String>,
+    /// What to light.
+    pub lights: Lights,
+    /// Whether the page shows another run or instant than the step is about.
+    pub is_elsewhere: bool,
+}
+
+/// A question of a lesson.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QuestionView {
+    /// The question.
+    pub text: String,
+    /// The possible answers; none if the answer is an instant.
+    pub choices: Vec<String>,
+    /// Whether the choices are the members.
+    pub asks_for_node: bool,
+    /// The reply, after the learner has answered.
+    pub reply: Option<ReplyView>,
+}
+
+/// The reply to a learner's answer.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReplyView {
+    /// Whether the run agrees with the answer.
+    pub is_right: bool,
+    /// The choice of the learner.
+    pub chosen: u32,
+    /// The choices that the run agrees with.
+    pub right: Vec<u32>,
+    /// Sentences from the events of the run.
+    pub facts: Vec<String>,
+    /// The explanation from the file.
+    pub because: Option<String>,
+}
+
+/// A task of a lesson, or a challenge.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TaskView {
+    /// What to do.
+    pub text: String,
+    /// The goals, in order.
+    pub goals: Vec<String>,
+    /// The number of goals that are reached.
+    pub reached: u32,
+    /// One way to reach them.
+    pub hint: Option<String>,
+    /// Whether the task begins only when all nodes of the live cluster run and no link is cut.
+    pub needs_repair: bool,
+    /// The score, in a challenge.
+    pub score: Option<Score>,
+}
+
+/// The score of a challenge.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Score {
+    /// The number of actions so far.
+    pub actions: u32,
+    /// The number of actions in the file's solution; 0 without one.
+    pub par: u32,
+    /// The kinds of actions that count, in words.
+    pub allowed: Vec<String>,
+}
+
+/// The things that a step points at.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Lights {
+    /// Nodes.
+    pub nodes: Vec<NodeId>,
+    /// An entry in the log of a node.
+    pub entry: Option<(NodeId, LogIndex)>,
+    /// A part of the page.
+    pub area: Option<Area>,
+}
+
+/// The parts of the page that a step can point at.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Area {
+    /// The ring of nodes.
+    Ring,
+    /// The logs.
+    Logs,
+    /// The queues.
+    Queues,
+    /// The timeline.
+    Timeline,
+    /// The console.
+    Console,
+    /// The verdict.
+    Verdict,
+}
