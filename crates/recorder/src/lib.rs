@@ -14,6 +14,7 @@ mod run_file;
 mod server_run;
 mod task;
 mod timeline_control;
+mod words;
 
 pub use recorder::{FileCommand, FilePart, KEPT_BYTES_MAX, OPENED_BYTES_MAX, Recorder, ReplayedRun};
 pub use run_file::{FILE_BYTES_MAX, RUN_BYTES_MAX, RunFileError, body_of, with_head};

@@ -16,6 +16,7 @@ mod faults;
 pub mod protocol;
 pub mod rules;
 pub mod tape;
+pub mod words;
 
 pub use act::{SimulatedFault, UserAction};
 pub use client::ClientEvent;

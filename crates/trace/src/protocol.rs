@@ -183,6 +183,8 @@ pub enum FromRecorder {
     },
     /// The tooltip for the thing under the pointer; `None` if there is none.
     Tip(Option<Tip>),
+    /// The keys in the glossary for the row or mark of the timeline at the pointer, separated by spaces.
+    Words(String),
     /// The title of the selection, and lines that explain it; `None` if nothing is selected.
     Chosen(Option<(String, Vec<String>)>),
     /// Pauses time, because a person selected a message of the live cluster that is still in flight.

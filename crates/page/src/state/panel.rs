@@ -46,6 +46,8 @@ pub struct Panel {
     pub spoken: Spoken,
     /// The tooltip at the pointer.
     pub tip: Option<Tip>,
+    /// The keys in the glossary for the place of the pointer on the timeline.
+    pub words: String,
 }
 
 /// What a screen reader says about the timeline.
@@ -81,6 +83,7 @@ impl Panel {
             FromRecorder::TimelineView(view) => self.timeline = view,
             FromRecorder::Spoken { first, last, at, text } => self.spoken = Spoken { first, last, at, text },
             FromRecorder::Tip(tip) => self.tip = tip,
+            FromRecorder::Words(words) => self.words = words,
             other => return Some(other),
         }
         self.is_there = true;

@@ -94,8 +94,8 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<LogIndex>) -> Optio
             )
         } else {
             format!(
-                "They stay on the disks, but no new entry can be committed: {}.",
-                now.text
+                "They stay on the disks. A new entry cannot be committed until {} nodes work and reach each other.",
+                cluster.nodes().count() / 2 + 1
             )
         };
         return Some(CommitExplanation {
@@ -175,9 +175,13 @@ fn leaderless(cluster: &Cluster) -> CommitExplanation {
     );
     let majority = all / 2 + 1;
     let text = if up < majority {
-        format!("Only {up} of {all} nodes run, and a leader needs the votes of {majority}.")
+        format!(
+            "Only {up} of {all} nodes run, and a leader needs the votes of {majority}. Without a leader, a push makes no entry and waits in the console."
+        )
     } else if !availability(cluster).is_available {
-        format!("A leader needs the votes of {majority} nodes, but no node can reach so many.")
+        format!(
+            "A leader needs the votes of {majority} nodes, but no node can reach so many. Without a leader, a push makes no entry and waits in the console."
+        )
     } else {
         "The next leader needs the votes of a majority first.".to_owned()
     };

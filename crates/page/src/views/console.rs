@@ -20,6 +20,7 @@ use crate::control::browser::{self, wall_ms};
 use crate::control::site_storage::Store;
 use crate::state::commands;
 use crate::state::results::ResultLine;
+use crate::state::words;
 
 /// The key under which the browser stores the command history.
 const HISTORY_KEY: &str = "history";
@@ -267,6 +268,7 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
 
 #[component]
 fn Line(line: Arc<ResultLine>) -> impl IntoView {
+    let word = line.outcome.as_ref().map(|outcome| words::result(outcome.tries));
     let (class, text, meta) = match &line.outcome {
         None => ("res-line waiting", "…".to_owned(), "in progress".to_owned()),
         Some(outcome) => {
@@ -287,7 +289,7 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
         }
     };
     view! {
-        <li class=class><span class="line">{line.line.clone()}</span><span class="text">{text}</span><span class="meta">{meta}</span></li>
+        <li class=class><span class="line">{line.line.clone()}</span><span class="text">{text}</span><span class="meta" data-word=word>{meta}</span></li>
     }
 }
 

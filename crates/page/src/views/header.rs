@@ -25,13 +25,13 @@ pub(crate) fn Header() -> impl IntoView {
     view! {
         <div class="status">
             <p>
-                "leader " <b>{text(leader)}</b>
-                " term " <b class="num" style:color=text(|app| canvas::term_variable(app.shown().term()))>
+                <span class="word" data-word="leader">"leader"</span>" "<b>{text(leader)}</b>
+                " "<span class="word" data-word="term">"term"</span>" "<b class="num" style:color=text(|app| canvas::term_variable(app.shown().term()))>
                     {text(|app| app.shown().term().0.to_string())}
                 </b>
-                " committed " <b class="num">{text(|app| app.shown().commit_index().to_string())}</b>
+                " "<span class="word" data-word="committed">"committed"</span>" "<b class="num">{text(|app| app.shown().commit_index().to_string())}</b>
             </p>
-            <p class=text(move |app| if available(app).is_available { "availability" } else { "availability warn" }.to_owned())>
+            <p data-word="available majority" class=text(move |app| if available(app).is_available { "availability" } else { "availability warn" }.to_owned())>
                 {text(move |app| available(app).text)}
             </p>
         </div>
@@ -62,7 +62,7 @@ fn Circumstances() -> impl IntoView {
                 title=text(move |app| in_memory(app).unwrap_or_default())>"logs in memory: a crash erases them"</span>
             <span class="pill processes" hidden=flag(|app| !app.shown().are_processes())
                 title="Each node is a server process. A click kills it, like kill -9.">"real processes"</span>
-            <span class="pill" hidden={slot == 0} title="Another tab uses the first cluster. This tab has its own, with its own queues.">
+            <span class="pill" hidden={slot == 0} data-word="tab-cluster">
                 {format!("this tab: cluster {}", slot + 1)}
             </span>
             <button class="pill warn" title="The timers do not fit the delays of the links" hidden=flag(|app| app.signals.settings.get().warning().is_none())

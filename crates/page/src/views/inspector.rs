@@ -221,7 +221,7 @@ fn body(shown: Shown) -> impl IntoView {
         {(!shown.followers.is_empty()).then(|| view! {
             <h3>"Followers " <small>"as the leader knows them (figure 2)"</small></h3>
             <table>
-                <tr><th>"follower"</th><th>"next"</th><th>"match"</th><th>"bytes in flight"</th></tr>
+                <tr><th>"follower"</th><th data-word="next">"next"</th><th data-word="match">"match"</th><th>"bytes in flight"</th></tr>
                 {shown.followers.into_iter().map(|follower| view! {
                     <tr>
                         <th>{follower.id.to_string()}</th><td>{follower.next_index.to_string()}</td>

@@ -1,9 +1,9 @@
-//! The help dialog: the marks, and the list of keys.
+//! The help dialog: the glossary, and the list of keys.
 
 use leptos::prelude::*;
 
 use super::dialog::{KEYS as DIALOG, close};
-use super::legend::Legend;
+use super::glossary::{WordList, WordPopover};
 use super::widgets::act;
 
 /// All keys with their effects, by the place of the focus.
@@ -13,6 +13,10 @@ const KEYS: &[(&str, &[(&str, &str)])] = &[
         &[
             ("/", "go to the command line"),
             ("?", "show the marks and the keys"),
+            (
+                "F2",
+                "explain the next word or mark of this panel; with Shift the previous one",
+            ),
             ("Esc", "close what is open"),
         ],
     ),
@@ -82,7 +86,7 @@ pub(crate) fn KeyHelp() -> impl IntoView {
     view! {
         <dialog id="help-dialog" class="help" aria-labelledby="help-title">
             <h2 id="help-title" tabindex="-1" autofocus>"What you see"</h2>
-            <Legend />
+            <WordList />
             <h2>"Keys"</h2>
             <div class="key-lists">
                 {KEYS.iter().map(|(place, keys)| view! {
@@ -96,5 +100,6 @@ pub(crate) fn KeyHelp() -> impl IntoView {
             <p class="hint">"Scripts can control the cluster with " <code>"window.ftqueue"</code> ": status(), submit(\"push 1 42\"), crash(3), restart(3), trace()."</p>
             <div class="dialog-buttons"><button on:click=act(|| close(DIALOG))>"Close"</button></div>
         </dialog>
+        <WordPopover />
     }
 }

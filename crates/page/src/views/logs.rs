@@ -10,12 +10,14 @@ use trace::protocol::{Request, ViewRequest};
 use web_sys::{CanvasRenderingContext2d, Event, HtmlCanvasElement, HtmlElement, MouseEvent};
 
 use super::canvas::{self, Palette, dashes};
+use super::glossary::{self, Spot};
 use super::why::WhyNot;
 use super::widgets;
 use crate::control::app::{App, app};
 use crate::state::cluster::{Cluster, Node};
 use crate::state::entry::{short, write_of};
 use crate::state::selection::Selection;
+use crate::state::words::{self, Part};
 
 /// The width of the node names.
 const LEFT: f64 = 88.0;
@@ -72,6 +74,13 @@ pub(crate) fn Logs() -> impl IntoView {
         has_repeats: RwSignal::new(false),
     };
     app().on_frame(move || handle.paint());
+    glossary::explain_picture(".logs-view canvas", move |area, x, y| {
+        let keys = handle.words_at(x - area.left(), y - area.top())?;
+        Some(Spot {
+            x,
+            ..Spot::beside(&keys.join(" "), area)
+        })
+    });
     let width = widgets::text(|app| format!("{}px", spacer_px(Span::of(&app.shown())) as u64));
     let follows = widgets::flag(move |_| handle.follows.get_value());
     view! {
@@ -79,14 +88,19 @@ pub(crate) fn Logs() -> impl IntoView {
             <h2>
                 "Logs"
                 <span class="signs">
-                    <i class="full"></i>"committed " <i class="coming"></i>"not yet " <i class="writing"></i>"being written " <b>"▴"</b>"match " <b>"▵"</b>"next "
-                    <span hidden=widgets::flag(move |_| !handle.has_repeats.get())><b class="again">"2"</b>"sent again, counts once"</span>
+                    <span data-word="committed"><i class="full"></i>"committed "</span>
+                    <span data-word="uncommitted"><i class="coming"></i>"not yet "</span>
+                    <span data-word="writing"><i class="writing"></i>"being written "</span>
+                    <span data-word="match"><b>"▴"</b>"match "</span>
+                    <span data-word="next"><b>"▵"</b>"next "</span>
+                    <span data-word="repeat" hidden=widgets::flag(move |_| !handle.has_repeats.get())><b class="again">"2"</b>"sent again, counts once"</span>
                 </span>
                 <span class="grow"></span>
                 <button hidden=follows on:click=widgets::act(move || handle.latest())>"latest"</button>
             </h2>
             <p class="sr-only">{widgets::text(summary)}</p>
             <div class="logs-view" tabindex="0" role="group" aria-label="Entries of the logs" node_ref=handle.scroller
+                data-word="log" data-marks="entry no-op session applied commit-index disk-only snapshot"
                 on:scroll=widgets::on(move |_: Event| handle.scrolled())>
                 <div class="logs-spacer" style:width=width>
                     <canvas node_ref=handle.canvas aria-hidden="true" on:click=widgets::on(move |event: MouseEvent| handle.click(&event))></canvas>
@@ -165,6 +179,37 @@ impl Handle {
         };
         drop(model);
         app.select(chosen);
+    }
+
+    /// Returns the keys in the glossary for a place of the picture.
+    fn words_at(self, x: f64, y: f64) -> Option<Vec<&'static str>> {
+        /// The width and the height in which the pointer is on a triangle.
+        const TRIANGLE: (f64, f64) = (13.0, 8.0);
+        if y < TOP {
+            return Some(vec![words::INDEX]);
+        }
+        let (scroller, canvas) = (self.scroller.get_untracked()?, self.canvas.get_untracked()?);
+        let app = app();
+        let model = app.shown();
+        let node = model.nodes().nth(((y - TOP) / ROW) as usize)?;
+        if x < LEFT {
+            return Some(vec![words::node(node)]);
+        }
+        let span = Span::of(&model);
+        let along = x - LEFT + self.offset_px(&scroller, &canvas, span);
+        let is_low = (y - TOP) % ROW >= ROW - TRIANGLE.1;
+        let part = match along % COLUMN {
+            inside if inside >= CELL - 1.0 => Part::RightEdge,
+            inside if is_low && inside >= CELL - TRIANGLE.0 => Part::BottomRight,
+            inside if is_low && inside <= TRIANGLE.0 => Part::BottomLeft,
+            _ => Part::Middle,
+        };
+        Some(words::in_log(
+            &model,
+            node,
+            LogIndex(span.first + (along / COLUMN) as u64 + 1),
+            part,
+        ))
     }
 
     /// Returns how far the entries are scrolled, in pixels.

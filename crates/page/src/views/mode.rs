@@ -6,6 +6,7 @@ use trace::protocol::{LIVE, Request};
 use super::widgets::{act, clock, text};
 use crate::control::app::{App, app};
 use crate::control::browser;
+use crate::state::words;
 
 /// The left half says what is shown, the right half is the button.
 #[component]
@@ -30,7 +31,7 @@ pub(crate) fn ModePill() -> impl IntoView {
     app().on_frame(name_document);
     view! {
         <div class=text(|app| format!("mode {}", mode(app).0)) role="group" aria-label="Time that is shown">
-            <span title=text(|app| mode(app).1)>{text(|app| mode(app).1)}</span>
+            <span data-word=text(|app| words::mode(&app.shown()).to_owned()) title=text(|app| mode(app).1)>{text(|app| mode(app).1)}</span>
             <button data-do=text(|app| if app.shows_past() { "now" } else { "rewind" }.to_owned())
                 title=text(|app| if app.shows_past() { "Show the present (End)" } else { "Show the latest event; the cluster keeps running" }.to_owned())
                 on:click=leave>

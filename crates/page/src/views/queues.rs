@@ -13,6 +13,7 @@ use crate::control::app::{App, app};
 use crate::control::load;
 use crate::state::cluster::{Cluster, Node};
 use crate::state::entry::repeated;
+use crate::state::words;
 
 /// The content of the panel.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -60,13 +61,13 @@ pub(crate) fn Queues() -> impl IntoView {
             <h2>
                 "Queues" <span>{text(move |app| of(app, chosen.get()))}</span>
                 <span class="grow"></span>
-                <span class="copies key"><i class="same">"1"</i>"same " <i class="other">"≠1"</i>"differs " <i class="down">"1"</i>"down"</span>
+                <span class="copies key"><i class="same" data-word="same">"1"</i>"same " <i class="other" data-word="differs">"≠1"</i>"differs " <i class="down" data-word="down">"1"</i>"down"</span>
                 <select aria-label="Whose queues" on:change=choose>
                     <option value="">"leader"</option>
                     {move || (1..=members.get() as u8).map(|id| view! { <option value=id>{NodeId(id).to_string()}</option> }).collect_view()}
                 </select>
             </h2>
-            <div class="queues" tabindex="0" role="group" aria-label="Items of the queues">{move || list(shown.get())}</div>
+            <div class="queues" data-marks="same differs down coming" tabindex="0" role="group" aria-label="Items of the queues">{move || list(shown.get())}</div>
         </section>
     }
 }
@@ -175,16 +176,22 @@ fn row(queue: Queue) -> impl IntoView {
         (_, hidden) => Some(format!("… {hidden} more")),
     };
     let node = |(id, holds): (NodeId, Holds)| {
-        let (class, text, means) = match holds {
-            Holds::Same => ("same", id.0.to_string(), "has the same items"),
-            Holds::Other => ("other", format!("≠{}", id.0), "has applied fewer entries, or more"),
+        let (class, word, text, means) = match holds {
+            Holds::Same => ("same", words::SAME, id.0.to_string(), "has the same items"),
+            Holds::Other => (
+                "other",
+                words::DIFFERS,
+                format!("≠{}", id.0),
+                "has applied fewer entries, or more",
+            ),
             Holds::Nothing => (
                 "down",
+                words::DOWN,
                 id.0.to_string(),
                 "is down; it rebuilds its queues from its log when it starts",
             ),
         };
-        view! { <i class=class title=format!("{id} {means}")>{text}</i> }
+        view! { <i class=class role="img" data-word=word aria-label=format!("{id} {means}")>{text}</i> }
     };
     // If there is no room for all nodes, only those that differ are listed.
     let is_crowded = nodes.len() > DRAWN_MAX;
@@ -199,15 +206,15 @@ fn row(queue: Queue) -> impl IntoView {
     view! {
         <div class="q">
             <b>{name}" "<span class="num">{format!("id {}", summary.qid)}</span></b>
-            <span class="items">
+            <span class="items" data-word="queue">
                 {summary.items.iter().map(|item| view! { <i>{item.to_string()}</i> }).collect_view()}
                 {rest.map(|rest| view! { <span class="more">{rest}</span> })}
                 {coming.into_iter().map(|(item, index)| view! {
-                    <i class="coming" title=format!("from entry {index}: it is added when the entry is committed and applied")>{item.to_string()}</i>
+                    <i class="coming" role="img" data-word="coming" aria-label=format!("{item}, from entry {index}")>{item.to_string()}</i>
                 }).collect_view()}
             </span>
             <span class="copies">
-                {is_crowded.then(|| view! { <i class="same" title=format!("{count} nodes have the same items")>{format!("{count} nodes")}</i> })}
+                {is_crowded.then(|| view! { <i class="same" role="img" data-word="same" aria-label=format!("{count} nodes have the same items")>{format!("{count} nodes")}</i> })}
                 {others.into_iter().take(DRAWN_MAX).map(node).collect_view()}
             </span>
         </div>

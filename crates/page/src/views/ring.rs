@@ -11,8 +11,9 @@ use raft_core::{Instant, NodeId, Role, Term};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event};
 
+use super::glossary::{self, Spot};
 use super::node_menu::NodeMenu;
-use super::ring_canvas::{ASPECT, DRAWN_MAX, GAP_MAX, LARGE_MAX, node_radius, place};
+use super::ring_canvas::{ASPECT, DRAWN_MAX, GAP_MAX, LARGE_MAX, message_at, node_radius, place};
 use super::widgets::{self, act, flag, text};
 use super::{canvas, menu};
 use crate::control::app::{App, app};
@@ -20,12 +21,14 @@ use crate::control::browser;
 use crate::state::availability::deposed_leader;
 use crate::state::behind::{SnapshotWatch, behind};
 use crate::state::cluster::{Cluster, Node, RunState};
+use crate::state::words;
 
 /// How a node looks.
 struct NodeLook {
     name: String,
     role: &'static str,
     shape: &'static str,
+    word: &'static str,
     sign: String,
     letter: String,
     term: Term,
@@ -38,7 +41,30 @@ struct NodeLook {
 #[component]
 pub(crate) fn Ring() -> impl IntoView {
     let shown = app().signals.shown_members;
+    glossary::explain_picture(".ring-stage", |area, x, y| {
+        let key = word_at((x - area.left()) / area.width(), (y - area.top()) / area.width())?;
+        Some(Spot {
+            x,
+            ..Spot::beside(key, area)
+        })
+    });
     move || ring_buttons(shown.get())
+}
+
+/// Returns the key in the glossary for the timer or the message at a place, given as parts of the stage's width.
+fn word_at(x: f64, y: f64) -> Option<&'static str> {
+    const REACH: f64 = 0.028;
+    let app = app();
+    let cluster = app.shown();
+    let count = cluster.nodes().count();
+    for node in cluster.nodes() {
+        let centre = place(node.id, count);
+        let outside = Math::hypot(x - centre.0, y - centre.1) - node_radius(count);
+        if outside <= REACH {
+            return (outside > 0.0 && node.is_up()).then_some(words::TIMER);
+        }
+    }
+    message_at((x, y), REACH).map(|flight| trace::words::message(&flight.summary))
 }
 
 /// The button *Start all* in the head of the panel.
@@ -72,7 +98,7 @@ pub(crate) fn RingFoot() -> impl IntoView {
             let class = if deposed_leader(&cluster).is_some() { "warn" } else if behind(&cluster).is_some() { "lags" } else { "" };
             class.to_owned()
         })>{text(sentence)}</span>
-        <span class="legend">"● request ○ reply"</span>
+        <span class="legend" data-word="message">"● request ○ reply"</span>
     }
 }
 
@@ -165,7 +191,7 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
     view! {
         <div class=seat style:left=left style:top=top style:--node=(2.0 * node_radius(count)).to_string() style:--c=seen(|look| canvas::term_variable(look.term))>
             <button class=class aria-label=seen(|look| look.name) title=title
-                data-node=id.0.to_string() on:click=toggle
+                data-node=id.0.to_string() data-word=seen(|look| look.word.to_owned()) data-marks="timer heartbeat" on:click=toggle
                 on:contextmenu=widgets::on(move |event: web_sys::MouseEvent| {
                     event.prevent_default();
                     menu::open_menu(&format!("menu-{}", id.0));
@@ -236,7 +262,7 @@ fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
         app.cut_link(one, other, there, back);
     });
     view! {
-        <button class=class prop:style=style aria-label=text(name) title=title on:click=turn>
+        <button class=class prop:style=style data-word="link" aria-label=text(name) title=title on:click=turn>
             <span aria-hidden="true">{sign}</span>
         </button>
     }
@@ -263,6 +289,7 @@ fn look(app: &App, id: NodeId) -> NodeLook {
     NodeLook {
         name: node.label(),
         role: node.role_name(),
+        word: words::node(node),
         shape: if up { node.role_name() } else { "crashed" },
         sign,
         letter,

@@ -101,7 +101,7 @@ fn Branch() -> impl IntoView {
     });
     view! {
         <div class="group" role="group" aria-label="The branch that is shown">
-            <button data-do="extend" disabled=is_live() title="Continue this branch for two more seconds" on:click=request(|| Request::Extend)>"Extend 2 s"</button>
+            <button data-do="extend" disabled=is_live() data-word="extend" on:click=request(|| Request::Extend)>"Extend 2 s"</button>
             <button data-do=panel_text(move |panel| does("compare", parent(panel))) disabled=is_live()
                 aria-pressed=panel_text(move |panel| pressed(parent(panel).is_some() && is_compared(panel)))
                 title="Show how it differs from the run that it branched from" on:click=compare>"Compare"</button>

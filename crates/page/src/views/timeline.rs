@@ -14,6 +14,7 @@ use wasm_bindgen::prelude::Closure;
 use web_sys::{HtmlCanvasElement, PointerEvent, WheelEvent};
 
 use super::canvas;
+use super::glossary::{self, Spot};
 use super::widgets::{self, Text, panel_flag, panel_text};
 use crate::control::app::app;
 use crate::control::browser;
@@ -32,6 +33,7 @@ pub(crate) fn Timeline() -> impl IntoView {
         *app().timeline.borrow_mut() = canvas.transfer_control_to_offscreen().ok();
     });
     frame.on_load(|frame| watch_size(&frame));
+    explain_marks();
     let sent = RefCell::new((String::new(), (0, 0)));
     app().on_frame(move || {
         if let Some(canvas) = canvas.get_untracked() {
@@ -68,6 +70,8 @@ pub(crate) fn Timeline() -> impl IntoView {
             role="slider"
             tabindex="0"
             aria-label="Timeline"
+            data-marks="timeline overview virtual-time term-row operation lane message request-vote vote append has refused stale-term
+                install-snapshot lost stopped commit-mark election-mark start appended flush heartbeat heartbeat-row fault more guarantee"
             aria-valuemin=spoken(|spoken| seconds(spoken.first))
             aria-valuemax=spoken(|spoken| seconds(spoken.last))
             aria-valuenow=spoken(|spoken| seconds(spoken.at))
@@ -95,6 +99,34 @@ pub(crate) fn Timeline() -> impl IntoView {
             </div>
         </div>
     }
+}
+
+/// Lets rows and marks explain themselves. Only the recorder knows what is at the pointer.
+fn explain_marks() {
+    /// The free space above and below the pointer, in pixels.
+    const CLEAR_PX: f64 = 14.0;
+    glossary::explain_picture(".timeline-view", |_, x, y| {
+        let app = app();
+        let panel = app.panel.borrow();
+        Some(Spot {
+            keys: panel.words.clone(),
+            facts: panel
+                .tip
+                .iter()
+                .flat_map(|tip| [tip.title.clone(), tip.when.clone()])
+                .collect(),
+            x,
+            clear: (y - CLEAR_PX, y + CLEAR_PX),
+        })
+    });
+    let mut words = panel_text(|panel| panel.words.clone());
+    Effect::new(move |before: Option<String>| {
+        let now = words();
+        if before.as_ref() != Some(&now) {
+            glossary::look_again();
+        }
+        now
+    });
 }
 
 /// Returns the least height of the picture for the style sheet. In a low panel, the lanes get thinner to stay in sight.

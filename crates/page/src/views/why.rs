@@ -8,6 +8,7 @@ use crate::control::app::app;
 use crate::control::browser::wall_ms;
 use crate::state::selection::Selection;
 use crate::state::why::{CommitExplanation, Copy, why};
+use crate::state::words;
 
 /// How long an entry must be uncommitted before the box mentions it, in wall milliseconds. Otherwise the text would
 /// flicker.
@@ -64,7 +65,7 @@ fn copies(copies: Vec<(NodeId, Copy)>) -> impl IntoView {
             Copy::Missing => ("missing", "does not have it"),
             Copy::Down => ("down", "is down"),
         };
-        view! { <i class=class title=format!("{id} {means}")>{id.0.to_string()}</i> }
+        view! { <i class=class role="img" data-word=words::copy(copy) aria-label=format!("{id} {means}")>{id.0.to_string()}</i> }
     };
     copies.into_iter().map(copy).collect_view()
 }

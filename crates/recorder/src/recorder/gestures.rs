@@ -21,6 +21,10 @@ impl Recorder {
         }
         let end = self.end_of(self.run_shown());
         let record = &self.runs[&self.view.run].record;
+        if let Gesture::Move { x, y, .. } | Gesture::Press { x, y, .. } = gesture {
+            let keys = crate::words::at(&self.timeline.scene, record, x, y);
+            self.out.push(FromRecorder::Words(keys.join(" ")));
+        }
         let actions = self.timeline.handle_gesture(gesture, record, end);
         self.apply_actions(actions);
     }

@@ -1,0 +1,47 @@
+//! The drawings of the marks that the glossary explains.
+
+const CIRCLE: &str = "M15 1a7 7 0 1 0 .1 0Z";
+const BOX: &str = "M3 2h24v12h-24Z";
+
+/// For each mark: its key in the glossary, an SVG path in a box of 30 by 16, and the classes of the path.
+pub const DRAWINGS: &[(&str, &str, &str)] = &[
+    ("leader", CIRCLE, "full"),
+    ("follower", CIRCLE, "line"),
+    ("candidate", CIRCLE, "dots"),
+    ("crash", "M15 1a7 7 0 1 0 .1 0ZM12 5l6 6M18 5l-6 6", "dashes"),
+    ("timer", "M15 1a7 7 0 1 1 -7 7", "wide"),
+    ("link", "M2 8h26M13 12l4-8", "line"),
+    ("committed", BOX, "full"),
+    ("uncommitted", BOX, "dashes"),
+    ("writing", BOX, "dots"),
+    ("disk-only", BOX, "pale"),
+    ("applied", "M3 2h24v12h-24ZM6 11h18", "line"),
+    ("snapshot", "M1 4h28v8h-28Z", "pale"),
+    ("commit-index", "M15 1v14", "ok"),
+    ("match", "M15 4l5 8h-10Z", "full ink"),
+    ("next", "M15 4l5 8h-10Z", "line ink"),
+    ("repeat", "M11 6q0-3 4-3t4 3q0 2-8 7h8", "line ink"),
+    ("same", BOX, "full ok"),
+    ("differs", "M3 2h24v12h-24ZM11 6h8M11 10h8M18 4l-6 8", "line"),
+    ("down", "M3 2h24v12h-24ZM6 8h18", "dashes"),
+    ("counted", BOX, "full"),
+    ("uncounted", BOX, "line"),
+    ("missing", BOX, "dashes"),
+    ("coming", BOX, "dashes"),
+    ("overview", "M3 14v-4M7 14v-9M11 14v-5M16 2h12v12h-12Z", "line"),
+    ("branch", "M2 4h26M12 4v8h14", "line accent"),
+    ("lane", "M2 8h26", "thick"),
+    ("message", "M5 2l18 10M23 12l-6-1l3-4Z", "line"),
+    ("lost", "M4 2l11 6M11 4l8 8M19 4l-8 8", "line"),
+    ("stopped", "M4 2l11 6M12 12l6-9", "line"),
+    ("commit-mark", "M15 2l5 6l-5 6l-5-6Z", "full ok"),
+    ("operation", "M3 3h24v10h-24ZM22 9v4", "line accent"),
+    ("heartbeat-row", "M6 14v-4M10 14v-10M14 14v-4M18 14v-10", "line"),
+    ("election-mark", "M10 2l12 6l-12 6Z", "full ink"),
+    ("start", "M15 2v12", "line ink"),
+    ("appended", "M15 5v6", "line ink"),
+    ("flush", "M12 11h6", "line ink"),
+    ("term-row", "M2 5h26M14 12h14", "line"),
+    ("guarantee", "M2 8h26", "ok"),
+    ("more", "M15 4v8M11 8h8", "line ink"),
+];
