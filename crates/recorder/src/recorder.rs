@@ -7,6 +7,7 @@ mod deleted_runs;
 mod exports;
 mod gestures;
 mod lineage;
+mod missing_rule;
 mod opening;
 mod pending_instant;
 mod persisted_runs;
@@ -15,8 +16,11 @@ mod rewind_cost;
 pub(crate) mod rollback;
 mod run_tree;
 mod saved_runs;
+mod schedule;
 mod state_checks;
+mod tracks;
 mod view;
+mod with_and_without;
 
 pub use exports::FilePart;
 pub use rollback::FileCommand;
@@ -80,6 +84,9 @@ pub struct Recorder {
     /// The latest durations of each kind of work, in microseconds, oldest first.
     durations: BTreeMap<&'static str, VecDeque<u64>>,
     rollback: rollback::RollbackState,
+    violation_watch: ablation::ViolationWatch,
+    rule_search: Option<missing_rule::Search>,
+    twins: with_and_without::Twins,
     pending: pending_instant::Pending,
     opening: Option<opening::Opening>,
     /// The names and contents of further files to open, in order.
@@ -116,6 +123,9 @@ impl Recorder {
             checks: Vec::new(),
             durations: BTreeMap::new(),
             rollback: rollback::RollbackState::default(),
+            violation_watch: ablation::ViolationWatch::default(),
+            rule_search: None,
+            twins: with_and_without::Twins::default(),
             pending: pending_instant::Pending::default(),
             opening: None,
             files_to_open: VecDeque::new(),
@@ -185,6 +195,8 @@ impl Recorder {
         let more = self.continue_opening()
             | self.continue_export()
             | self.live_mut().work(steps_max)
+            | self.continue_twin()
+            | self.search_missing_rule()
             | self.replay_undone_run(steps_max)
             | self.work_on_persisted_runs();
         // While time runs, the page is updated regularly anyway. While it stands still, inputs from before the pause can still arrive.
@@ -243,7 +255,7 @@ impl Recorder {
                 self.view.panel_is_stale = true;
             }
             ToRecorder::Do(request) => self.carry_out(request),
-            ToRecorder::Act(act) => self.act(&act),
+            ToRecorder::Act(act) => self.watch_for_violation(|recorder| recorder.act(&act)),
             ToRecorder::OpenFile { name, bytes } => self.open_file(name, bytes),
             ToRecorder::OpenLink(link) => self.open_another_link(&link),
             ToRecorder::Ask { number, question } => self.answer_question(number, question),
@@ -286,6 +298,7 @@ impl Recorder {
         if self.view.run == LIVE {
             self.timeline.follow_time(now, self.rate);
         }
+        self.show_caused_violation(wall_ms);
         self.refresh_incomplete_instant(wall_ms);
         self.give_up_checks(wall_ms);
         let was_stale = std::mem::take(&mut self.view.is_stale);
@@ -311,9 +324,9 @@ impl Recorder {
                 self.view.panel_is_stale = true;
             }
             Request::Compare(run) => self.compare(run),
-            Request::WithAndWithout => self.compare(None),
+            Request::WithAndWithout => self.with_and_without(),
             Request::MarkRules(at, rules) => self.mark_rules(at, rules),
-            Request::Extend => self.extend(),
+            Request::Extend => self.watch_for_violation(Recorder::extend),
             Request::Ask(ConfirmableAction::GoLive) => self.ask_go_live(),
             Request::Confirm(ConfirmableAction::GoLive) => self.go_live(),
             Request::Ask(ConfirmableAction::UndoGoingBack) => self.ask_undo(),
@@ -327,6 +340,10 @@ impl Recorder {
             Request::OpenCluster(name) => self.open_cluster(name),
             // The Worker handles this: only it has access to files.
             Request::DeleteUnused { .. } => {}
+            Request::CancelOpening if self.opening.is_none() && self.twins.making.is_some() => {
+                self.twins.making = None;
+                self.view.panel_is_stale = true;
+            }
             Request::CancelOpening => self.cancel_opening(),
             Request::CancelExport => self.cancel_export(),
             Request::LookAt(None) => self.look(None),
@@ -358,6 +375,7 @@ impl Recorder {
     /// Checks the clients' answers in the live run, and saves branches and notes for the next visit if they have changed.
     pub fn judge(&mut self) {
         self.live_mut().judge();
+        self.show_live_violation();
         self.judgements += 1;
         if self.judgements == JUDGEMENTS_BEFORE_START {
             self.start_live_run();

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ftqueue::{Answer, Operation, QueueError};
 use netem::LinkSettings;
-use raft_core::{Duration, Instant, MEMBERS_MAX, NodeId};
+use raft_core::{Duration, Instant, MEMBERS_MAX, NodeId, Rule};
 use serde::{Deserialize, Serialize};
 use sim::chronicle::CheckedRun;
 use sim::{Outcome, Scenario, World};
@@ -58,6 +58,8 @@ pub(crate) struct Run {
     pub(crate) judged_elsewhere: Option<Verdict>,
     /// The scenario, if the run comes from a `.ftq` file of the simulator.
     pub(crate) scenario: Option<Scenario>,
+    /// The rules of which each would have prevented its violation, once the run was repeated to find them.
+    pub(crate) preventing: Option<Vec<Rule>>,
     faults: Faults,
     /// The memory limit, in bytes.
     bytes_max: usize,
@@ -200,6 +202,7 @@ impl Run {
             notes: BTreeMap::new(),
             judged_elsewhere: None,
             scenario: None,
+            preventing: None,
             faults: Faults::from(1),
             bytes_max,
         }
@@ -313,6 +316,10 @@ impl Run {
     /// Makes the timeline of this run continue from an instant of another run.
     pub(crate) fn continue_from(&mut self, before: &Run, at: Instant) {
         self.record = before.record.until(at);
+        self.chronicle
+            .tape
+            .ablations
+            .add(before.chronicle.tape.ablations.until(at));
         self.record.limit(self.bytes_max);
         self.faults = before.faults().continued(self.record.open_faults(), 0);
     }

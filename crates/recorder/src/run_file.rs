@@ -25,7 +25,7 @@ pub(crate) mod visit;
 use cluster::codec;
 use cluster::metered::{MeteredError, take_within};
 use cluster::node::Node;
-use raft_core::{Instant, MEMBERS_MAX, NodeId};
+use raft_core::{Instant, MEMBERS_MAX, NodeId, Rule};
 use serde::{Deserialize, Serialize};
 use trace::protocol::RunId;
 use trace::tape::{InFlightFrame, NodeSegment, Origin, TAPE_BYTES_MAX, TapeReader, TapeSegment};
@@ -71,11 +71,12 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 4: the revision of the core in the state of each node, and sessions with keys;
+/// - version 5: changes of the rules, the list of rules that were off, and simulated faults of disks and clients;
+/// - version 4: also the revision of the core in the state of each node, and sessions with keys;
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 5;
+const VERSION: u8 = 6;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
 const WITHOUT_COMPARISON: u8 = 2;
@@ -87,6 +88,8 @@ pub(crate) struct SavedRun {
     pub(crate) root: Root,
     /// The events of client calls in the first run, with the number of the client.
     pub(crate) client_events: Vec<(Instant, u16, ClientEvent)>,
+    /// The rules that were off in the first run or before it, each with its first such instant.
+    pub(crate) ablations: Vec<(Rule, Instant)>,
 }
 
 /// The first part of a file: everything except the node inputs and client calls of the first run.
@@ -161,6 +164,8 @@ pub(crate) enum Part {
     Pieces(NodeSegment),
     /// Events of client calls.
     ClientEvents(Vec<(Instant, u16, ClientEvent)>),
+    /// The rules that were off, each with its first such instant. That can be before the first input of the file.
+    Ablations(Vec<(Rule, Instant)>),
 }
 
 /// A file that passed all checks of the first pass.
@@ -204,6 +209,9 @@ pub(crate) async fn write_in_steps(saved: SavedRun, yielder: &Yielder, part: f64
     match saved.root {
         Root::Scenario(bytes) => frames.put(&Part::Scenario(bytes))?,
         Root::Pieces(mut reader) => {
+            if !saved.ablations.is_empty() {
+                frames.put(&Part::Ablations(saved.ablations))?;
+            }
             while let Some(segment) = reader.next() {
                 for segment in in_parts(segment) {
                     frames.put(&Part::Pieces(segment))?;
@@ -246,7 +254,7 @@ pub fn with_head(body: &[u8]) -> Vec<u8> {
     with_packed(&[&miniz_oxide::deflate::compress_to_vec(body, 1)])
 }
 
-/// Returns the checksum of a file. It depends on the version, because nothing else tells version 5 from version 4.
+/// Returns the checksum of a file. It depends on the version, because nothing else tells the versions from 4 on apart.
 fn checksum_of(version: u8, packed: &[impl AsRef<[u8]>]) -> [u8; 4] {
     let mut checksum = crc32fast::Hasher::new_with_initial(version.saturating_sub(WITHOUT_REVISION).into());
     packed.iter().for_each(|bytes| checksum.update(bytes.as_ref()));
@@ -428,6 +436,7 @@ impl Seen {
                 }
             }
             Part::ClientEvents(some) => self.calls += some.len(),
+            Part::Ablations(_) => {}
         }
         self.check_limits()
     }
@@ -499,6 +508,7 @@ mod tests {
             head: head(),
             root: Root::Pieces(pieces.into_iter().collect()),
             client_events: vec![CLIENT_EVENT],
+            ablations: Vec::new(),
         };
         task::run_to_completion(write_in_steps(saved, &Yielder::default(), 1.0)).unwrap()
     }
@@ -596,6 +606,14 @@ mod tests {
 
     #[test]
     fn files_of_earlier_formats_are_read() {
+        let today = file();
+        let content = packed(&today).unwrap().bytes;
+        for (version, initial) in [(5, 1), (4, 0)] {
+            let mut checksum = crc32fast::Hasher::new_with_initial(initial);
+            checksum.update(content);
+            let file = [&MAGIC[..], &[version, 0], &checksum.finalize().to_le_bytes(), content].concat();
+            assert_eq!(parts(&file), parts(&today));
+        }
         let mut before = postcard::to_allocvec(&head()).unwrap();
         for version in [WITHOUT_FRAMES, WITHOUT_COMPARISON] {
             assert_eq!(before.pop(), Some(NOTHING));

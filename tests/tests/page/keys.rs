@@ -7,7 +7,7 @@ use crate::time::{back_to_now, look, now_us, past, presses, says};
 
 /// Moves the focus to the panel *Cluster*.
 fn in_cluster(page: &Page) {
-    page.click(".cluster h2");
+    page.click(".cluster h2 > span");
 }
 
 /// Presses a key where the focus is. `fields` are the fields of its event, so it can come from the keyboard of any

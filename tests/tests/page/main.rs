@@ -31,6 +31,7 @@ mod promises;
 mod released;
 mod reload;
 mod room;
+mod rules;
 mod servers;
 mod site;
 mod steady;

@@ -5,6 +5,7 @@ use cluster::host::Storage;
 use leptos::prelude::*;
 
 use super::mode::ModePill;
+use super::rules::AblatedPill;
 use super::share::Share;
 use super::theme::ThemeButton;
 use super::verdict::VerdictPills;
@@ -37,6 +38,7 @@ pub(crate) fn Header() -> impl IntoView {
         </div>
         <ModePill />
         <div class="verdicts"><VerdictPills /></div>
+        <AblatedPill />
         <Circumstances />
         <Share />
         <button class="gear" on:click=act(|| dialog::open(dialog::SETTINGS))>"Settings"</button>

@@ -4,6 +4,7 @@ use leptos::html::Input;
 use leptos::prelude::*;
 
 use super::questions::ask_to_delete;
+use super::rules::MissingRule;
 use super::verdict::ViolationNotice;
 use super::widgets::{act, flag, text};
 use crate::control::app::{app, ask_a_person};
@@ -15,6 +16,7 @@ pub(crate) fn Notices() -> impl IntoView {
     let notices = app().signals.notices;
     view! {
         <ViolationNotice />
+        <MissingRule />
         <StorageNotice />
         <LinkToCopy />
             {move || notices.get().into_iter().map(|notice| view! {

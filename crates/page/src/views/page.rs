@@ -14,6 +14,7 @@ use super::promises::Promises;
 use super::questions::Questions;
 use super::queues::Queues;
 use super::ring::{Ring, RingFoot, StartAll};
+use super::rules::{RulesButton, RulesDialog};
 use super::runs::Runs;
 use super::settings::Settings;
 use super::share::FileToOpen;
@@ -36,7 +37,9 @@ pub(crate) fn mount() {
     }
     let places: [Place; 13] = [
         (".top", || view! { <Header /> }.into_any()),
-        (".cluster h2", || view! { <Partitions /><StartAll /> }.into_any()),
+        (".cluster h2", || {
+            view! { <Partitions /><StartAll /><RulesButton /> }.into_any()
+        }),
         (".ring-stage", || view! { <Lasso /><Ring /> }.into_any()),
         (".ring-foot", || view! { <RingFoot /> }.into_any()),
         (".middle", || view! { <Logs /><Queues /> }.into_any()),
@@ -48,7 +51,8 @@ pub(crate) fn mount() {
         (".places", || view! { <Places /> }.into_any()),
         ("main", || view! { <Splitters /> }.into_any()),
         ("#page", || {
-            view! { <Settings /><KeyHelp /><Promises /><MessageMenu /><Questions /><FileToOpen /> }.into_any()
+            view! { <Settings /><KeyHelp /><Promises /><RulesDialog /><MessageMenu /><Questions /><FileToOpen /> }
+                .into_any()
         }),
     ];
     for (selector, view) in places {

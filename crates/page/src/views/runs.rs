@@ -4,6 +4,7 @@ use leptos::prelude::*;
 use raft_core::Instant;
 use trace::protocol::{ConfirmableAction, LIVE, Request, RunSummary};
 
+use super::rules::WithAndWithout;
 use super::widgets::{self, RequestButton, act, flag, item, panel_flag, panel_list, panel_text, pressed, request};
 use crate::control::app::{App, app};
 use crate::state::panel::{self, Panel};
@@ -26,6 +27,7 @@ fn Row() -> impl IntoView {
         </div>
         <Clusters />
         <Branch />
+        <WithAndWithout />
         <span class="kept" role="note"
             title="How much of this run is stored, and how much memory this takes. When the memory is full, the oldest part is dropped. Branches, notes and opened runs are also saved in this browser, up to 16 MB, so a reload keeps them.">
             {panel_text(|panel| panel.retained.to_string())}
@@ -35,7 +37,7 @@ fn Row() -> impl IntoView {
 
 /// The button that shows a run.
 fn run(run: RunSummary) -> widgets::Item {
-    let id = run.id;
+    let (id, is_ablated) = (run.id, run.is_ablated);
     let title = match (run.branched_from, run.span) {
         (Some((_, at)), _) if !run.acts.is_empty() => {
             format!("branched at {:.3} s: {}", seconds(at), run.acts.join("; "))
@@ -51,11 +53,12 @@ fn run(run: RunSummary) -> widgets::Item {
     let branched_from = run.branched_from.map(|(_, at)| format!("from {:.1} s", seconds(at)));
     let name = panel::label(&run);
     let is_shown = move |panel: &Panel| panel.shown().is_some_and(|shown| shown.id == id);
-    item(format!("{} {name} {title}", id.0), move || {
+    item(format!("{} {name} {title} {is_ablated}", id.0), move || {
         view! {
             <button data-do=format!("show {}", id.0) title=title aria-pressed=panel_text(move |panel| pressed(is_shown(panel)))
                 on:click=request(move || Request::Show(id))>
                 {name} {branched_from.map(|text| view! { <small>{text}</small> })}
+                {is_ablated.then(|| view! { <small class="ablated">"ablated"</small> })}
             </button>
         }
     })

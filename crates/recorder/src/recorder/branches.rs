@@ -19,7 +19,7 @@ impl Recorder {
             self.record_manual_fault(&act);
             self.view.panel_is_stale = true;
         } else {
-            self.act(&act);
+            self.watch_for_violation(|recorder| recorder.act(&act));
         }
     }
 

@@ -7,6 +7,7 @@ use timeline::EventIndex;
 use trace::protocol::{Comparison, RunId, ShownNode};
 
 use super::Recorder;
+use super::with_and_without::guarantees;
 use crate::instant;
 use crate::run::Run;
 
@@ -62,7 +63,7 @@ impl Recorder {
             name: other.name.clone(),
             at,
             rows: rows.collect(),
-            outcome: self.outcome(other),
+            outcome: guarantees(self.run_shown(), other).or_else(|| self.outcome(other)),
         })
     }
 

@@ -11,9 +11,9 @@ use std::rc::Rc;
 
 use raft_core::{Instant, NodeId};
 use timeline::Svg;
-use trace::RunEvent;
 use trace::export::Format;
 use trace::protocol::{Answer, ExportKind, FromRecorder, RunId};
+use trace::{RunEvent, RunEventKind};
 
 use super::Recorder;
 use super::saved_runs::{file_name, test_of};
@@ -26,6 +26,8 @@ use crate::task::{Task, Yielder};
 /// How much of the run before the shown instant a link contains, in microseconds. The next value is tried if the link is too long with the one
 /// before.
 const LINK_US: [u64; 5] = [60_000_000, 8_000_000, 3_000_000, 1_000_000, 250_000];
+/// The number of the fault that labels the events of an ablated run. No real fault has it.
+const LABEL_FAULT: usize = u32::MAX as usize;
 /// The maximum number of exports in the queue.
 const QUEUE_MAX: usize = 16;
 /// How often a shorter part of a run is tried if the run does not fit into a file.
@@ -127,13 +129,20 @@ impl Recorder {
         if rests_on_its_root && self.has_lost_its_root(run) {
             return self.notify(LOST_ITS_ROOT.to_owned());
         }
-        let name = file_name(&run.name);
+        let name = run.labelled(&file_name(&run.name));
         let (id, title) = (run.id, title(product));
         let begins = self.story_begins(run);
         let exports = |format: Format, suffix: &str, mime: &'static str| {
             let events = self.events(run);
+            let label = run.ablation_label().map(|text| RunEventKind::FaultBegan {
+                fault: LABEL_FAULT,
+                text,
+            });
             let work = move |out: Written, yielder: Rc<Yielder>| async move {
                 let mut exporter = format.exporter(out);
+                if let Some(what) = label {
+                    exporter.write_event(&RunEvent { at: begins, what })?;
+                }
                 events
                     .replay(&yielder, |happening| exporter.write_event(happening))
                     .await?;
@@ -197,7 +206,10 @@ impl Recorder {
             events.replay(&yielder, write).await
         };
         let begins = self.story_begins(run);
-        let name = format!("{}.txt", beginning(&format!("node-{}-activity", node.0), begins));
+        let name = format!(
+            "{}.txt",
+            beginning(&run.labelled(&format!("node-{}-activity", node.0)), begins)
+        );
         let title = format!("the activity of {node}");
         self.start_export(Export::new(&title, file(name, "text/plain", begins), work));
     }
@@ -262,7 +274,7 @@ impl Recorder {
         };
         let begins = from.max(self.story_begins(run));
         let to = Target::File {
-            name: format!("{}.ftqr", beginning(&file_name(&run.name), begins)),
+            name: format!("{}.ftqr", beginning(&run.labelled(&file_name(&run.name)), begins)),
             mime: "application/octet-stream",
             begins,
             saves: Some((id, at, from, tries)),

@@ -3,12 +3,11 @@
 use cluster::host::{Fact, MessageId};
 use raft_core::{Instant, NodeId};
 use serde_json::json;
-use timeline::{Layout, Subject, Surface};
+use timeline::{Subject, Surface};
 use trace::RunEventKind;
 use trace::protocol::{FromRecorder, Gesture, LIVE, Tip, ViewRequest};
 
 use super::Recorder;
-use super::run_tree::lines;
 use crate::answers;
 use crate::timeline_control::TimelineAction;
 
@@ -159,31 +158,10 @@ impl Recorder {
 
     /// Paints the timeline as the page shows it.
     pub fn paint(&mut self, surface: &mut impl Surface) {
-        let end = self.end_of(self.run_shown());
-        let beside = self.view.compared.and_then(|run| self.runs.get(&run));
-        let beside = beside.map(|run| (run, self.end_of(run)));
-        self.timeline.scene.beside_px = beside.map_or(0.0, |(run, _)| Layout::beside_px(run.record.members()));
-        self.timeline.scene.tree = self.tree();
-        self.timeline.scene.unjudged_since = self.run_shown().chronicle.unjudged_since();
-        let record = &self.runs[&self.view.run].record;
-        let (scene, width, palette) = (&mut self.timeline.scene, self.timeline.size.0, &self.timeline.palette);
-        timeline::paint(surface, palette, record, scene, width, end);
-        timeline::paint_runs(
-            surface,
-            palette,
-            scene,
-            &lines(&self.runs, &scene.tree, self.now),
-            width,
-        );
-        if let Some((run, end)) = beside {
-            let outcome = self
-                .view
-                .comparison
-                .as_ref()
-                .and_then(|comparison| comparison.outcome.as_deref());
-            let title = format!("Compared with {} — {}", run.name, outcome.unwrap_or("another cluster"));
-            timeline::paint_beside(surface, palette, &run.record, scene, (width, end), &title);
-        }
+        let mut scene = std::mem::take(&mut self.timeline.scene);
+        scene.unjudged_since = self.run_shown().chronicle.unjudged_since();
+        self.paint_tracks(surface, &mut scene, self.timeline.size.0);
+        self.timeline.scene = scene;
         self.timeline.stale = false;
     }
 
@@ -223,7 +201,7 @@ impl Recorder {
         let moment = self.run_at(run, at).chronicle.tape.cluster_at(at);
         let found = moment.nodes.into_iter().find(|(id, _)| *id == node);
         if let Some(node) = found.and_then(|(_, node)| node) {
-            let name = format!("node-{}-state.json", node.view().id.0);
+            let name = run.labelled(&format!("node-{}-state", node.view().id.0)) + ".json";
             self.save_file(name, "application/json", answers::state(&node, moment.at));
         }
     }

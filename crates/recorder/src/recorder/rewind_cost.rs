@@ -20,7 +20,14 @@ impl Recorder {
         let text = if run.is_own {
             let logs = self.writes_in_logs(run, at);
             let lost = self.written_since(self.fork_point(run, at), |write| logs.get(&write).copied());
-            format!("Everything after {seconds:.3} s will be undone on all nodes{lost}")
+            let undone = format!("Everything after {seconds:.3} s will be undone on all nodes{lost}");
+            if run.rules_off(at).is_empty() {
+                undone
+            } else {
+                format!(
+                    "This run is ablated: your cluster will take over its rules, and any damage to its queues. {undone}"
+                )
+            }
         } else {
             format!(
                 "A second cluster with {} nodes will start beside your own, from {seconds:.3} s of {}. Your own cluster stays as it is, and \

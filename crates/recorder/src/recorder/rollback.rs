@@ -215,7 +215,7 @@ impl Recorder {
             None => Some(self.disk_at(run, *id, at)?.starts_as),
         };
         let down: Vec<Option<Node>> = moment.nodes.iter().map(down).collect();
-        let rules = self.rules_at(run, at);
+        let rules = self.rules_at(run, &moment);
         let resumed = |((id, node), last): (&(NodeId, Option<Node>), &Option<Node>)| Resumed {
             id: *id,
             runs: node.is_some(),
@@ -415,6 +415,7 @@ impl Recorder {
         self.runs.insert(before, ended);
         (self.view.run, self.view.at, self.view.compared) = (LIVE, None, None);
         self.refuse_checks("the cluster was rolled back in the meantime", |_| true);
+        (self.twins.making, self.rule_search) = (None, None);
         self.judgements = 0;
         self.rollback.clock_is_outdated = true;
         self.view.is_stale = true;

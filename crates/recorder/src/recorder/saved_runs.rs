@@ -10,7 +10,6 @@ use timeline::{Pen, Scene, Surface};
 use trace::protocol::{LIVE, RunId, Verdict};
 use trace::tape::TAPE_BYTES_MAX;
 
-use super::run_tree::lines;
 use super::{Recorder, cut};
 use crate::UNKNOWN_BUILD;
 use crate::run::Run;
@@ -115,6 +114,7 @@ impl Recorder {
                 frames: frames.collect(),
             },
             root: scenario.map_or_else(|| Root::Pieces(root.chronicle.tape.reader(from, until)), Root::Scenario),
+            ablations: root.chronicle.tape.ablations.until(until),
             client_events: root.client_events().filter(|(at, ..)| within.contains(at)).collect(),
         }
     }
@@ -124,7 +124,7 @@ impl Recorder {
         const USUAL: (f64, f64) = (1_200.0, 1.0);
         let (width, _, ratio) = self.timeline.size;
         let (width, ratio) = if width > 0.0 { (width, ratio) } else { USUAL };
-        (width, self.timeline.height(self.run_shown().record.members()), ratio)
+        (width, self.picture_height(), ratio)
     }
 
     /// Paints the timeline with a background, for a picture file. This does not change the timeline on the page.
@@ -139,15 +139,10 @@ impl Recorder {
         let is_past = run.id != LIVE || self.view.at.is_some();
         (scene.playhead, scene.chosen) = (is_past.then_some(at), self.timeline.scene.chosen.clone());
         surface.rectangle(Pen::new(&palette.panel), [0.0, 0.0, width, height]);
-        scene.tree = self.tree();
-        timeline::paint(surface, palette, &run.record, &mut scene, width, end);
-        timeline::paint_runs(
-            surface,
-            palette,
-            &scene,
-            &lines(&self.runs, &scene.tree, self.now),
-            width,
-        );
+        self.paint_tracks(surface, &mut scene, width);
+        if let Some(label) = run.ablation_label() {
+            surface.text(Pen::new(&palette.warn), &label, 10.0, height - 6.0);
+        }
     }
 }
 
@@ -174,6 +169,7 @@ pub(super) async fn rebuild_first_run(
             Part::Pieces(segment) => run
                 .replay_next(segment)
                 .map_err(|what| RunFileError::Wrong(what).in_file_of(&opened.build))?,
+            Part::Ablations(rules) => run.chronicle.tape.ablations.add(rules),
             Part::ClientEvents(some) => {
                 run.open();
                 for (at, client, event) in some {

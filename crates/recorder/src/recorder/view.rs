@@ -3,7 +3,7 @@
 //! Each of these parts is sent only when it has changed.
 
 use cluster::host::Arriving;
-use raft_core::{Instant, NodeId};
+use raft_core::{Instant, NodeId, Rules};
 use trace::UserAction;
 use trace::protocol::{
     Clusters, Comparison, FromRecorder, LIVE, OnTheWay, Retained, RunId, RunSummary, Shown, ShownNode, Verdict,
@@ -28,6 +28,8 @@ pub(super) struct View {
     /// The nodes that were shown before, to list what has changed since.
     pub(super) previous: Option<(RunId, Vec<ShownNode>)>,
     pub(super) comparison: Option<Comparison>,
+    /// The rules of Raft at the shown instant, if that is past.
+    pub(super) rules: Rules,
     /// Whether the page has to get the shown instant again.
     pub(super) is_stale: bool,
     /// Whether one of `parts` may have changed.
@@ -64,17 +66,19 @@ impl Recorder {
     }
 
     fn parts(&self, view: FromRecorder) -> Vec<FromRecorder> {
+        let twin = self.twins.making.as_ref().map(|(_, task)| task.progress());
         vec![
             FromRecorder::Runs(self.runs.values().map(|run| self.summary(run)).collect()),
             FromRecorder::Retained(self.retained()),
             FromRecorder::Verdict(self.verdict()),
+            FromRecorder::Ablation(self.ablation()),
             FromRecorder::Comparison(self.view.comparison.clone()),
             FromRecorder::OnTheWay(self.on_the_way()),
             FromRecorder::Changed(self.changed()),
             FromRecorder::Confirmation(self.rollback.confirmation.clone()),
             FromRecorder::CanUndoGoingBack(self.rollback.epochs.previous.is_some()),
             FromRecorder::Deleted(self.deleted_last()),
-            FromRecorder::Opening(self.opening.as_ref().map(|opening| opening.task.progress())),
+            FromRecorder::Opening(self.opening.as_ref().map(|opening| opening.task.progress()).or(twin)),
             FromRecorder::Exporting(self.exports.queue.front().map(|export| export.task.progress())),
             FromRecorder::Clusters(Clusters {
                 open: self.is_beside().map(str::to_owned),
@@ -186,7 +190,7 @@ impl Recorder {
             bytes: if is_live { 0 } else { run.bytes() as u64 },
             notes: run.notes.iter().map(|(at, note)| (*at, note.clone())).collect(),
             is_shown: run.id == self.view.run,
-            is_ablated: !run.chronicle.tape.ablations.until(Instant::NEVER).is_empty(),
+            is_ablated: run.is_ablated(),
         }
     }
 
@@ -235,6 +239,7 @@ impl Recorder {
                 previous.map(|(_, nodes)| nodes.as_slice()),
             ),
         };
+        self.view.rules = self.rules_at(run, &moment);
         self.view.comparison = self.comparison(at, &shown.nodes);
         self.timeline.show(Some(at), end);
         // An incomplete instant is shown again. It must not become the previous one of itself.

@@ -18,5 +18,6 @@ mod readers;
 mod recorder;
 mod released;
 mod retention;
+mod rules;
 mod run_files;
 mod server_run;

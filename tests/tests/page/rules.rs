@@ -1,0 +1,34 @@
+//! Rules of Raft that a person switches off.
+
+use tests::{drive, eventually};
+
+use crate::time::past;
+
+#[test]
+fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule() {
+    drive("?nodes=3", |page| {
+        let says = |selector: &str, text: &str| {
+            let script = format!(
+                "return [...document.querySelectorAll('{selector}')].some(it => it.textContent.includes('{text}'))"
+            );
+            eventually(60.0, text, || (page.eval(&script) == true).then_some(()));
+        };
+        page.leader_within(30.0);
+        says(".verdicts", "safe");
+        page.click("[data-do=rules]");
+        says(".rules-list", "wait for the flush");
+        page.click(".rules-list [name=wait_for_fsync]");
+        page.click("[data-do=apply-rules]");
+        says(".runs", "ablated");
+        assert_eq!(page.text(".top > .ablated"), "ablated");
+
+        page.submit("create_queue 7");
+        says(".missing-rule", "The rule “wait for the flush”");
+        eventually(30.0, "the instant of the violation", || {
+            (!past(page).is_null()).then_some(())
+        });
+
+        page.click(".missing-rule button");
+        says(".comparison", "the lower run keeps all guarantees");
+    });
+}
