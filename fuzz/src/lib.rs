@@ -13,6 +13,7 @@ use cluster::codec;
 use cluster::host::{FromNode, ToNode};
 use cluster::wal::{self, Identity};
 use ftqueue::Operation;
+use lessons::Lesson;
 use raft_core::{MEMBERS_MAX, NodeId};
 use recorder::ReplayedRun;
 use server::api::body::{self, NewItems, NewQueue};
@@ -32,7 +33,7 @@ pub const IDENTITY: Identity = Identity {
 pub type Target = (&'static str, fn(&[u8]));
 
 /// All fuzz targets. Each has a program in `targets/` and a corpus file in `corpus/`, both with its name.
-pub const TARGETS: [Target; 8] = [
+pub const TARGETS: [Target; 9] = [
     ("frame", frame),
     ("kept", kept),
     ("wal", wal_file),
@@ -41,6 +42,7 @@ pub const TARGETS: [Target; 8] = [
     ("greeting", greeting),
     ("cluster-file", cluster_file),
     ("http-body", http_body),
+    ("lesson", lesson),
 ];
 
 /// Decodes a frame from a peer, a page or a Worker. An accepted frame must be written again with the same meaning.
@@ -193,5 +195,22 @@ pub fn http_body(bytes: &[u8]) {
     if let Ok(NewQueue { label }) = body::parse(bytes) {
         let again = format!("{{\"label\":{}}}", label.0);
         assert_eq!(body::parse(again.as_bytes()).map(|NewQueue { label }| label), Ok(label));
+    }
+}
+
+/// Reads a lesson file, and its translation if one follows a line "and". It must have a title and a step, or be refused
+/// with a reason and the number of a line.
+pub fn lesson(bytes: &[u8]) {
+    let text = lessons::text_of(bytes);
+    let read = match text.split_once("\nand\n") {
+        Some((original, translation)) => Lesson::read(original, Some(translation)),
+        None => Lesson::read(&text, None),
+    };
+    match read {
+        Ok(lesson) => assert!(!lesson.about.title.is_empty() && !lesson.steps.is_empty()),
+        Err(error) => {
+            let lines = 1..=text.split(['\n', '\r']).count();
+            assert!(lines.contains(&error.line) && error.why.len() > 15, "{error}");
+        }
     }
 }

@@ -62,7 +62,7 @@ fn plant_seeds() {
 }
 
 /// Returns valid bytes of each kind, from scenarios and their seeds.
-fn seeds() -> [(&'static str, Vec<Vec<u8>>); 8] {
+fn seeds() -> [(&'static str, Vec<Vec<u8>>); 9] {
     let lines = [
         "create_queue 7",
         "get_qid 7",
@@ -79,6 +79,14 @@ fn seeds() -> [(&'static str, Vec<Vec<u8>>); 8] {
         "{\"items\": [42]}",
         "{\"items\": [4, -5, 6e3, 9223372036854775807]}",
         "{\"items\": []}",
+    ];
+    let lessons = [
+        "title: T\nnodes: 3\nwithout: persist_vote\nstep: S\ndo: start all\nwait: a node leads for 50 ms",
+        "title: T\nstep: S\nname: x = a follower that lags\nask: {x}?\nanswer: x\nbecause: {guess}",
+        "title: T\nstep: S\nask: Q\nright: A\nif: push 1 42 is on two disks\nwrong: B\nif: not all run",
+        "title: T\nkind: challenge\nstep: S\ntask: T\nallow: start\ngoal: G\nif: all run\nsolution: S\ndo: start all",
+        "title: T\nrun: abc\nstep: S\nafter: 2.5 s\nmark: here\nlight: logs",
+        "title: T\nstep: S\nsay: {the term}\nand\ntitle: Ü\nstep: S\nsay: {{\n  {queue 1}",
     ];
     let scenarios: Vec<Scenario> = (0..6)
         .map(|seed| {
@@ -104,6 +112,7 @@ fn seeds() -> [(&'static str, Vec<Vec<u8>>); 8] {
         ("greeting", greetings()),
         ("cluster-file", cluster_files()),
         ("http-body", bodies.map(|body| body.as_bytes().to_vec()).to_vec()),
+        ("lesson", lessons.map(|text| text.as_bytes().to_vec()).to_vec()),
     ]
 }
 

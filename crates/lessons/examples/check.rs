@@ -9,6 +9,10 @@ use raft_core::Instant;
 
 fn main() -> ExitCode {
     let (flags, paths): (Vec<String>, Vec<String>) = std::env::args().skip(1).partition(|it| it == "--show");
+    if paths.is_empty() {
+        eprintln!("usage: cargo run -p lessons --example check -- [--show] FILE…");
+        return ExitCode::FAILURE;
+    }
     let mut code = ExitCode::SUCCESS;
     for path in paths {
         match check_file(&path, !flags.is_empty()) {

@@ -20,6 +20,12 @@ const JUDGED_FOR: Duration = Duration::from_millis(2_000);
 /// # Errors
 /// The run contradicts a line, a solution does not solve its task, or a task solves itself.
 pub fn check(lesson: &Lesson, seed: u64) -> Result<Played, LessonError> {
+    if lesson.run.is_some() {
+        return Err(LessonError::at(
+            1,
+            "this lesson follows a recorded run: open it on the page to check it",
+        ));
+    }
     let mut stage = Simulation::new(&Setup { seed, ..lesson.setup });
     let played = play(lesson, &mut stage)?;
     let has_wiped = stage
@@ -59,6 +65,9 @@ pub fn model_solution(lesson: &Lesson, step: &Step, seed: u64) -> Result<(TimedA
 
 fn check_task(lesson: &Lesson, step: &Step, task: &Task, seed: u64) -> Result<(), LessonError> {
     let wrong = |why: &str| Err(LessonError::at(task.text.line, why));
+    if task.solution.is_none() {
+        return wrong("a task needs a line “solution:” to be checked");
+    }
     let (actions, until) = model_solution(lesson, step, seed)?;
     if !actions.iter().all(|(_, action)| task.allows(action)) {
         return wrong("the solution has an action that the learner cannot use");

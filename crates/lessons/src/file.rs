@@ -44,6 +44,7 @@ impl Lesson {
         if let Some(translation) = translation {
             lines::translate(&mut lines, translation)?;
         }
+        lines::limit_script(&lines)?;
         let mut reader = Reader {
             lines: lines.into_iter().peekable(),
             number: 1,

@@ -6,6 +6,8 @@ use std::fmt;
 pub const FILE_BYTES_MAX: usize = 256 * 1024;
 /// The most lines with a key.
 const LINES_MAX: usize = 2_000;
+/// The most words in script lines and between braces. It bounds the time to parse them.
+const SCRIPT_WORDS_MAX: usize = 10_000;
 
 /// The keys whose text a learner reads. A translation has only these.
 const TEXT_KEYS: [&str; 11] = [
@@ -106,7 +108,10 @@ pub(crate) fn split(text: &str) -> Result<Vec<Line>, LessonError> {
         });
         match (keyed, lines.last_mut()) {
             (Some((key, text)), _) => lines.push(Line { number, key, text }),
-            (None, Some(last)) if whole.starts_with(char::is_whitespace) => last.text.extend([" ", line]),
+            (None, Some(last)) if whole.starts_with(char::is_whitespace) => {
+                let gap = if last.text.is_empty() { "" } else { " " };
+                last.text.extend([gap, line]);
+            }
             (None, _) => {
                 let why = "a line must begin with a key, such as “title:”, “step:”, “do:”, “wait:” or “say:”, or be indented to continue the line before";
                 return Err(LessonError::at(number, why));
@@ -117,6 +122,27 @@ pub(crate) fn split(text: &str) -> Result<Vec<Line>, LessonError> {
         }
     }
     Ok(lines)
+}
+
+/// Refuses lines that would take too long to parse.
+pub(crate) fn limit_script(lines: &[Line]) -> Result<(), LessonError> {
+    let words_in = |text: &str| text.replace(',', " , ").split_whitespace().count();
+    let mut words = 0;
+    for line in lines.iter().filter(|line| line.key != "run") {
+        words += if TEXT_KEYS.contains(&line.key) {
+            let braces = line.text.split('{').skip(1).filter_map(|rest| rest.split_once('}'));
+            braces.map(|(inside, _)| words_in(inside)).sum()
+        } else {
+            words_in(&line.text)
+        };
+        if words > SCRIPT_WORDS_MAX {
+            return Err(LessonError::at(
+                line.number,
+                "the script and the braces have more than 10,000 words",
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Replaces each text that a learner reads by the next line of the translation.

@@ -191,8 +191,13 @@ impl<'a> Player<'a> {
         let (from, mut holding) = (self.stage.now(), Holding::default());
         while !holding.is_met(condition, &self.stage.moment(), &self.names) {
             if !self.stage.advance(until) {
+                let end = if self.stage.now() < until {
+                    ", where the run ends or reaches a limit"
+                } else {
+                    ""
+                };
                 return Err(format!(
-                    "“{}” does not hold between {from} and {}",
+                    "“{}” does not hold between {from} and {}{end}",
                     condition.text,
                     self.stage.now()
                 ));

@@ -182,6 +182,10 @@ impl Parser<'_> {
         }
         let phrase = self.simple(part, &self.words[from..to]).or_else(|| {
             part.forms().iter().find_map(|(pattern, meaning)| {
+                // Only here does the plural mean something else: each node that leads.
+                if *pattern == "the leader" && self.words[from..to] == ["the", "leaders"] {
+                    return None;
+                }
                 let parts = self.fit(pattern, from, to)?;
                 Some(Phrase::Form(*meaning, parts.into_iter().rev().collect()))
             })

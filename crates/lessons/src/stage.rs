@@ -20,6 +20,8 @@ const LOOK_EVERY: Duration = Duration::from_millis(20);
 const LAST_INSTANT: Instant = Instant(120_000_000);
 const EVENTS_MAX: u64 = 150_000;
 const ACTIONS_MAX: usize = 2_000;
+/// The most entries of all logs, summed over all instants. Conditions and checks take longer when the logs are long.
+const ENTRIES_SEEN_MAX: u64 = 20_000_000;
 
 /// Actions with their instants, in order.
 pub type TimedActions = Vec<(Instant, UserAction)>;
@@ -96,6 +98,7 @@ pub struct Simulation {
     disks: BTreeMap<NodeId, Node>,
     past: Past,
     judged_at: Instant,
+    entries_seen: u64,
     actions: TimedActions,
 }
 
@@ -115,6 +118,7 @@ impl Simulation {
             disks: BTreeMap::new(),
             past: Past::default(),
             judged_at: Instant(0),
+            entries_seen: 0,
             actions: Vec::new(),
         };
         simulation.finish_instant(Instant(0));
@@ -179,9 +183,10 @@ impl Stage for Simulation {
 
     fn advance(&mut self, until: Instant) -> bool {
         let until = until.min(self.now() + LOOK_EVERY).min(LAST_INSTANT);
-        if until <= self.now() || self.world.events() >= EVENTS_MAX {
+        if until <= self.now() || self.world.events() >= EVENTS_MAX || self.entries_seen >= ENTRIES_SEEN_MAX {
             return false;
         }
+        self.entries_seen += self.world.nodes().map(|node| node.view().last_index().0).sum::<u64>();
         let has_event = self.world.step(until).expect(OWN_RUN);
         self.finish_instant(if has_event { self.now() } else { until });
         true

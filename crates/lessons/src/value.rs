@@ -9,6 +9,9 @@ use trace::UserAction;
 
 use crate::moment::{Counted, Member, Moment};
 
+/// The most items of a queue in a caption. Without a limit, a small file could fill the memory with captions.
+const ITEMS_SHOWN_MAX: usize = 40;
+
 /// The meaning of a phrase.
 #[derive(Clone, Debug)]
 pub(crate) enum Value {
@@ -144,7 +147,12 @@ impl Value {
     pub(crate) fn text(&self, moment: &Moment) -> Option<String> {
         let numbers: Vec<String> = match self {
             Value::Nodes(nodes) => nodes.iter().map(|node| node.0.to_string()).collect(),
-            Value::Numbers(numbers) => numbers.iter().map(i64::to_string).collect(),
+            Value::Numbers(numbers) => {
+                let shown = numbers.iter().take(ITEMS_SHOWN_MAX).map(i64::to_string);
+                shown
+                    .chain((numbers.len() > ITEMS_SHOWN_MAX).then(|| "…".to_owned()))
+                    .collect()
+            }
             Value::Number(number) => vec![number.to_string()],
             Value::Entry(entry) => vec![entry.index(moment)?.to_string()],
             _ => return None,

@@ -8,7 +8,7 @@ use crate::tools;
 use site::workspace::{Workspace, run};
 
 /// The fuzz targets. Each is a program of the package `fuzz`.
-pub const FUZZ_TARGETS: [&str; 8] = [
+pub const FUZZ_TARGETS: [&str; 9] = [
     "frame",
     "kept",
     "wal",
@@ -17,6 +17,7 @@ pub const FUZZ_TARGETS: [&str; 8] = [
     "greeting",
     "cluster-file",
     "http-body",
+    "lesson",
 ];
 /// The crates that `cargo xtask mutants` changes.
 const MUTATED: [&str; 2] = ["raft-core", "ftqueue"];

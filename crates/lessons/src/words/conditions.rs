@@ -1,7 +1,7 @@
 //! Sentences that are true or false at an instant.
 
-use ftqueue::Operation;
-use raft_core::{LogIndex, Role};
+use ftqueue::{Command, Operation};
+use raft_core::{LogIndex, Payload, Role};
 
 use super::Form;
 use super::things::calls;
@@ -118,9 +118,20 @@ fn has_lost(moment: &Moment, counts: fn(&ftqueue::Write) -> bool) -> Option<bool
     let leader = moment.working_leader()?;
     // A snapshot does not say which writes it contains.
     let view = leader.view().filter(|view| view.snapshot.is_none())?;
+    // The log has the writes nearly in the order of their calls, so each search begins where the last one ended.
+    let mut last = 0_usize;
+    let mut is_in_log = |write: &ftqueue::Write| {
+        let mut places = (0..view.log.len()).flat_map(|distance| [last + distance, last.saturating_sub(distance)]);
+        let found = places.find(|place| {
+            let payload = view.log.get(*place).map(|entry| &entry.payload);
+            matches!(payload, Some(Payload::Command(Command::Write { write: logged, .. })) if logged == write)
+        });
+        last = found.unwrap_or(last);
+        found.is_some()
+    };
     let is_lost = |call: &Call| {
         matches!(&call.operation, Operation::Write(write)
-            if has_succeeded(call) && counts(write) && WhichEntry::With(write.clone()).places(leader).is_empty())
+            if has_succeeded(call) && counts(write) && !is_in_log(write))
     };
     Some(leader.term_at(view.commit_index)? == view.term && moment.past.calls.iter().any(is_lost))
 }

@@ -14,7 +14,8 @@ pub(super) const NODES: &[Form] = &[
         some(v[0].numbers()?.iter().map(member).collect::<Option<_>>()?)
     }),
     ("all except NODES", |m, v| {
-        those(m, |one| Some(!v[0].nodes().contains(&one.id)))
+        let all = m.members.iter().map(|one| one.id);
+        some(all.filter(|id| !v[0].nodes().contains(id)).collect())
     }),
     ("all KIND", |_, v| some(v[0].nodes().to_vec())),
     ("the KIND", |_, v| some(v[0].nodes().to_vec())),

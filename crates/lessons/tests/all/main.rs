@@ -1,0 +1,9 @@
+//! The integration tests of this crate, in one program, because each further program would be compiled and linked with
+//! all dependencies.
+
+mod any_input;
+mod files;
+mod gallery;
+mod manual;
+mod meanings;
+mod mistakes;
