@@ -8,6 +8,7 @@ mod cluster_names;
 mod event_stream;
 mod instant;
 mod packed_log;
+mod paper;
 mod recorder;
 mod run;
 mod run_file;

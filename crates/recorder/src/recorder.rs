@@ -4,11 +4,13 @@ mod ablation;
 mod branches;
 mod comparison;
 mod deleted_runs;
+mod elections;
 mod exports;
 mod gestures;
 mod lineage;
 mod missing_rule;
 mod opening;
+mod paper_tab;
 mod pending_instant;
 mod persisted_runs;
 mod retention;
@@ -88,6 +90,8 @@ pub struct Recorder {
     rule_search: Option<missing_rule::Search>,
     twins: with_and_without::Twins,
     pending: pending_instant::Pending,
+    paper: paper_tab::PaperTab,
+    election: elections::Explained,
     opening: Option<opening::Opening>,
     /// The names and contents of further files to open, in order.
     files_to_open: VecDeque<(String, Vec<u8>)>,
@@ -127,6 +131,8 @@ impl Recorder {
             rule_search: None,
             twins: with_and_without::Twins::default(),
             pending: pending_instant::Pending::default(),
+            paper: paper_tab::PaperTab::default(),
+            election: elections::Explained::default(),
             opening: None,
             files_to_open: VecDeque::new(),
             exports: exports::Exports::default(),
@@ -197,6 +203,7 @@ impl Recorder {
             | self.live_mut().work(steps_max)
             | self.continue_twin()
             | self.search_missing_rule()
+            | self.read_for_paper()
             | self.replay_undone_run(steps_max)
             | self.work_on_persisted_runs();
         // While time runs, the page is updated regularly anyway. While it stands still, inputs from before the pause can still arrive.
@@ -311,6 +318,8 @@ impl Recorder {
             self.announce_view();
         }
         self.send_panel(was_stale);
+        self.send_paper(wall_ms, was_stale);
+        self.send_election();
         self.run_deferred();
     }
 
@@ -352,6 +361,8 @@ impl Recorder {
                 None => self.look(Some(at)),
             },
             Request::Step { later } => self.step(later),
+            Request::Paper(request) => self.handle_paper_request(request),
+            Request::ExplainElection(leader) => self.election = elections::Explained::of(leader),
             Request::Rename(name) => self.name(self.view.run, &name),
             Request::Note(text) => self.note(&text),
             Request::Export(product) => self.export(product),

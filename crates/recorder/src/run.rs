@@ -5,6 +5,7 @@
 //! world, too, which has its own checkers.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use ftqueue::{Answer, Operation, QueueError};
 use netem::LinkSettings;
@@ -40,6 +41,8 @@ const LIVES_UNDER_WAY_MAX: usize = 4 * MEMBERS_MAX;
 /// A run with its timeline, its notes and everything that it is rebuilt from.
 pub(crate) struct Run {
     pub(crate) id: RunId,
+    /// Tells runs apart by its address. A rollback or a rebuilt branch gives the same `id` to another run.
+    pub(crate) identity: Rc<()>,
     pub(crate) name: String,
     /// Whether it belongs to the history of the page's own cluster, or continues from it. Runs from files and links do not.
     pub(crate) is_own: bool,
@@ -192,6 +195,7 @@ impl Run {
         record.limit(bytes_max);
         Run {
             id,
+            identity: Rc::default(),
             name,
             is_own: false,
             branched_from: None,
@@ -518,7 +522,7 @@ impl Run {
     }
 
     /// Returns a replay of the tape between two instants.
-    fn tape_replay(&self, from: Instant, until: Instant) -> Source {
+    pub(crate) fn tape_replay(&self, from: Instant, until: Instant) -> Source {
         let members: Vec<NodeId> = self.chronicle.tape.members().collect();
         let off_tape = self.off_tape.iter().filter(|(at, _)| (from..=until).contains(at));
         let off_tape = off_tape.filter_map(|(at, what)| Some(RunEvent { at, what: what.what()? }));

@@ -68,7 +68,7 @@ impl Default for Palette {
             ok: "#0a7d4f".into(),
             warn: "#8a5200".into(),
             bad: "#c41e3a".into(),
-            terms: ["#0072b2", "#a86400", "#00795b", "#9a3f83", "#6a5acd"].map(String::from),
+            terms: ["#0072b2", "#8f5500", "#00795b", "#9a3f83", "#6a5acd"].map(String::from),
         }
     }
 }

@@ -4,6 +4,7 @@
 //! Both directions are bytes of [`cluster::codec`]. A port, canvas or file is transferred with its message.
 
 mod learn;
+mod paper;
 mod request;
 mod runs;
 mod timeline;
@@ -15,6 +16,7 @@ use raft_core::{Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
 pub use self::learn::*;
+pub use self::paper::{ElectionAccount, Lighting, LineUse, PaperRequest, PaperView};
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};
 pub use self::runs::*;
 pub use self::timeline::{AxisMode, COLOURS, Gesture, Kinds, TimelineView, Tip, ViewRequest};
@@ -220,6 +222,10 @@ pub enum FromRecorder {
         /// The members that must not start yet.
         down: Vec<NodeId>,
     },
+    /// The lines of the paper at the shown instant.
+    Paper(PaperView),
+    /// Why the other nodes did not win an election.
+    Election(ElectionAccount),
 }
 
 /// How a member continues after a rollback.

@@ -24,6 +24,7 @@ mod looks;
 mod losses;
 mod messages;
 mod opening;
+mod paper;
 mod pictures;
 mod policy;
 mod processes;

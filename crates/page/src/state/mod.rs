@@ -15,6 +15,7 @@ pub mod latencies;
 pub mod lateness;
 pub mod legend;
 pub mod panel;
+pub mod paper;
 pub mod results;
 pub mod rules;
 pub mod selection;

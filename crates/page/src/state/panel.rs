@@ -3,8 +3,8 @@
 use cluster::host::Arriving;
 use raft_core::Instant;
 use trace::protocol::{
-    Ablation, Clusters, Comparison, Confirmation, FromRecorder, LIVE, OnTheWay, Progress, Retained, RunSummary,
-    TimelineView, Tip, Verdict,
+    Ablation, Clusters, Comparison, Confirmation, ElectionAccount, FromRecorder, LIVE, OnTheWay, PaperView, Progress,
+    Retained, RunSummary, TimelineView, Tip, Verdict,
 };
 
 use super::flights::Flights;
@@ -28,6 +28,10 @@ pub struct Panel {
     pub on_the_way: Option<OnTheWay>,
     /// What changed since the instant that was shown before.
     pub changed: Vec<String>,
+    /// The lines of the paper at the shown instant, once their tab was open.
+    pub paper: Option<PaperView>,
+    /// The election that the inspector asked about last.
+    pub election: Option<ElectionAccount>,
     /// The question that the recorder asks before an action.
     pub confirmation: Option<Confirmation>,
     /// Whether the last rollback can be undone.
@@ -74,6 +78,8 @@ impl Panel {
             FromRecorder::Comparison(comparison) => self.comparison = comparison,
             FromRecorder::OnTheWay(on_the_way) => self.on_the_way = on_the_way,
             FromRecorder::Changed(changed) => self.changed = changed,
+            FromRecorder::Paper(paper) => self.paper = Some(paper),
+            FromRecorder::Election(election) => self.election = Some(election),
             FromRecorder::Confirmation(confirmation) => self.confirmation = confirmation,
             FromRecorder::CanUndoGoingBack(can_undo) => self.can_undo = can_undo,
             FromRecorder::Deleted(deleted) => self.deleted = deleted,

@@ -36,4 +36,6 @@ pub enum SideTab {
     Console,
     /// The selection in detail.
     Inspector,
+    /// The rules of the Raft paper, and where the run used them.
+    Paper,
 }

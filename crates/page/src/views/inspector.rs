@@ -3,6 +3,7 @@
 use cluster::host::{Recovery, Status, Storage};
 use leptos::prelude::*;
 use raft_core::{Instant, LogIndex, NodeId, Progress, Role};
+use trace::protocol::Request;
 
 use super::instant::InstantPanel;
 use super::widgets::{act, text};
@@ -24,6 +25,10 @@ struct Shown {
     is_up: bool,
     /// The votes for it.
     votes: Vec<Vote>,
+    /// The node, if it is a leader.
+    winner: Option<NodeId>,
+    /// For each other node, the sentences that say why it did not win.
+    losers: Vec<Vec<String>>,
     /// What it knows about its followers, if it is the leader.
     followers: Vec<Progress>,
     recovery: Option<String>,
@@ -58,6 +63,14 @@ pub(crate) fn Inspector() -> impl IntoView {
                 ..Shown::default()
             },
         }
+    });
+    Effect::new(move |before: Option<Option<NodeId>>| {
+        let is_open = app().signals.side_tab.get() == SideTab::Inspector;
+        let winner = shown.with(|shown| shown.winner).filter(|_| is_open);
+        if winner != before.flatten() {
+            app().request(Request::ExplainElection(winner));
+        }
+        winner
     });
     view! {
         <div class="head">
@@ -102,6 +115,11 @@ impl Shown {
         };
         let status = node.status.as_ref();
         let leads = status.filter(|status| status.role == Role::Leader);
+        let panel = app.panel.borrow();
+        let election = panel
+            .election
+            .as_ref()
+            .filter(|election| (election.winner, election.term) == (id, node.term()));
         Shown {
             failure: match &node.power {
                 RunState::Failed(why) => Some(why.clone()),
@@ -110,6 +128,12 @@ impl Shown {
             halves: status.map(|status| (durable(status, node), volatile(node, status, now))),
             is_up: node.is_up(),
             votes: votes(&cluster, id),
+            winner: leads.map(|_| id),
+            losers: leads
+                .and(election)
+                .filter(|_| node.is_up())
+                .map(|election| election.losers.clone())
+                .unwrap_or_default(),
             followers: leads.map(|status| status.progress.clone()).unwrap_or_default(),
             recovery: node.recovery.as_ref().map(recovered),
             lines: Vec::new(),
@@ -218,6 +242,7 @@ fn body(shown: Shown) -> impl IntoView {
             </div>
         })}
         {(!shown.votes.is_empty()).then(|| election(shown.votes))}
+        {(!shown.losers.is_empty()).then(|| losers(shown.losers))}
         {(!shown.followers.is_empty()).then(|| view! {
             <h3>"Followers " <small>"as the leader knows them (figure 2)"</small></h3>
             <table>
@@ -250,5 +275,15 @@ fn election(votes: Vec<Vote>) -> impl IntoView {
                 </tr>
             }).collect_view()}
         </table>
+    }
+}
+
+/// A paragraph for each node that did not win the election.
+fn losers(losers: Vec<Vec<String>>) -> impl IntoView {
+    let sentence = |sentence: String| view! { <span>{sentence}</span>" " };
+    let loser = |sentences: Vec<String>| view! { <p>{sentences.into_iter().map(sentence).collect_view()}</p> };
+    view! {
+        <h3>"Why the others did not win"</h3>
+        <div class="losers">{losers.into_iter().map(loser).collect_view()}</div>
     }
 }

@@ -32,6 +32,7 @@ pub(crate) mod mode;
 pub(crate) mod node_menu;
 pub(crate) mod notices;
 pub(crate) mod page;
+pub(crate) mod paper;
 pub(crate) mod places;
 pub(crate) mod promises;
 pub(crate) mod questions;

@@ -1,4 +1,4 @@
-//! The panel on the right: notices and questions at the top, and below them the console or the inspector.
+//! The panel on the right: notices and questions at the top, and below them one of its tabs.
 
 use leptos::prelude::*;
 use web_sys::KeyboardEvent;
@@ -7,13 +7,14 @@ use super::confirmations::Offers;
 use super::console::Console;
 use super::inspector::Inspector;
 use super::notices::Notices;
+use super::paper::Paper;
 use super::widgets::{self, Flag, act, flag, text};
 use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::state::selection::SideTab;
 
 /// The tabs: each with its name, the id of its panel, and the selector of its button.
-const TABS: [(SideTab, &str, &str, &str); 2] = [
+const TABS: &[(SideTab, &str, &str, &str)] = &[
     (SideTab::Console, "Console", "console", "[aria-controls=console]"),
     (
         SideTab::Inspector,
@@ -21,6 +22,7 @@ const TABS: [(SideTab, &str, &str, &str); 2] = [
         "inspector",
         "[aria-controls=inspector]",
     ),
+    (SideTab::Paper, "Paper", "paper", "[aria-controls=paper]"),
 ];
 
 /// Shows a tab and moves the focus to its button.
@@ -38,10 +40,14 @@ pub(crate) fn Side() -> impl IntoView {
     let tabs = TABS.iter().enumerate().map(|(place, (tab, name, panel, _))| {
         let is_chosen = move || chosen.get() == *tab;
         let key = widgets::on(move |event: KeyboardEvent| {
-            if matches!(event.key().as_str(), "ArrowLeft" | "ArrowRight") {
-                event.prevent_default();
-                turn_to(place + 1);
-            }
+            turn_to(match event.key().as_str() {
+                "ArrowRight" => place + 1,
+                "ArrowLeft" => place + TABS.len() - 1,
+                "Home" => 0,
+                "End" => TABS.len() - 1,
+                _ => return,
+            });
+            event.prevent_default();
         });
         view! {
             <button role="tab" aria-controls=*panel aria-selected=text(move |_| is_chosen().to_string())
@@ -56,7 +62,7 @@ pub(crate) fn Side() -> impl IntoView {
     };
     view! {
         <div class="tabs">
-            <div role="tablist" aria-label="Console and inspector">{tabs.collect_view()}</div>
+            <div role="tablist" aria-label="Side panel">{tabs.collect_view()}</div>
             <span class="num">{text(waiting)}</span>
         </div>
         <div class="notices" role="alert"><Notices /></div>
@@ -65,5 +71,6 @@ pub(crate) fn Side() -> impl IntoView {
         <section id="inspector" class="inspector" role="tabpanel" aria-label="Inspector" tabindex="0" hidden=is_hidden(SideTab::Inspector)>
             <Inspector />
         </section>
+        <section id="paper" class="paper" role="tabpanel" aria-label="Paper" hidden=is_hidden(SideTab::Paper)><Paper /></section>
     }
 }

@@ -3,7 +3,7 @@
 use cluster::host::{Fact, MessageId};
 use raft_core::{Instant, NodeId};
 use serde_json::json;
-use timeline::{Subject, Surface};
+use timeline::{MarkKind, Subject, Surface};
 use trace::RunEventKind;
 use trace::protocol::{FromRecorder, Gesture, LIVE, Tip, ViewRequest};
 
@@ -87,6 +87,9 @@ impl Recorder {
             }
             let record = &self.run_shown().record;
             if let Subject::Mark(mark) = subject {
+                if let MarkKind::Elected { term, .. } = mark.kind {
+                    lines.extend(self.why_others_lost(mark.node, term, self.run_shown().end()).concat());
+                }
                 let quorum = timeline::quorum(record, mark).into_iter();
                 let copies: Vec<String> = quorum.map(|copy| copy.id.from.to_string()).collect();
                 if !copies.is_empty() {

@@ -49,7 +49,10 @@ impl Recorder {
 
     /// Reports whether a file is being opened or created.
     pub fn is_busy(&self) -> bool {
-        self.opening.is_some() || self.twins.making.is_some() || !self.exports.queue.is_empty()
+        self.paper.is_awaited()
+            || self.twins.making.is_some()
+            || self.opening.is_some()
+            || !self.exports.queue.is_empty()
     }
 
     /// Opens the run of a link. `link` is the text after `#run=`.

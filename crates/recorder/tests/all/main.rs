@@ -13,6 +13,7 @@ mod persisted_runs;
 
 mod opening;
 mod page;
+mod paper;
 #[path = "../../../sim/tests/all/readers/mod.rs"]
 mod readers;
 mod recorder;

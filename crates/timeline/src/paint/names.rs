@@ -1,6 +1,6 @@
 //! Draws the names of the rows. A node's name also shows its role at the shown instant.
 
-use raft_core::{NodeId, Role};
+use raft_core::{Instant, NodeId, Role};
 
 use super::Painter;
 use super::shapes::{circle, sides};
@@ -81,7 +81,13 @@ impl<S: Surface> Painter<'_, S> {
         if self.is_narrow() {
             return;
         }
-        let word = role.map_or("crashed".to_owned(), |role| role.to_string());
+        let word = match role {
+            Some(role) => role.to_string(),
+            // Nothing is known about the time before the recording.
+            None if self.record.is_empty() || at < self.record.first() => return,
+            None if self.record.spans(node, Instant(0), at).next().is_none() => "down".to_owned(),
+            None => "crashed".to_owned(),
+        };
         let ink = if role == Some(Role::Leader) {
             &palette.ink
         } else {

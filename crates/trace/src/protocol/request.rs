@@ -4,7 +4,7 @@ use cluster::host::{MessageAction, MessageId, Recorded};
 use raft_core::{Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
-use super::{RunId, ViewRequest};
+use super::{PaperRequest, RunId, ViewRequest};
 
 /// A person's request about the runs or the shown instant.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -69,6 +69,10 @@ pub enum Request {
     SaveState(NodeId),
     /// Saves a node's activity, one line for each event.
     SaveActivity(NodeId),
+    /// Follows the lines of the paper, or goes to a use of one.
+    Paper(PaperRequest),
+    /// Explains the election of this node while it leads at the shown instant; `None` ends that.
+    ExplainElection(Option<NodeId>),
 }
 
 impl Request {

@@ -1,0 +1,47 @@
+//! The tab with the rules of the paper, and the inspector's account of an election.
+
+use tests::{drive, eventually};
+
+use crate::time::past;
+
+/// Keys, as WebDriver names them.
+const ENTER: &str = "\u{e007}";
+const LEFT: &str = "\u{e012}";
+
+#[test]
+fn lines_of_the_paper_light_up_and_lead_to_their_instants() {
+    drive("?nodes=3", |page| {
+        let says = |selector: &str, part: &str| {
+            let script = format!("return document.querySelector({selector:?})?.textContent ?? ''");
+            eventually(30.0, part, || page.eval(&script).as_str()?.contains(part).then_some(()));
+        };
+        let first = page.leader_within(20.0);
+        page.crash(first);
+        page.other_leader_within(20.0, first);
+        page.click("[aria-controls=inspector]");
+        says(".losers", &format!("Node {first} was down."));
+        page.click("[aria-controls=paper]");
+        says("[data-line=leader-heartbeat][data-lit=now] b", "Node");
+
+        page.click("[data-line=candidate-win]");
+        says(".paper-stepper b", "1 of ");
+        let shown = past(page);
+        let leader = shown["nodes"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .position(|node| node["role"] == "leader");
+        says("[data-line=candidate-win] b", &format!("Node {}", leader.unwrap() + 1));
+        page.press(ENTER);
+        says(".paper-stepper b", "2 of ");
+        assert!(past(page)["at_us"].as_u64() > shown["at_us"].as_u64());
+        page.press(LEFT);
+        says(".paper-stepper b", "1 of ");
+        assert_eq!(past(page)["at_us"], shown["at_us"]);
+
+        page.click("[data-line=snapshot-save]");
+        says(".paper-stepper", "Not used in this run. Try this:Crash a follower");
+        page.type_into("[aria-controls=paper]", LEFT);
+        says("[role=tab][aria-selected=true]", "Inspector");
+    });
+}
