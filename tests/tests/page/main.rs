@@ -10,6 +10,7 @@ mod delivery;
 mod elections;
 mod endurance;
 mod engines;
+mod explanations;
 mod fitting;
 mod folders;
 mod history;

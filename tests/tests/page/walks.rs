@@ -103,7 +103,7 @@ fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen() {
         page.click_text(".places button", "Time");
         page.click("[aria-label='Choose nothing']");
         eventually(5.0, "nothing is chosen", || {
-            page.text(".sheet").contains("Try next").then_some(())
+            page.text(".sheet").contains("Things to try").then_some(())
         });
     });
 }

@@ -314,7 +314,9 @@ fn hints_stay_true_after_restarts() {
         }
         page.value_of("create_queue 7");
         shows(".queues", "label 7");
-        shows(".side .try-next", "push 1 42");
+        page.click(".side [data-do=hints]");
+        shows("[data-task=queue]", "push 1 42");
+        page.click_text("#hints-dialog button", "Close");
         let leader = page.leader_within(20.0);
         (1..=3).for_each(|id| page.crash(id));
         page.restart(leader);

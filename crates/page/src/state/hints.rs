@@ -1,199 +1,198 @@
-//! The hints in the line *Try next*: a few steps that show what the page can do.
+//! The list of things to try: their questions, and the answers that a person has found.
 
-use ftqueue::Command;
-use raft_core::{Entry, LogIndex, Payload};
-
-use super::availability::availability;
-use super::cluster::{Cluster, Node};
-
-/// What a person has done so far. A field that is true stays true.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct TutorialProgress {
-    /// There is a queue.
-    pub has_queue: bool,
-    /// An item was pushed.
-    pub has_pushed: bool,
-    /// A node was crashed.
-    pub has_crashed: bool,
-    /// All nodes ran again after a crash.
-    pub has_restarted: bool,
-    /// Too few nodes ran for a majority.
-    pub has_lost_majority: bool,
-    /// A past instant was shown.
-    pub has_rewound: bool,
-    /// A branch was started.
-    pub has_branched: bool,
-    /// A node has taken a snapshot.
-    pub has_snapshot: bool,
-}
-
-impl TutorialProgress {
-    /// Adds what can be seen now to what was done before.
-    pub fn and(self, now: TutorialProgress) -> TutorialProgress {
-        TutorialProgress {
-            has_queue: self.has_queue || now.has_queue,
-            has_pushed: self.has_pushed || now.has_pushed,
-            has_crashed: self.has_crashed || now.has_crashed,
-            has_restarted: self.has_restarted || (self.has_crashed && now.has_restarted),
-            has_lost_majority: self.has_lost_majority || now.has_lost_majority,
-            has_rewound: self.has_rewound || now.has_rewound,
-            has_branched: self.has_branched || now.has_branched,
-            has_snapshot: self.has_snapshot || now.has_snapshot,
-        }
-    }
-
-    /// Adds what the live cluster shows now to what was done before.
-    pub fn seen_in(self, live: &Cluster) -> TutorialProgress {
-        self.and(TutorialProgress {
-            has_queue: live.nodes().any(|node| node.queues.count > 0),
-            has_pushed: self.has_pushed || live.nodes().any(has_push),
-            has_crashed: live.leader().is_some() && live.nodes().any(has_stopped),
-            has_restarted: live.nodes().all(Node::runs),
-            has_lost_majority: self.has_crashed && !availability(live).is_available,
-            has_snapshot: live.nodes().any(|node| node.snapshot_index > LogIndex::ZERO),
-            ..TutorialProgress::default()
-        })
-    }
-
-    /// Returns the first step that was not taken yet, or `None` after the last one.
-    pub fn next(self) -> Option<&'static str> {
-        let steps = [
-            (self.has_queue, "enter create_queue 7 in the console to create a queue."),
-            (self.has_pushed, "enter push 1 42 in the console to add 42 to queue 1."),
-            (
-                self.has_crashed,
-                "click the leader (★) to crash it. The others elect a new one.",
-            ),
-            (
-                self.has_restarted,
-                "click the crashed node to restart it. It catches up with the others.",
-            ),
-            (
-                self.has_lost_majority,
-                "crash nodes until no majority runs. Then a push has to wait.",
-            ),
-            (self.has_rewound, "click Rewind, then drag on the timeline."),
-            (
-                self.has_branched,
-                "crash a node in the past. This starts a branch, not a real crash.",
-            ),
-            (
-                self.has_snapshot,
-                "crash a follower, run Load at 1000 ops/s, restart it: it gets a snapshot.",
-            ),
-        ];
-        steps.into_iter().find(|(is_done, _)| !is_done).map(|(_, step)| step)
-    }
-}
-
-/// Reports whether the node has an item, or a push in its log: the item may have been popped since.
-fn has_push(node: &Node) -> bool {
-    let is_push = |entry: &Entry<Command>| match &entry.payload {
-        Payload::Command(Command::Write { write, .. }) => write.pushes().is_some(),
-        _ => false,
-    };
-    node.queues.queues.iter().any(|queue| queue.size > 0) || node.log.iter().any(is_push)
-}
-
-/// Reports whether the node has run and is down now. A node that was never started has not crashed.
-fn has_stopped(node: &Node) -> bool {
-    !node.runs() && node.status.is_some()
-}
-
+mod answers;
+mod leader_crash;
+mod steps;
 #[cfg(test)]
-mod tests {
-    use cluster::host::{QueueSummary, QueuesSummary};
-    use ftqueue::{Label, QueueId, Sequence, SessionId, Write};
-    use raft_core::{Instant, NodeId, Role, Term};
+mod tests;
 
-    use super::*;
-    use crate::state::cluster::example;
+use ftqueue::Label;
 
-    /// Returns a cluster whose leader has one queue and these entries, all of them committed.
-    fn cluster(entries: Vec<Option<Write>>, size: u64) -> Cluster {
-        let mut cluster = example(&[(Role::Leader, 2), (Role::Follower, 2), (Role::Follower, 2)]);
-        cluster.set(NodeId(1), |node| {
-            if let Some(status) = &mut node.status {
-                status.commit_index = LogIndex(entries.len() as u64);
+use super::cluster::Cluster;
+use super::panel::Panel;
+use answers::Watch;
+pub use steps::{Step, step, wants_entries};
+
+/// Something to try.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Task {
+    /// Create a queue, push and pop.
+    Queue,
+    /// Crash the leader.
+    Crash,
+    /// Inspect the votes for the leader.
+    Election,
+    /// Leave no majority.
+    Unavailable,
+    /// Give a leader an entry that it cannot commit.
+    Uncommitted,
+    /// Start crashed nodes again.
+    Restart,
+    /// Have two leaders at once.
+    TwoLeaders,
+    /// Compare a branch with its origin.
+    Compare,
+    /// Make a link.
+    Share,
+    /// Measure a load with and without lost messages.
+    Latency,
+    /// Make a node need a snapshot.
+    Snapshot,
+}
+
+/// All tasks in the order in which they are suggested: each with the key under which it is stored, and its question.
+pub const TASKS: [(Task, &str, &str); 11] = [
+    (Task::Queue, "queue", "Use a queue. Which item leaves first?"),
+    (Task::Crash, "crash", "Crash the leader. Is anything lost?"),
+    (
+        Task::Election,
+        "election",
+        "Why did this leader win, and no other node?",
+    ),
+    (
+        Task::Unavailable,
+        "unavailable",
+        "When does the cluster stop answering?",
+    ),
+    (Task::Uncommitted, "uncommitted", "Why is an entry not committed?"),
+    (Task::Restart, "restart", "Do crashed nodes catch up?"),
+    (Task::TwoLeaders, "two-leaders", "Are two leaders at once dangerous?"),
+    (Task::Compare, "compare", "Drop a vote in the past. What changes?"),
+    (Task::Share, "share", "Send this moment to somebody. What do they get?"),
+    (Task::Latency, "latency", "What do lost messages cost?"),
+    (Task::Snapshot, "snapshot", "How does a node catch up from far behind?"),
+];
+
+/// The result of a finished load.
+#[derive(Clone, Copy, Debug)]
+pub struct Measured {
+    /// The number of the load.
+    pub number: u64,
+    /// The share of lost messages.
+    pub loss_percent: f64,
+    /// The median of the response times.
+    pub p50_ms: f64,
+    /// Their 95th percentile.
+    pub p95_ms: f64,
+}
+
+/// Everything that steps and answers are computed from.
+pub struct Seen<'a> {
+    /// The real cluster in the present.
+    pub live: &'a Cluster,
+    /// What the recorder has reported.
+    pub panel: &'a Panel,
+    /// Whether the page shows another instant than the present.
+    pub shows_past: bool,
+    /// Whether the inspector shows the present leader.
+    pub inspects_leader: bool,
+    /// The last successful `pop` in the console: the number of its line, and its item.
+    pub popped: Option<(u64, i128)>,
+    /// The label of the load's queue, which is not a person's own.
+    pub load_label: Label,
+    /// Whether a load runs.
+    pub is_loading: bool,
+    /// Finished loads, the last one first.
+    pub loads: Vec<Measured>,
+}
+
+/// The answers that a person has found. Call [`Hints::look`] whenever something has changed, and store
+/// [`Hints::stored`] if it reports a new answer.
+#[derive(Debug, Default)]
+pub struct Hints {
+    /// The sentences that answer each task; none while it is open.
+    answers: [Vec<String>; TASKS.len()],
+    /// The task that a person has picked from the list.
+    chosen: Option<Task>,
+    /// The task whose answer is new.
+    fresh: Option<Task>,
+    watch: Watch,
+}
+
+impl Hints {
+    /// Replaces the answers with stored ones. Skips lines that it does not know.
+    pub fn restore(&mut self, stored: &str) {
+        self.answers = TASKS.map(|(_, key, _)| {
+            let line = stored
+                .lines()
+                .find_map(|line| line.strip_prefix(key)?.strip_prefix('\t'));
+            line.unwrap_or_default()
+                .split_terminator('\t')
+                .map(str::to_owned)
+                .collect()
+        });
+        self.fresh = self.fresh.filter(|task| self.is_done(*task));
+    }
+
+    /// Returns the answers as text: a line for each, with tabs between its key and its sentences.
+    pub fn stored(&self) -> String {
+        let done = TASKS.iter().filter(|(task, ..)| self.is_done(*task));
+        done.map(|(task, key, _)| [*key, "\t", &self.answer(*task).join("\t"), "\n"].concat())
+            .collect()
+    }
+
+    /// Answers the questions that can be answered now. Reports whether there is a new answer.
+    pub fn look(&mut self, seen: &Seen) -> bool {
+        let asked = self.next();
+        let mut fresh = None;
+        for (task, ..) in TASKS {
+            // Each crash is judged anew: "Nothing is lost" must not stand beside a loss.
+            if self.is_done(task) && task != Task::Crash {
+                continue;
             }
-            let queue = QueueSummary {
-                label: Label(7),
-                qid: QueueId(1),
-                size,
-                items: Vec::new(),
-            };
-            node.queues = QueuesSummary {
-                count: 1,
-                queues: vec![queue],
-            };
-            let payload = |write| match write {
-                None => Payload::NoOp,
-                Some(write) => Payload::Command(Command::Write {
-                    session: SessionId { index: 1, nonce: 2 },
-                    sequence: Sequence(1),
-                    write,
-                }),
-            };
-            let entry = |write| Entry {
-                term: Term(2),
-                payload: payload(write),
-            };
-            node.log = entries.into_iter().map(entry).collect();
-        });
-        cluster
+            if let Some(answer) = self.watch.answer(task, seen) {
+                self.answers[task as usize] = answer;
+                if fresh.is_none() || asked == Some(task) {
+                    fresh = Some(task);
+                }
+            }
+        }
+        self.watch.remember(seen);
+        self.fresh = fresh.or(self.fresh);
+        fresh.is_some()
     }
 
-    /// Each new leader adds an entry to the log, which is no push.
-    #[test]
-    fn elections_do_not_count_as_a_push() {
-        let created = Some(Write::CreateQueue { label: Label(7) });
-        let pushed = Some(Write::Push {
-            qid: QueueId(1),
-            item: 42,
-        });
-        let hint = |cluster: &Cluster| TutorialProgress::default().seen_in(cluster).next().unwrap();
-        assert!(hint(&cluster(vec![None, created.clone(), None, None, None], 0)).contains("push 1 42"));
-        assert!(hint(&cluster(vec![created.clone()], 1)).contains("crash"));
-        assert!(
-            hint(&cluster(vec![created, pushed], 0)).contains("crash"),
-            "the item was popped"
-        );
+    /// Forgets what the cluster was like. Call this during a rollback, which is neither a crash nor a loss.
+    pub fn forget_cluster(&mut self) {
+        self.watch.forget_cluster();
     }
 
-    #[test]
-    fn a_node_that_never_ran_has_not_crashed() {
-        let mut cluster = cluster(Vec::new(), 1);
-        let seen = |cluster: &Cluster| TutorialProgress::default().seen_in(cluster).has_crashed;
-        cluster.stopped(NodeId(3), Instant(0), None);
-        assert!(seen(&cluster));
-        cluster.set(NodeId(3), |node| node.status = None);
-        assert!(!seen(&cluster));
+    /// Returns the sentences that answer a task; none while it is open.
+    pub fn answer(&self, task: Task) -> &[String] {
+        &self.answers[task as usize]
     }
 
-    #[test]
-    fn a_step_is_named_until_it_is_made_and_never_again() {
-        let mut deeds = TutorialProgress::default();
-        assert!(deeds.next().unwrap().contains("create_queue"));
-        let queue = TutorialProgress {
-            has_queue: true,
-            ..TutorialProgress::default()
-        };
-        deeds = deeds.and(queue).and(TutorialProgress::default());
-        assert!(deeds.next().unwrap().contains("push"), "the queue need not stay");
+    /// Reports whether a task has its tick.
+    pub fn is_done(&self, task: Task) -> bool {
+        !self.answer(task).is_empty()
     }
 
-    /// All nodes run at the beginning, too. This does not count as a restart.
-    #[test]
-    fn who_has_crashed_nothing_has_restarted_nothing() {
-        let all_run = TutorialProgress {
-            has_restarted: true,
-            ..TutorialProgress::default()
-        };
-        assert!(!TutorialProgress::default().and(all_run).has_restarted);
-        let crashed = TutorialProgress {
-            has_crashed: true,
-            ..TutorialProgress::default()
-        };
-        assert!(TutorialProgress::default().and(crashed).and(all_run).has_restarted);
+    /// Returns the task whose answer is new, or else the one to try next; `None` after the last one.
+    pub fn current(&self) -> Option<Task> {
+        self.fresh.or_else(|| self.next())
+    }
+
+    /// Leaves the new answer and goes on with the next open task.
+    pub fn go_on(&mut self) {
+        self.fresh = None;
+    }
+
+    /// Goes on with this task, and removes its tick.
+    pub fn choose(&mut self, task: Task) {
+        self.answers[task as usize].clear();
+        (self.chosen, self.fresh) = (Some(task), None);
+    }
+
+    /// Removes all ticks.
+    pub fn reset(&mut self) {
+        self.restore("");
+        self.chosen = None;
+    }
+
+    fn next(&self) -> Option<Task> {
+        self.chosen
+            .into_iter()
+            .chain(TASKS.map(|(task, ..)| task))
+            .find(|task| !self.is_done(*task))
     }
 }

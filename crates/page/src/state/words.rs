@@ -26,6 +26,8 @@ pub enum Part {
     BottomLeft,
     /// The place of the triangle for the last matching entry.
     BottomRight,
+    /// The place of the line that marks an applied entry.
+    Bottom,
     /// The place of the green line.
     RightEdge,
     /// Any other place.
@@ -59,7 +61,7 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: Part) -> Ve
     };
     match status {
         None => vec![kind, "disk-only"],
-        Some(status) if index <= status.last_applied => vec![kind, "committed", "applied"],
+        Some(status) if index <= status.last_applied && part == Part::Bottom => vec![kind, "applied"],
         Some(status) if index <= status.commit_index => vec![kind, "committed"],
         Some(status) if index <= status.durable_index => vec![kind, "uncommitted"],
         Some(_) => vec![kind, "writing"],

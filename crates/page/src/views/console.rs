@@ -11,7 +11,6 @@ use ftqueue::{Argument, LABEL_MAX, Label, Operation, OperationHelp, QueueId};
 use leptos::html::{Div, Input};
 use leptos::prelude::*;
 
-use super::hints::TryNext;
 use super::keys;
 use super::load::Load;
 use super::widgets::{self, act, flag, text};
@@ -140,7 +139,6 @@ pub(crate) fn Console() -> impl IntoView {
         None => "Tab completes, ↑ shows earlier lines".to_owned(),
     });
     view! {
-        <TryNext />
         <Load />
         <Results at_end />
         <UnderWay />

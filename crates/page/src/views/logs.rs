@@ -202,6 +202,7 @@ impl Handle {
             inside if inside >= CELL - 1.0 => Part::RightEdge,
             inside if is_low && inside >= CELL - TRIANGLE.0 => Part::BottomRight,
             inside if is_low && inside <= TRIANGLE.0 => Part::BottomLeft,
+            _ if is_low => Part::Bottom,
             _ => Part::Middle,
         };
         Some(words::in_log(

@@ -5,6 +5,7 @@ use web_sys::KeyboardEvent;
 
 use super::confirmations::Offers;
 use super::console::Console;
+use super::hints::TryNext;
 use super::inspector::Inspector;
 use super::notices::Notices;
 use super::paper::Paper;
@@ -67,6 +68,7 @@ pub(crate) fn Side() -> impl IntoView {
         </div>
         <div class="notices" role="alert"><Notices /></div>
         <Offers />
+        <div class="side-hints" hidden=flag(move |_| ![SideTab::Console, SideTab::Inspector].contains(&chosen.get()))><TryNext /></div>
         <section id="console" class="commands" role="tabpanel" aria-label="Console" hidden=is_hidden(SideTab::Console)><Console /></section>
         <section id="inspector" class="inspector" role="tabpanel" aria-label="Inspector" tabindex="0" hidden=is_hidden(SideTab::Inspector)>
             <Inspector />

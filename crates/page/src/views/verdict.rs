@@ -53,5 +53,5 @@ fn badge(class: &'static str, text: String, title: String) -> impl IntoView {
         Some((first, more)) => (first.to_owned(), format!(" · {more}")),
         None => (text, String::new()),
     };
-    view! { <button class=class title=title on:click=act(|| dialog::open(dialog::PROMISES))>{first}<span>{more}</span></button> }
+    view! { <button class=class data-word="verdict linearizable" title=title on:click=act(|| dialog::open(dialog::PROMISES))>{first}<span>{more}</span></button> }
 }

@@ -170,7 +170,11 @@ impl App {
                     let state = state.unwrap_or(JsValue::TRUE);
                     let _ = history.replace_state_with_url(&state, "", Some(&format!("#{LINK}{letters}")));
                 }
-                copy_link(window.location().href().unwrap_or_default());
+                let link = window.location().href().unwrap_or_default();
+                let made = self.panel.borrow().links.0;
+                self.panel.borrow_mut().links = (made + 1, link.len());
+                self.touch();
+                copy_link(link);
             }
             FromRecorder::Answer { number, answer } => self.recorder.borrow_mut().receive_answer(number, answer),
             FromRecorder::Notice(text) => self.notify(text),

@@ -39,6 +39,8 @@ thread_local! {
     static POINTED: Cell<Option<(f64, f64, Input)>> = const { Cell::new(None) };
     /// Where a press began that may become a tap on a word.
     static PRESSED: Cell<Option<(f64, f64)>> = const { Cell::new(None) };
+    /// Where the last press was, until the pointer leaves that place. The popover must not cover what a click shows.
+    static CLICKED: Cell<Option<(f64, f64)>> = const { Cell::new(None) };
     /// The focused element that the popover describes to screen readers.
     static DESCRIBED: RefCell<Option<Element>> = const { RefCell::new(None) };
 }
@@ -96,6 +98,11 @@ fn position(event: &PointerEvent) -> (f64, f64) {
     (f64::from(event.client_x()), f64::from(event.client_y()))
 }
 
+fn is_near(place: Option<(f64, f64)>, event: &PointerEvent) -> bool {
+    let (x, y) = position(event);
+    place.is_some_and(|place| (place.0 - x).abs().max((place.1 - y).abs()) <= FINGER_PX)
+}
+
 fn next_turn() -> u32 {
     POINTED.set(None);
     TURN.set(TURN.get().wrapping_add(1));
@@ -104,9 +111,10 @@ fn next_turn() -> u32 {
 
 /// Waits for the pointer to rest. Until then an open popover stays, so the pointer can travel into it.
 fn moved(event: PointerEvent) {
-    if event.pointer_type() == "touch" {
+    if event.pointer_type() == "touch" || is_near(CLICKED.get(), &event) {
         return;
     }
+    CLICKED.set(None);
     let turn = next_turn();
     if event.buttons() == 0 && !is_in(&event, "#word-popover") {
         let (x, y) = position(&event);
@@ -121,6 +129,7 @@ fn moved(event: PointerEvent) {
 
 fn pressed(event: PointerEvent) {
     PRESSED.set(None);
+    CLICKED.set(Some(position(&event)));
     // If the popover closed now, the click would reach a control that it hides.
     if is_in(&event, "#word-popover") {
         return;
@@ -138,10 +147,7 @@ fn pressed(event: PointerEvent) {
 
 fn released(event: PointerEvent) {
     let (x, y) = position(&event);
-    if PRESSED
-        .take()
-        .is_some_and(|from| (from.0 - x).abs().max((from.1 - y).abs()) <= FINGER_PX)
-    {
+    if is_near(PRESSED.take(), &event) {
         let input = if event.pointer_type() == "mouse" {
             Input::Mouse
         } else {

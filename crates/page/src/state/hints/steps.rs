@@ -1,0 +1,128 @@
+//! Says what to do next for a task, from whatever state the cluster is in.
+
+use super::{Seen, Task};
+use crate::state::availability::availability;
+use crate::state::behind::behind;
+use crate::state::cluster::{Cluster, Node};
+
+/// The next thing to do for a task.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Step {
+    /// The instruction.
+    pub text: String,
+    /// Whether it names the button *Fill the log*.
+    pub offers_load: bool,
+}
+
+impl<T: Into<String>> From<T> for Step {
+    fn from(text: T) -> Step {
+        Step {
+            text: text.into(),
+            offers_load: false,
+        }
+    }
+}
+
+/// Returns the next step of an open task.
+pub fn step(task: Task, seen: &Seen) -> Step {
+    let live = seen.live;
+    let is_available = availability(live).is_available;
+    let has_leader = live.leader().is_some();
+    let all_run = live.nodes().all(Node::runs);
+    let text = match task {
+        Task::Share => "Choose Share ▸ Copy link in the top line.",
+        Task::Compare => compare(seen),
+        _ if seen.shows_past => "First click Back to live in the top line.",
+        Task::Uncommitted | Task::TwoLeaders | Task::Snapshot if live.nodes().count() < 3 => {
+            "This needs at least three nodes. Choose more in Settings."
+        }
+        Task::Uncommitted if has_leader && !is_available => {
+            return format!(
+                "Enter push {} 45 in the console, and watch the logs.",
+                own_queue(seen).map_or("1".to_owned(), |(qid, _)| qid)
+            )
+            .into();
+        }
+        Task::Uncommitted if !has_leader && !all_run => {
+            "Without a leader, a push makes no entry. Click Start all, and then crash only followers."
+        }
+        Task::Restart | Task::TwoLeaders | Task::Latency if !all_run => "Click Start all above the ring.",
+        _ if !is_available && !all_run => "Click Start all above the ring.",
+        _ if live.nodes().any(|node| node.paused) => "First resume the paused nodes, in their menus (⋯).",
+        Task::TwoLeaders if is_available && live.leader().is_some_and(|leader| live.is_isolated(leader.id)) => {
+            "Let time run until a leader is elected."
+        }
+        _ if live.nodes().any(|node| !node.cut.is_empty()) => {
+            "First repair the network: choose Links ▸ All reach all above the ring."
+        }
+        _ if !has_leader => "Let time run until a leader is elected.",
+        Task::Queue => match own_queue(seen) {
+            None => "Enter create_queue 7 in the console.",
+            Some((qid, 0)) => return format!("Enter push {qid} 42 43 44 in the console to add three items.").into(),
+            Some((qid, _)) => return format!("Enter pop {qid} in the console to take one item.").into(),
+        },
+        Task::Crash => "Click the filled node with the ★ on the ring.",
+        Task::Election => "Open the leader's menu (⋯) on the ring, and choose Inspect.",
+        Task::Unavailable | Task::Uncommitted => {
+            "Click followers to crash them, until the top line says unavailable. Leave the leader (★) running."
+        }
+        Task::Restart => "Click a follower to crash it, and then click it again to start it.",
+        Task::TwoLeaders => "Choose Links ▸ Leader alone above the ring.",
+        Task::Latency if seen.is_loading => "Wait a few seconds, and then click Stop load.",
+        Task::Latency if seen.loads.first().is_some_and(|load| load.loss_percent == 0.0) => {
+            "Now click “Again, 10 % loss” under Load in the console."
+        }
+        Task::Latency => "Open Load in the console, and click Start load.",
+        Task::Snapshot => return snapshot(seen),
+    };
+    text.into()
+}
+
+/// Reports whether further entries bring a crashed node closer to needing a snapshot.
+pub fn wants_entries(live: &Cluster) -> bool {
+    !live.nodes().all(Node::runs)
+        && availability(live).is_available
+        && !behind(live).is_some_and(|behind| behind.needs_snapshot)
+}
+
+/// Returns the id and the size of the fullest queue that a person has created.
+fn own_queue(seen: &Seen) -> Option<(String, u64)> {
+    let own = seen
+        .live
+        .leader()?
+        .queues
+        .queues
+        .iter()
+        .filter(|queue| queue.label != seen.load_label);
+    own.max_by_key(|queue| queue.size)
+        .map(|queue| (queue.qid.to_string(), queue.size))
+}
+
+fn compare(seen: &Seen) -> &'static str {
+    if seen.panel.shown().is_some_and(|run| run.branched_from.is_some()) {
+        "This is a branch: what would have happened. Click Compare above the timeline."
+    } else if seen.shows_past && seen.panel.on_the_way.as_ref().is_some_and(|all| all.grabbed.is_some()) {
+        "The message is on its way. Click Drop it in the inspector."
+    } else {
+        "Type “granted” into the search above the timeline, and press Enter. This finds a vote."
+    }
+}
+
+fn snapshot(seen: &Seen) -> Step {
+    match behind(seen.live) {
+        Some(behind) if behind.needs_snapshot => format!(
+            "The leader has deleted entries that {} lacks. Click that node to start it.",
+            behind.node
+        )
+        .into(),
+        _ if seen.live.nodes().all(Node::runs) => "Click a follower to crash it.".into(),
+        _ if seen.is_loading => {
+            "Wait until the leader deletes old entries. The line below the ring counts what the crashed node lacks."
+                .into()
+        }
+        _ => Step {
+            text: "Click Fill the log. It runs a fast load until the leader deletes old entries.".to_owned(),
+            offers_load: true,
+        },
+    }
+}
