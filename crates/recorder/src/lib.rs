@@ -7,6 +7,7 @@ mod answers;
 mod cluster_names;
 mod event_stream;
 mod instant;
+mod open_lesson;
 mod packed_log;
 mod paper;
 mod recorder;

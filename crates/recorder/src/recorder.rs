@@ -2,17 +2,22 @@
 
 mod ablation;
 mod branches;
+mod challenges;
 mod comparison;
 mod deleted_runs;
 mod elections;
 mod exports;
 mod gestures;
+mod learning;
+mod lesson_runs;
 mod lineage;
+mod live_tasks;
 mod missing_rule;
 mod opening;
 mod paper_tab;
 mod pending_instant;
 mod persisted_runs;
+mod playback;
 mod retention;
 mod rewind_cost;
 pub(crate) mod rollback;
@@ -81,6 +86,8 @@ pub struct Recorder {
     judgements: u32,
     view: View,
     timeline: TimelineControl,
+    playback: playback::Playback,
+    learning: learning::Learning,
     /// Requests to compare a node's state with the tape.
     checks: Vec<Check>,
     /// The latest durations of each kind of work, in microseconds, oldest first.
@@ -124,6 +131,8 @@ impl Recorder {
             judgements: 0,
             view: View::default(),
             timeline: TimelineControl::new(),
+            playback: playback::Playback::default(),
+            learning: learning::Learning::default(),
             checks: Vec::new(),
             durations: BTreeMap::new(),
             rollback: rollback::RollbackState::default(),
@@ -200,6 +209,7 @@ impl Recorder {
     pub fn work(&mut self, steps_max: usize) -> bool {
         let more = self.continue_opening()
             | self.continue_export()
+            | self.draw_next_card()
             | self.live_mut().work(steps_max)
             | self.continue_twin()
             | self.search_missing_rule()
@@ -263,6 +273,7 @@ impl Recorder {
             }
             ToRecorder::Do(request) => self.carry_out(request),
             ToRecorder::Act(act) => self.watch_for_violation(|recorder| recorder.act(&act)),
+            ToRecorder::Learn(request) => self.learn(request),
             ToRecorder::OpenFile { name, bytes } => self.open_file(name, bytes),
             ToRecorder::OpenLink(link) => self.open_another_link(&link),
             ToRecorder::Ask { number, question } => self.answer_question(number, question),
@@ -306,6 +317,9 @@ impl Recorder {
             self.timeline.follow_time(now, self.rate);
         }
         self.show_caused_violation(wall_ms);
+        self.judge_challenge();
+        self.judge_live_task(wall_ms);
+        self.advance_playback(wall_ms);
         self.refresh_incomplete_instant(wall_ms);
         self.give_up_checks(wall_ms);
         let was_stale = std::mem::take(&mut self.view.is_stale);
@@ -317,6 +331,7 @@ impl Recorder {
         if was_stale || now.0 >= self.view.announced_at.0.saturating_add(ANNOUNCED_EVERY_US) {
             self.announce_view();
         }
+        self.send_lesson();
         self.send_panel(was_stale);
         self.send_paper(wall_ms, was_stale);
         self.send_election();
@@ -326,7 +341,7 @@ impl Recorder {
     fn carry_out(&mut self, request: Request) {
         match request {
             Request::Show(run) => self.show(run),
-            Request::Delete(run) => self.delete(run),
+            Request::Delete(run) => self.delete(self.own_empty_start(run).unwrap_or(run)),
             Request::Undelete => self.undelete(),
             Request::ForgetDeleted => {
                 self.deleted.clear();
@@ -363,6 +378,7 @@ impl Recorder {
             Request::Step { later } => self.step(later),
             Request::Paper(request) => self.handle_paper_request(request),
             Request::ExplainElection(leader) => self.election = elections::Explained::of(leader),
+            Request::Play(speed) => self.play(speed),
             Request::Rename(name) => self.name(self.view.run, &name),
             Request::Note(text) => self.note(&text),
             Request::Export(product) => self.export(product),

@@ -63,6 +63,8 @@ pub(crate) struct Run {
     pub(crate) scenario: Option<Scenario>,
     /// The rules of which each would have prevented its violation, once the run was repeated to find them.
     pub(crate) preventing: Option<Vec<Rule>>,
+    /// A summary of the events since a task on this run began.
+    pub(crate) past: Option<lessons::Past>,
     faults: Faults,
     /// The memory limit, in bytes.
     bytes_max: usize,
@@ -207,6 +209,7 @@ impl Run {
             judged_elsewhere: None,
             scenario: None,
             preventing: None,
+            past: None,
             faults: Faults::from(1),
             bytes_max,
         }
@@ -348,6 +351,7 @@ impl Run {
         let record = &mut self.record;
         let is_judged_elsewhere = self.judged_elsewhere.is_some();
         let mut record_event = |happening| {
+            self.past.iter_mut().for_each(|past| past.note(&happening));
             // The world of a scenario reports its own events.
             if !is_judged_elsewhere {
                 record.happen(&happening);
@@ -444,6 +448,7 @@ impl Run {
     /// Records events that no node reports.
     fn record_external(&mut self, happenings: impl IntoIterator<Item = RunEvent>) {
         for happening in happenings {
+            self.past.iter_mut().for_each(|past| past.note(&happening));
             self.record.happen(&happening);
             if let Some(what) = ExternalEvent::of(happening.what) {
                 self.off_tape.push(happening.at, what);

@@ -21,6 +21,7 @@ mod scene;
 mod subject;
 mod surface;
 mod svg;
+mod thumbnail;
 mod viewport;
 
 pub use axis::Axis;
@@ -33,5 +34,6 @@ pub use scene::{Hit, Jump, Look, Scene};
 pub use subject::{Subject, seconds};
 pub use surface::{Line, Palette, Pen, Surface};
 pub use svg::Svg;
+pub use thumbnail::thumbnail;
 pub use trace::protocol::{AxisMode, Kinds};
 pub use viewport::{SPAN_US_MAX, SPAN_US_MIN, Tick, Viewport};

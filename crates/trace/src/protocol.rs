@@ -96,6 +96,8 @@ pub enum ToRecorder {
     Do(Request),
     /// Carries out an action at the shown past instant. It starts a new branch there, or continues a branch at its end.
     Act(UserAction),
+    /// Carries out a request about lessons.
+    Learn(LearnRequest),
     /// Opens a run file.
     OpenFile {
         /// The name of the file, for messages about it.
@@ -128,6 +130,8 @@ pub enum FromRecorder {
     },
     /// The shown instant; `None` while the page shows the live cluster's present.
     Shown(Option<Box<Shown>>),
+    /// A report about lessons.
+    Learn(LearnReport),
     /// All runs.
     Runs(Vec<RunSummary>),
     /// How much of the shown run is stored.

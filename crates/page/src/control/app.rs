@@ -3,6 +3,7 @@
 //! The submodules change the state:
 //!
 //! - [`acts`]: what a person does to nodes, links and settings
+//! - [`lessons`]: the gallery, lessons, and playing the past
 //! - [`operations`]: from a command to its answer
 //! - [`node_messages`]: messages from the nodes
 //! - [`recording`]: messages to and from the recorder
@@ -16,6 +17,7 @@
 //! card, drawing takes processor time from the nodes.
 
 mod acts;
+mod lessons;
 mod node_messages;
 mod operations;
 mod recording;
@@ -45,7 +47,7 @@ use crate::state::panel::Panel;
 use crate::state::results::{ResultLine, Results};
 use crate::state::selection::{Selection, SideTab};
 use crate::state::settings::Settings;
-pub(crate) use recording::run_in;
+pub(crate) use recording::{copy_link, run_in};
 use rollback::RollbackState;
 use storage::StorageWatch;
 pub(crate) use storage::{ask_a_person, delete_doomed};

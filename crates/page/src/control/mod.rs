@@ -10,11 +10,11 @@ pub(crate) mod cluster_slot;
 pub(crate) mod deferred;
 pub(crate) mod fleet;
 pub(crate) mod history;
+pub(crate) mod learning;
 pub(crate) mod load;
 pub(crate) mod previous_page;
 pub(crate) mod recorder;
 pub(crate) mod script_api;
-#[allow(dead_code, reason = "the views of Learn read the texts")]
 pub(crate) mod site_files;
 pub(crate) mod site_storage;
 pub(crate) mod stored_settings;

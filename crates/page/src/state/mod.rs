@@ -16,6 +16,7 @@ pub mod lateness;
 pub mod legend;
 pub mod panel;
 pub mod paper;
+pub mod progress;
 pub mod results;
 pub mod rules;
 pub mod selection;

@@ -165,10 +165,11 @@ const CHOICES: [Choice; 2] = [
 
 /// Other names that an address may contain, with their possible values; none means any value. Other parts of the page
 /// read them.
-const OTHERS: [(&str, &[&str]); 4] = [
+const OTHERS: [(&str, &[&str]); 5] = [
     ("record", &["no"]),
     ("theme", &["light", "dark", "auto"]),
     ("cluster", &[]),
+    ("learn", &[]),
     ("down", &[]),
 ];
 

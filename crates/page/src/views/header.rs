@@ -4,6 +4,7 @@
 use cluster::host::Storage;
 use leptos::prelude::*;
 
+use super::gallery::{LearnButton, LearnOffer};
 use super::mode::ModePill;
 use super::rules::AblatedPill;
 use super::share::Share;
@@ -40,6 +41,7 @@ pub(crate) fn Header() -> impl IntoView {
         <div class="verdicts"><VerdictPills /></div>
         <AblatedPill />
         <Circumstances />
+        <LearnButton />
         <Share />
         <button class="gear" on:click=act(|| dialog::open(dialog::SETTINGS))>"Settings"</button>
         <ThemeButton />
@@ -78,6 +80,7 @@ fn Circumstances() -> impl IntoView {
                     {text(|app| app.too_busy().map(|busy| format!("Too busy: slow time to {} ×", busy.speed)).unwrap_or_default())}
                 </button>
             </span>
+            <LearnOffer />
         </div>
     }
 }

@@ -90,10 +90,7 @@ fn carry_out(action: Action) -> bool {
         Action::Isolate(id) => app.toggle_isolated(id),
         Action::Menu(id) => menu::open_menu(&format!("menu-{}", id.0)),
         Action::Neighbour(id, by) => focus_neighbour(id, by),
-        Action::Time => {
-            let stopped = leptos::prelude::GetUntracked::get_untracked(&app.signals.stopped);
-            app.set_stopped(!stopped);
-        }
+        Action::Time => app.toggle_time(),
         Action::Step => app.step_time(),
         Action::Faster => change_speed(SPEED_STEP),
         Action::Slower => change_speed(1.0 / SPEED_STEP),

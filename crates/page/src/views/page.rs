@@ -3,9 +3,11 @@
 use leptos::mount::mount_to;
 use leptos::prelude::*;
 
+use super::gallery::{self, Gallery};
 use super::header::Header;
 use super::key_help::KeyHelp;
 use super::lasso::Lasso;
+use super::lesson::LessonPanel;
 use super::links::Partitions;
 use super::logs::Logs;
 use super::messages::MessageMenu;
@@ -49,7 +51,7 @@ pub(crate) fn mount() {
         (".timeline-body", || view! { <Timeline /> }.into_any()),
         (".sheet", || view! { <Sheet /> }.into_any()),
         (".places", || view! { <Places /> }.into_any()),
-        ("main", || view! { <Splitters /> }.into_any()),
+        ("main", || view! { <LessonPanel /><Gallery /><Splitters /> }.into_any()),
         ("#page", || {
             view! { <Settings /><KeyHelp /><Promises /><RulesDialog /><MessageMenu /><Questions /><FileToOpen /> }
                 .into_any()
@@ -65,6 +67,7 @@ pub(crate) fn mount() {
     canvas::follow_system_colours();
     app().start_recorder();
     history::follow();
+    gallery::start();
     script_api::install();
     app().touch();
 }

@@ -2,9 +2,11 @@
 
 use leptos::prelude::*;
 
+use super::gallery::LearnButton;
 use super::widgets::{act, text};
 use crate::control::app::app;
 use crate::control::browser;
+use crate::control::learning::learning;
 
 /// A panel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,9 +56,13 @@ pub(crate) fn Places() -> impl IntoView {
         browser::on(&panel, "click", || show(PanelTab::Cluster));
     }
     let button = |place: PanelTab| {
+        let choose = act(move || {
+            learning().shows_gallery.set(false);
+            show(place);
+        });
         view! {
-            <button aria-current=text(move |_| place.is_shown().to_string()) on:click=act(move || show(place))>{place.name()}</button>
+            <button aria-current=text(move |_| place.is_shown().to_string()) on:click=choose>{place.name()}</button>
         }
     };
-    PanelTab::ALL.map(button).collect_view()
+    view! { {PanelTab::ALL.map(button).collect_view()}<LearnButton /> }
 }

@@ -7,14 +7,13 @@ use leptos::prelude::*;
 use trace::protocol::Request;
 use web_sys::HtmlInputElement;
 
-use super::widgets::{self, act, clock, flag, text};
+use super::widgets::{self, act, clock, text};
 use crate::control::app::{App, STEP, app};
 use crate::control::browser;
 
 /// The left part of the tools above the timeline.
 #[component]
 pub(crate) fn Transport() -> impl IntoView {
-    let stopped = app().signals.stopped;
     let settings = app().signals.settings;
     let slider = NodeRef::<Input>::new();
     let chosen_rate =
@@ -28,7 +27,7 @@ pub(crate) fn Transport() -> impl IntoView {
         }
     });
     let rate = |app: &App| rate_text(app.signals.settings.get().rate);
-    let run = act(move || app().set_stopped(!stopped.get_untracked()));
+    let run = act(|| app().toggle_time());
     let step = act(|| {
         let app = app();
         if app.shows_past() {
@@ -38,10 +37,10 @@ pub(crate) fn Transport() -> impl IntoView {
         }
     });
     view! {
-        <button class=text(move |_| if stopped.get() { "on" } else { "" }.to_owned())
-            aria-label=text(move |_| if stopped.get() { "Play" } else { "Pause" }.to_owned())
-            disabled=flag(App::shows_past) title="Stop time, or let it run (Space)" on:click=run>
-            {text(move |_| if stopped.get() { "▶" } else { "❚❚" }.to_owned())}
+        <button class=text(|app| if app.shown_time_runs() { "" } else { "on" }.to_owned())
+            aria-label=text(|app| if app.shown_time_runs() { "Pause" } else { "Play" }.to_owned())
+            title="Stop time, or let it run (Space)" on:click=run>
+            {text(|app| if app.shown_time_runs() { "❚❚" } else { "▶" }.to_owned())}
         </button>
         <button aria-label="Step" title=format!("Let {} ms of time pass, then stop (G); in the past, go to the next event", STEP.0 / 1_000)
             on:click=step>"▶|"</button>

@@ -93,7 +93,8 @@ pub(crate) fn panel_list(items: impl Fn(&Panel) -> Vec<Item> + Send + 'static) -
     }))
 }
 
-fn list(items: Box<dyn Fn() -> Vec<Item> + Send>) -> AnyView {
+/// A list that depends on the signals that it reads.
+pub(crate) fn list(items: Box<dyn Fn() -> Vec<Item> + Send>) -> AnyView {
     view! { <For each=items key=|item| item.key.clone() children=|item: Item| (item.view)() /> }.into_any()
 }
 

@@ -42,9 +42,12 @@ impl Recorder {
 
     /// Carries out an action at the shown instant, in a branch, and runs that branch for [`GOES_ON`].
     pub(super) fn act(&mut self, act: &UserAction) {
+        if self.act_in_challenge(act) {
+            return;
+        }
         let (run, at) = self.shown();
         let id = run.id;
-        let goes_on = run.branch.is_some() && at >= run.end();
+        let goes_on = run.branch.is_some() && at >= run.end() && !self.is_lesson_run(id);
         if self.amend(id, at, act) {
             return;
         }
@@ -58,6 +61,7 @@ impl Recorder {
         run.act(act);
         run.extend(at + GOES_ON);
         (self.view.run, self.view.at) = (id, Some(at));
+        self.keep_playing();
         self.view.is_stale = true;
     }
 
@@ -73,7 +77,7 @@ impl Recorder {
             .runs
             .values()
             .any(|other| other.branched_from.is_some_and(|(parent, _)| parent == id));
-        if !is_last || hangs {
+        if !is_last || hangs || self.is_lesson_run(id) {
             return false;
         }
         let (frames, seed, end) = (branch.frames.clone(), branch.seed, run.end());

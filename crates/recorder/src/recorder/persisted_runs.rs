@@ -189,6 +189,7 @@ impl Recorder {
     fn trees(&self) -> Vec<Tree> {
         // A root comes after the run that it continues from. The live run can continue from any, so it comes last.
         let mut roots: Vec<&Run> = self.runs.values().filter(|run| run.branch.is_none()).collect();
+        roots.retain(|run| Some(run.id) != self.untouched_lesson_start());
         roots.sort_by_key(|run| (run.id == LIVE, run.id));
         let tree = |root: &Run| {
             let runs = self.with_branches(root);

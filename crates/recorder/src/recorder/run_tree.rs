@@ -43,7 +43,7 @@ impl Recorder {
     /// Returns the run that a run continues from, unless it was deleted.
     fn parent(&self, id: RunId) -> Option<RunId> {
         let (parent, _) = self.runs.get(&id)?.branched_from?;
-        self.runs.contains_key(&parent).then_some(parent)
+        (self.runs.contains_key(&parent) && !self.is_empty_start(parent)).then_some(parent)
     }
 
     fn add_with_branches(&self, id: RunId, runs: &mut Vec<RunId>) {

@@ -67,8 +67,9 @@ impl Recorder {
 
     fn parts(&self, view: FromRecorder) -> Vec<FromRecorder> {
         let twin = self.twins.making.as_ref().map(|(_, task)| task.progress());
+        let listed = self.runs.values().filter(|run| !self.is_empty_start(run.id));
         vec![
-            FromRecorder::Runs(self.runs.values().map(|run| self.summary(run)).collect()),
+            FromRecorder::Runs(listed.map(|run| self.summary(run)).collect()),
             FromRecorder::Retained(self.retained()),
             FromRecorder::Verdict(self.verdict()),
             FromRecorder::Ablation(self.ablation()),
@@ -184,7 +185,7 @@ impl Recorder {
         RunSummary {
             id: run.id,
             name: run.name.clone(),
-            branched_from: run.branched_from,
+            branched_from: run.branched_from.filter(|(parent, _)| !self.is_empty_start(*parent)),
             acts: acts.map(described).collect(),
             span: (!is_live).then(|| (self.first_known(run), run.end())),
             bytes: if is_live { 0 } else { run.bytes() as u64 },

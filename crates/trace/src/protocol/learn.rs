@@ -22,6 +22,8 @@ pub enum LearnRequest {
     Restart,
     /// Closes the lesson.
     Close,
+    /// Says whether steps jump to their instant, and do not play up to it.
+    ReduceMotion(bool),
 }
 
 /// A report for the gallery or the lesson panel.
@@ -147,6 +149,8 @@ pub struct QuestionView {
     pub text: String,
     /// The possible answers; none if the answer is an instant.
     pub choices: Vec<String>,
+    /// The first and the last instant to choose from, if the answer is an instant.
+    pub between: Option<(Instant, Instant)>,
     /// Whether the choices are the members.
     pub asks_for_node: bool,
     /// The reply, after the learner has answered.
@@ -194,6 +198,8 @@ pub struct Score {
     pub par: u32,
     /// The kinds of actions that count, in words.
     pub allowed: Vec<String>,
+    /// Whether there is something to take back.
+    pub can_undo: bool,
 }
 
 /// The things that a step points at.

@@ -51,6 +51,8 @@ pub enum Request {
         /// Whether it is the later one.
         later: bool,
     },
+    /// Moves the shown past instant forward at this speed; `None` stops that.
+    Play(Option<f64>),
     /// Renames the shown run.
     Rename(String),
     /// Attaches a note to the shown instant.

@@ -5,14 +5,14 @@ use leptos::prelude::*;
 use raft_core::{Instant, NodeId};
 use std::rc::Rc;
 use trace::ClientEvent;
-use trace::protocol::{FromRecorder, Question, Request, ToRecorder};
+use trace::protocol::{FromRecorder, LearnReport, Question, Request, ToRecorder};
 use wasm_bindgen::prelude::*;
 use web_sys::MessagePort;
 
 use super::{App, app};
 use crate::control::deferred::rejected;
 use crate::control::site_storage::site_name;
-use crate::control::{browser, previous_page};
+use crate::control::{browser, learning, previous_page};
 use crate::state::cluster::Cluster;
 use crate::state::selection::Selection;
 
@@ -157,6 +157,7 @@ impl App {
                 let past = shown.map(|shown| Cluster::at(*shown, &self.live.borrow()));
                 self.show(past);
             }
+            FromRecorder::Learn(report) => learning::receive(report),
             FromRecorder::File { name } => {
                 let saved = browser::download(&name, file);
                 self.report(saved.map_err(|error| format!("the file was not saved: {}", browser::error_text(&error))));
@@ -182,7 +183,11 @@ impl App {
             FromRecorder::Stop { to } => self.stop_for_rollback(to),
             FromRecorder::Resume { at, epoch, nodes } => self.resume(at, epoch, nodes),
             FromRecorder::Stays { why } => self.cancel_rollback(why),
-            FromRecorder::Open { cluster, down } => self.open_cluster(&cluster, &down),
+            FromRecorder::Open { cluster, down } => {
+                // The open lesson would hide the other cluster.
+                learning::name_in_address(None);
+                self.open_cluster(&cluster, &down);
+            }
             FromRecorder::Chosen(chosen) => self.select(match chosen {
                 Some((title, lines)) => Selection::Event { title, lines },
                 None => Selection::Leader,
@@ -233,21 +238,22 @@ impl App {
     fn stop_recorder(&self, why: &'static str) {
         self.recorder.borrow_mut().stop(why);
         self.show(None);
+        learning::receive(LearnReport::Lesson(None));
         self.finish_interrupted_rollback();
         self.check_for_new_build();
         self.notify(why.to_owned());
     }
 }
 
-/// Copies a link that is already in the address line, or has the person copy it.
-fn copy_link(link: String) {
+/// Copies a link, or has the person copy it.
+pub(crate) fn copy_link(link: String) {
     browser::spawn(async move {
         let app = app();
         if !browser::copy(&link).await {
             return app.signals.link_to_copy.set(link);
         }
         app.signals.link_to_copy.set(String::new());
-        let mut text = if browser::is_framed() {
+        let mut text = if browser::is_framed() || browser::window().location().href().as_ref() != Ok(&link) {
             "The link is on the clipboard.".to_owned()
         } else {
             "The link is in the address line and on the clipboard.".to_owned()

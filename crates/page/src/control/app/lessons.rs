@@ -1,0 +1,83 @@
+//! Opens the gallery and lessons, and plays the past.
+
+use leptos::prelude::*;
+use trace::protocol::{LearnRequest, LessonFile, Request, ToRecorder};
+
+use super::{App, app};
+use crate::control::browser;
+use crate::control::learning::{self, learning};
+
+impl App {
+    /// Sends a request about lessons to the recorder.
+    pub(crate) fn learn(&self, request: LearnRequest) {
+        self.send_to_recorder(&ToRecorder::Learn(request));
+    }
+
+    /// Shows the gallery, and fetches its cards the first time.
+    pub(crate) fn open_gallery(&self) {
+        learning().shows_gallery.set(true);
+        if learning().cards.with_untracked(Vec::is_empty) {
+            browser::spawn(async {
+                for file in lesson_files().await.unwrap_or_default() {
+                    app().learn(LearnRequest::Describe(file));
+                }
+            });
+        }
+    }
+
+    /// Opens a lesson of the gallery.
+    pub(crate) fn open_named_lesson(&self, name: String) {
+        browser::spawn(async move {
+            match lesson_files().await.map(|_| learning::file(&name)) {
+                Some(Some(file)) => app().open_lesson(file),
+                Some(None) => {
+                    let name = ftqueue::shortened(&name, 60);
+                    app().notify(format!("There is no lesson “{name}”. The gallery shows all lessons."));
+                    app().open_gallery();
+                }
+                None => {}
+            }
+        });
+    }
+
+    /// Opens a lesson where the learner left it.
+    pub(crate) fn open_lesson(&self, file: LessonFile) {
+        let reduced = browser::window().match_media("(prefers-reduced-motion: reduce)");
+        self.learn(LearnRequest::ReduceMotion(
+            reduced.ok().flatten().is_some_and(|query| query.matches()),
+        ));
+        let bookmark = learning::bookmark(&file.name);
+        self.learn(LearnRequest::Open(file, bookmark));
+        learning().shows_gallery.set(false);
+    }
+
+    /// Reports whether time passes at the shown instant: in the live cluster, or because the past is played.
+    pub(crate) fn shown_time_runs(&self) -> bool {
+        let (plays, is_stopped) = (learning().is_playing.get(), self.signals.stopped.get());
+        if self.shows_past() { plays } else { !is_stopped }
+    }
+
+    /// Stops the time that is shown, or lets it run.
+    pub(crate) fn toggle_time(self: &std::rc::Rc<Self>) {
+        let runs = untrack(|| self.shown_time_runs());
+        if self.shows_past() {
+            self.request(Request::Play(
+                (!runs).then(|| self.signals.settings.get_untracked().rate),
+            ));
+        } else {
+            self.set_stopped(runs);
+        }
+    }
+}
+
+/// Returns the files of the gallery, or says why lessons do not work now.
+async fn lesson_files() -> Option<Vec<LessonFile>> {
+    let why = match (app().may_ask_recorder(), learning::files().await) {
+        (Ok(()), Some(files)) => return Some(files),
+        (Ok(()), None) => "The lessons did not load. Check the connection and try again.".to_owned(),
+        (Err(why), _) => format!("Lessons need the recorder: {why}"),
+    };
+    app().notify(why);
+    learning().shows_gallery.set(false);
+    None
+}

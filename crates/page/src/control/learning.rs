@@ -1,0 +1,188 @@
+//! Fetches the lesson files, keeps what the recorder reports about them, and stores the learner's progress.
+
+use std::cell::RefCell;
+
+use js_sys::{Array, JSON};
+use leptos::prelude::*;
+use trace::protocol::{About, Bookmark, LearnReport, LessonFile, LessonView, Stroke};
+use web_sys::Url;
+
+use super::site_storage::Store;
+use super::{browser, site_files};
+use crate::state::progress;
+
+/// The field of the address that names the open lesson.
+const FIELD: &str = "learn";
+
+/// A card of the gallery.
+#[derive(Clone)]
+pub(crate) struct Card {
+    pub(crate) name: String,
+    pub(crate) about: About,
+    pub(crate) picture: ArcRwSignal<Vec<Stroke>>,
+    pub(crate) bookmark: ArcRwSignal<Bookmark>,
+}
+
+/// What the views of lessons depend on.
+#[derive(Clone, Default)]
+pub(crate) struct Learning {
+    /// The cards that have arrived, in the order of their files.
+    pub(crate) cards: ArcRwSignal<Vec<Card>>,
+    /// The open lesson.
+    pub(crate) lesson: ArcRwSignal<Option<LessonView>>,
+    pub(crate) shows_gallery: ArcRwSignal<bool>,
+    /// Whether the shown past instant moves forward by itself.
+    pub(crate) is_playing: ArcRwSignal<bool>,
+}
+
+thread_local! {
+    static LEARNING: Learning = Learning::default();
+    static FILES: RefCell<Vec<LessonFile>> = RefCell::default();
+}
+
+pub(crate) fn learning() -> Learning {
+    LEARNING.with(Learning::clone)
+}
+
+/// Handles a report of the recorder.
+pub(crate) fn receive(report: LearnReport) {
+    let Learning {
+        cards,
+        lesson,
+        is_playing,
+        ..
+    } = learning();
+    match report {
+        LearnReport::Card(name, about, picture) => match card(&name) {
+            Some(card) => card.picture.set(picture),
+            None => cards.write().push(Card {
+                bookmark: ArcRwSignal::new(bookmark(&name)),
+                picture: ArcRwSignal::new(picture),
+                name,
+                about,
+            }),
+        },
+        LearnReport::Lesson(view) => {
+            if let Some(view) = &view {
+                store_progress(view);
+            }
+            name_in_address(
+                view.as_ref()
+                    .map(|view| view.name.as_str())
+                    .filter(|name| file(name).is_some()),
+            );
+            lesson.set(view.map(|view| *view));
+        }
+        LearnReport::Playing(plays) => is_playing.set(plays),
+    }
+}
+
+/// Returns the files of the gallery, and fetches them the first time. Returns `None` if they do not arrive.
+pub(crate) async fn files() -> Option<Vec<LessonFile>> {
+    if FILES.with_borrow(Vec::is_empty) {
+        let (originals, language) = (bundle("en").await?, site_files::language());
+        let translated = if language == "en" {
+            None
+        } else {
+            bundle(&language).await
+        };
+        let files = originals.into_iter().map(|(name, text)| LessonFile {
+            translation: (translated.iter().flatten()).find_map(|(other, text)| (*other == name).then(|| text.clone())),
+            name: progress::short_name(&name).to_owned(),
+            text,
+        });
+        FILES.set(files.collect());
+    }
+    Some(FILES.with_borrow(Vec::clone))
+}
+
+/// Returns a file of the gallery, if the files have arrived.
+pub(crate) fn file(name: &str) -> Option<LessonFile> {
+    FILES.with_borrow(|files| files.iter().find(|file| file.name.eq_ignore_ascii_case(name)).cloned())
+}
+
+/// Returns the name of the file that follows another one in the gallery.
+pub(crate) fn name_after(name: &str) -> Option<String> {
+    FILES.with_borrow(|files| Some(files.iter().skip_while(|file| file.name != name).nth(1)?.name.clone()))
+}
+
+/// Returns how far the learner has come in a lesson.
+pub(crate) fn bookmark(name: &str) -> Bookmark {
+    let stored = Store::Local.get(&key(name)).and_then(|text| progress::restored(&text));
+    // In a browser that stores nothing, the card keeps the place for this visit.
+    stored
+        .or_else(|| Some(card(name)?.bookmark.get_untracked()))
+        .unwrap_or_default()
+}
+
+/// Returns the lesson that the address names, or an empty text for the gallery. A run in the address has priority.
+pub(crate) fn named_in_address() -> Option<String> {
+    address()
+        .filter(|address| address.hash().is_empty())?
+        .search_params()
+        .get(FIELD)
+}
+
+/// Returns the address of this page with a run.
+pub(crate) fn link_to_run(letters: &str) -> String {
+    address().map_or(String::new(), |address| {
+        address.set_search("");
+        address.set_hash(&["run=", letters].concat());
+        address.href()
+    })
+}
+
+/// Puts the open lesson into the address, so that a reload keeps it and a teacher can send it.
+pub(crate) fn name_in_address(name: Option<&str>) {
+    let (Some(address), Ok(history)) = (address(), browser::window().history()) else {
+        return;
+    };
+    let fields = address.search_params();
+    if fields.get(FIELD).as_deref() == name {
+        return;
+    }
+    fields.delete(FIELD);
+    if let Some(name) = name {
+        fields.set(FIELD, name);
+        address.set_hash("");
+    }
+    let _ = history.replace_state_with_url(&history.state().unwrap_or_default(), "", Some(&address.href()));
+}
+
+fn address() -> Option<Url> {
+    Url::new(&browser::window().location().href().ok()?).ok()
+}
+
+fn key(name: &str) -> String {
+    ["lesson-", name].concat()
+}
+
+fn card(name: &str) -> Option<Card> {
+    (learning().cards).with_untracked(|cards| cards.iter().find(|card| card.name == name).cloned())
+}
+
+fn store_progress(view: &LessonView) {
+    // Another tab may have found a better solution meanwhile.
+    let both = bookmark(&view.name).best.into_iter().chain(view.bookmark.best.clone());
+    let bookmark = Bookmark {
+        best: both.min_by_key(|(actions, _)| *actions),
+        ..view.bookmark.clone()
+    };
+    Store::Local.set(&key(&view.name), &progress::stored(&bookmark));
+    if let Some(card) = card(&view.name) {
+        card.bookmark.set(bookmark);
+    }
+}
+
+/// Fetches the names and texts of all lesson files of a language.
+async fn bundle(language: &str) -> Option<Vec<(String, String)>> {
+    let json = site_files::text(&["texts/", language, "/lessons.json"].concat()).await?;
+    let list = Array::from(&JSON::parse(&json).ok().filter(|list| list.is_array())?);
+    let file = |pair| {
+        Some((
+            browser::get(&pair, "0").as_string()?,
+            browser::get(&pair, "1").as_string()?,
+        ))
+    };
+    list.iter().map(file).collect()
+}

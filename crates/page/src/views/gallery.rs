@@ -1,0 +1,245 @@
+//! The gallery *Learn*: a card for each lesson, situation, misconception and challenge. It covers the large panels.
+
+use leptos::prelude::*;
+use trace::protocol::{About, LessonKind, Level};
+use web_sys::KeyboardEvent;
+
+use super::widgets::{self, act, item, list, pressed};
+use crate::control::app::app;
+use crate::control::browser;
+use crate::control::learning::{self, Card, learning};
+use crate::control::site_storage::Store;
+use crate::state::progress;
+
+/// The key under which the browser stores that the gallery was offered.
+const OFFERED: &str = "learn-offered";
+
+/// A heading, its explanation, and the cards below it: those of a kind, and perhaps of one level.
+type Group = (&'static str, &'static str, LessonKind, Option<Level>);
+
+const GROUPS: [Group; 6] = [
+    (
+        "Start here",
+        "lessons that assume nothing",
+        LessonKind::Lesson,
+        Some(Level::FirstContact),
+    ),
+    (
+        "The paper",
+        "lessons about the rules of Raft",
+        LessonKind::Lesson,
+        Some(Level::Paper),
+    ),
+    (
+        "Storage and time",
+        "lessons about disks and timers",
+        LessonKind::Lesson,
+        Some(Level::StorageAndTime),
+    ),
+    (
+        "Situations",
+        "a cluster in that very state, for you to play and change",
+        LessonKind::Situation,
+        None,
+    ),
+    (
+        "Misconceptions",
+        "what many believe, and a run that refutes it",
+        LessonKind::Misconception,
+        None,
+    ),
+    (
+        "Challenges",
+        "reach a goal with as few actions as you can",
+        LessonKind::Challenge,
+        None,
+    ),
+];
+
+const FILTERS: [(&str, Option<LessonKind>); 5] = [
+    ("All", None),
+    ("Lessons", Some(LessonKind::Lesson)),
+    ("Situations", Some(LessonKind::Situation)),
+    ("Misconceptions", Some(LessonKind::Misconception)),
+    ("Challenges", Some(LessonKind::Challenge)),
+];
+
+/// The button that shows or hides the gallery: in the top line, and among the tabs of a narrow window.
+#[component]
+pub(crate) fn LearnButton() -> impl IntoView {
+    let toggle = act(|| {
+        if learning().shows_gallery.get_untracked() {
+            close()
+        } else {
+            open()
+        }
+    });
+    view! {
+        <button class="learn" aria-controls="gallery" aria-expanded=|| pressed(learning().shows_gallery.get())
+            title="Lessons, situations and challenges" on:click=toggle>"Learn"</button>
+    }
+}
+
+/// Offers the gallery during the first visit, where the top line has room.
+#[component]
+pub(crate) fn LearnOffer() -> impl IntoView {
+    view! { <button class="learn-offer" on:click=act(open)>"New to Raft? Start here"</button> }
+}
+
+/// Opens what the address names, or offers the gallery to a first visitor.
+pub(crate) fn start() {
+    match learning::named_in_address() {
+        Some(name) if name.is_empty() => open(),
+        Some(name) => app().open_named_lesson(name),
+        None => set_offered(Store::Local.get(OFFERED).is_none()),
+    }
+    Store::Local.set(OFFERED, "yes");
+}
+
+pub(super) fn open() {
+    set_offered(false);
+    app().open_gallery();
+    browser::focus("#gallery");
+}
+
+fn close() {
+    learning().shows_gallery.set(false);
+    focus_button();
+}
+
+/// Moves the focus to the button *Learn* that is visible.
+pub(super) fn focus_button() {
+    browser::focus(".places .learn");
+    browser::focus(".top .learn");
+}
+
+fn set_offered(is_offered: bool) {
+    if let Some(page) = browser::find("#page") {
+        let _ = page.class_list().toggle_with_force("first-visit", is_offered);
+    }
+}
+
+/// The whole gallery.
+#[component]
+pub(crate) fn Gallery() -> impl IntoView {
+    let (kind, searched) = (RwSignal::new(None), RwSignal::new(String::new()));
+    let fits = move |about: &About| {
+        let text = [&about.title, &about.summary, &about.paper]
+            .map(|text| text.to_lowercase())
+            .join(" ");
+        kind.get().is_none_or(|kind| about.kind == kind)
+            && searched
+                .get()
+                .to_lowercase()
+                .split_whitespace()
+                .all(|word| text.contains(word))
+    };
+    let filters = FILTERS.map(|(name, wanted)| {
+        view! { <button aria-pressed=move || pressed(kind.get() == wanted) on:click=act(move || kind.set(wanted))>{name}</button> }
+    });
+    let emptiness = move || match learning().cards.get() {
+        cards if cards.is_empty() => "The lessons are being fetched…",
+        cards if cards.iter().any(|card| fits(&card.about)) => "",
+        _ => "No card has these words.",
+    };
+    let escape = widgets::on(|event: KeyboardEvent| {
+        if event.key() == "Escape" {
+            event.prevent_default();
+            close();
+        }
+    });
+    view! {
+        <section id="gallery" class="gallery" aria-label="Learn" tabindex="-1" hidden=|| !learning().shows_gallery.get() on:keydown=escape>
+            <div class="gallery-head">
+                <div>
+                    <h2>"Learn Raft by breaking it"</h2>
+                    <p>"Each card opens a real run. Predict what happens, watch it, and change it."</p>
+                </div>
+                <span class="num">{count_done}</span>
+                <button aria-label="Close the gallery" on:click=act(close)>"×"</button>
+            </div>
+            <div class="gallery-tools">
+                <div class="group" role="group" aria-label="Kinds of cards">{filters.collect_view()}</div>
+                <input type="search" aria-label="Search the gallery" placeholder="vote, snapshot, §5.4"
+                    on:input=widgets::on(move |event: web_sys::Event| searched.set(event_target_value(&event))) />
+            </div>
+            <p role="status">{emptiness}</p>
+            {GROUPS.map(|it| group(it, fits)).collect_view()}
+        </section>
+    }
+}
+
+fn count_done() -> String {
+    let cards = learning().cards.get();
+    let done = cards
+        .iter()
+        .filter(|card| progress::is_done(&card.about, &card.bookmark.read()));
+    format!("{} of {} done", done.count(), cards.len())
+}
+
+fn group((title, note, kind, level): Group, fits: impl Fn(&About) -> bool + Send + 'static) -> AnyView {
+    let belongs = move |about: &About| about.kind == kind && level.is_none_or(|level| about.level == level);
+    let cards = list(Box::new(move || {
+        let shown = learning()
+            .cards
+            .get()
+            .into_iter()
+            .filter(|it| belongs(&it.about) && fits(&it.about));
+        shown.map(|it| item(it.name.clone(), move || card(it))).collect()
+    }));
+    view! {
+        <div class="card-group">
+            <h3><b>{title}</b> <span>{note}</span></h3>
+            <div class="cards">{cards}</div>
+        </div>
+    }
+    .into_any()
+}
+
+fn card(
+    Card {
+        name,
+        about,
+        picture,
+        bookmark,
+    }: Card,
+) -> AnyView {
+    let strokes = move || {
+        let strokes = picture.get().into_iter();
+        strokes
+            .map(|stroke| view! { <path class=stroke.class d=stroke.path /> })
+            .collect_view()
+    };
+    let About {
+        title,
+        summary,
+        minutes,
+        paper,
+        steps,
+        is_ablated,
+        ..
+    } = about.clone();
+    let progress = move || {
+        let bookmark = bookmark.get();
+        let is_done = progress::is_done(&about, &bookmark);
+        view! {
+            <progress aria-hidden="true" max=steps value=bookmark.done.len() hidden={is_done || bookmark.done.is_empty()}></progress>
+            <span class={if is_done { "reached ok" } else { "reached" }}>{progress::text(&about, &bookmark)}</span>
+        }
+    };
+    let opened = name.clone();
+    view! {
+        <button class="card" data-lesson=name on:click=act(move || app().open_named_lesson(opened.clone()))>
+            <svg viewBox="0 0 240 110" aria-hidden="true">{strokes}</svg>
+            <b data-own-text="">{title}</b>
+            <span class="summary" data-own-text="">{summary}</span>
+            <span class="facts">
+                <span>{format!("{minutes} min")}</span>
+                <span>{paper}</span>
+                <span class="warn" hidden=!is_ablated>"ablated"</span>
+                {progress}
+            </span>
+        </button>
+    }
+    .into_any()
+}

@@ -1,0 +1,157 @@
+//! The panel of the open lesson. It stands above the console and the inspector, because tasks need both.
+
+mod lights;
+mod question;
+mod task;
+
+use leptos::prelude::*;
+use trace::protocol::{ConfirmableAction, LearnRequest, LessonKind, LessonView, Request};
+use web_sys::{KeyboardEvent, MouseEvent};
+
+use super::gallery;
+use super::ring::is_within;
+use super::widgets::{self, Flag, Item, Text, act, item, list, pressed, request};
+use crate::control::app::app;
+use crate::control::learning::{self, learning};
+
+/// The whole panel.
+#[component]
+pub(crate) fn LessonPanel() -> impl IntoView {
+    lights::follow();
+    question::answer_by_click_on_ring();
+    let is_folded = RwSignal::new(false);
+    let close = act(|| {
+        app().learn(LearnRequest::Close);
+        gallery::focus_button();
+    });
+    let arrows = widgets::on(|event: KeyboardEvent| {
+        let is_plain = !(event.alt_key() || event.ctrl_key() || event.meta_key() || is_within(&event, "input"));
+        match event.key().as_str() {
+            "ArrowLeft" if is_plain => turn(-1),
+            "ArrowRight" if is_plain => turn(1),
+            _ => return,
+        }
+        event.prevent_default();
+    });
+    view! {
+        <section class="panel lesson" aria-label="Lesson" hidden=|| learning().lesson.read().is_none() on:keydown=arrows>
+            <div class="lesson-head">
+                <b data-own-text="" title=lesson_text(|view| view.about.title.clone())>{lesson_text(|view| view.about.title.clone())}</b>
+                <span class="num" hidden=lesson_flag(|view| view.about.steps == 1)>
+                    {lesson_text(|view| format!("{} of {}", view.bookmark.step + 1, view.about.steps))}
+                </span>
+                <button class="fold" aria-label="Show the text of the lesson" aria-expanded=move || pressed(!is_folded.get())
+                    on:click=act(move || is_folded.update(|it| *it = !*it))></button>
+                <button aria-label="Close the lesson" title="Your place is kept" on:click=close>"×"</button>
+            </div>
+            <div class="lesson-body" tabindex="0" role="group" aria-labelledby="step-title">
+                <h2 id="step-title" data-own-text="">{lesson_text(|view| view.title.clone())}</h2>
+                <div aria-live="polite">{list(Box::new(|| with_lesson(parts)))}</div>
+                <p class="lesson-tools">
+                    <button data-do="lesson-restart" on:click=send(LearnRequest::Restart)>"Start again"</button>
+                    <button data-do="lesson-live" hidden=lesson_flag(|view| view.task.is_some() || view.is_elsewhere)
+                        title="Start Web Workers in this very state, beside your own cluster"
+                        on:click=request(|| Request::Ask(ConfirmableAction::GoLive))>"Run it live"</button>
+                    <span>{lesson_text(|view| view.about.paper.clone())}</span>
+                </p>
+            </div>
+            <Foot />
+        </section>
+    }
+}
+
+#[component]
+fn Foot() -> impl IntoView {
+    let is_challenge = |view: &LessonView| view.about.kind == LessonKind::Challenge;
+    let can_undo = |view: &LessonView| {
+        view.task
+            .iter()
+            .flat_map(|task| &task.score)
+            .any(|score| score.can_undo)
+    };
+    let is_last = |view: &LessonView| view.bookmark.step + 1 == view.about.steps;
+    let is_done = |view: &LessonView| view.bookmark.done.iter().any(|(step, _)| *step == view.bookmark.step);
+    let emphasis = |is_next: bool| if is_next { "on" } else { "" }.to_owned();
+    let next_name = move |view: &LessonView| match (is_last(view), is_done(view)) {
+        (false, true) => "Next",
+        (false, false) => "Skip",
+        (true, _) if learning::name_after(&view.name).is_some() => "Next card",
+        (true, _) => "Gallery",
+    };
+    let next = act(move || {
+        let after = untrack(|| with_lesson(|view| is_last(view).then(|| learning::name_after(&view.name))));
+        match after {
+            None => turn(1),
+            Some(Some(name)) => app().open_named_lesson(name),
+            Some(None) => gallery::open(),
+        }
+    });
+    view! {
+        <div class="lesson-foot">
+            <button data-do="lesson-back" hidden=lesson_flag(is_challenge) disabled=lesson_flag(|view| view.bookmark.step == 0)
+                on:click=act(|| turn(-1))>"Back"</button>
+            <button data-do="lesson-undo" hidden=lesson_flag(move |view| !is_challenge(view))
+                aria-disabled=lesson_text(move |view| pressed(!can_undo(view))) on:click=send(LearnRequest::Undo)>"Undo"</button>
+            <button data-do="lesson-again" class=lesson_text(move |view| emphasis(view.is_elsewhere))
+                disabled=lesson_flag(|view| view.task.is_some() && !view.is_elsewhere) on:click=act(|| turn(0))>
+                {lesson_text(|view| if view.is_elsewhere { "Return to step" } else { "Replay" }.to_owned())}
+            </button>
+            <button data-do="lesson-next" class=lesson_text(move |view| emphasis(is_done(view))) on:click=next>
+                {lesson_text(move |view| next_name(view).to_owned())}
+            </button>
+        </div>
+    }
+}
+
+/// Shows an earlier or a later step, or the same one again.
+pub(super) fn turn(by: i32) {
+    if let Some(step) = untrack(|| with_lesson(|view| view.bookmark.step.checked_add_signed(by))) {
+        app().learn(LearnRequest::Go(step));
+    }
+}
+
+/// Returns the question or task of the step, and then its captions.
+fn parts(view: &LessonView) -> Vec<Item> {
+    let mut parts = Vec::new();
+    parts.extend(view.question.iter().flat_map(question::parts));
+    parts.extend(
+        view.task
+            .iter()
+            .flat_map(|task| task::parts(task, view.bookmark.best.clone())),
+    );
+    parts.extend(
+        view.captions
+            .iter()
+            .enumerate()
+            .map(|(place, text)| paragraph(place, "caption", text)),
+    );
+    parts
+}
+
+/// Returns a text from the lesson's file. `place` tells equal texts apart.
+fn paragraph(place: usize, class: &'static str, text: &str) -> Item {
+    let text = text.to_owned();
+    item(
+        format!("{place} {class} {text}"),
+        move || view! { <p class=class data-own-text="">{text}</p> },
+    )
+}
+
+fn with_lesson<T: Default>(look: impl Fn(&LessonView) -> T) -> T {
+    learning()
+        .lesson
+        .with(|view| view.as_ref().map(look))
+        .unwrap_or_default()
+}
+
+fn lesson_text(look: impl Fn(&LessonView) -> String + Send + 'static) -> Text {
+    Box::new(move || with_lesson(&look))
+}
+
+fn lesson_flag(look: impl Fn(&LessonView) -> bool + Send + 'static) -> Flag {
+    Box::new(move || with_lesson(&look))
+}
+
+fn send(request: LearnRequest) -> Box<dyn FnMut(MouseEvent)> {
+    act(move || app().learn(request.clone()))
+}

@@ -1,0 +1,215 @@
+//! The lesson that a learner has open: its played script, the learner's answers, and what the page shows of them.
+
+use lessons::{Answers, Asked, Judge, Lesson, LessonError, Played, PlayedStep, Simulation, Step, TimedActions};
+use raft_core::{Duration, Instant};
+use trace::protocol::{Bookmark, LessonFile, LessonKind, LessonView, QuestionView, ReplyView, RunId};
+
+/// An instant counts as right within this distance, or within one part in so many of the time that was offered.
+const NEAR: Duration = Duration::from_millis(8);
+const NEAR_PART: u64 = 25;
+
+/// A lesson with the progress of its learner.
+pub(crate) struct OpenLesson {
+    name: String,
+    pub(crate) lesson: Lesson,
+    pub(crate) played: Played,
+    /// The actions of the whole script.
+    pub(crate) script: TimedActions,
+    pub(crate) bookmark: Bookmark,
+    /// The run that shows the script as far as the learner has come.
+    pub(crate) run: Option<RunId>,
+    /// The judge of the shown step's task, once that has begun.
+    pub(crate) judge: Option<Judge>,
+    /// The attempt at a challenge before each action of this visit.
+    pub(crate) earlier_attempts: Vec<TimedActions>,
+    /// Up to which instant the attempt is judged; `None` if it has changed since.
+    pub(crate) judged_until: Option<Instant>,
+    /// The number of actions with which the file solves its challenge.
+    pub(crate) par: u32,
+}
+
+/// The part of the script's run that a step shows now.
+pub(crate) struct Excerpt {
+    /// The first instant in the picture.
+    pub(crate) from: Instant,
+    /// The instant at which the playhead stops.
+    pub(crate) at: Instant,
+    /// The last instant whose actions the learner may see.
+    pub(crate) scripted_until: Instant,
+    /// The end of the run.
+    pub(crate) end: Instant,
+}
+
+impl OpenLesson {
+    /// Reads a file and plays its script.
+    pub(crate) fn new(file: LessonFile, bookmark: Bookmark) -> Result<OpenLesson, LessonError> {
+        let lesson = read(&file)?;
+        let mut stage = Simulation::new(&lesson.setup);
+        let played = lessons::play(&lesson, &mut stage)?;
+        let is_challenge = lesson.about.kind == LessonKind::Challenge;
+        let solution = is_challenge.then(|| lessons::model_solution(&lesson, &lesson.steps[0], lesson.setup.seed));
+        Ok(OpenLesson {
+            name: file.name,
+            par: solution
+                .transpose()?
+                .map_or(0, |(actions, _)| lessons::count_actions(&actions)),
+            bookmark: fitting(bookmark, &played),
+            script: stage.actions().to_vec(),
+            lesson,
+            played,
+            run: None,
+            judge: None,
+            earlier_attempts: Vec::new(),
+            judged_until: None,
+        })
+    }
+
+    /// Returns the shown step.
+    pub(crate) fn step(&self) -> (&Step, &PlayedStep) {
+        let place = self.bookmark.step as usize;
+        (&self.lesson.steps[place], &self.played.steps[place])
+    }
+
+    pub(crate) fn is_challenge(&self) -> bool {
+        self.lesson.about.kind == LessonKind::Challenge
+    }
+
+    pub(crate) fn has_live_task(&self) -> bool {
+        !self.is_challenge() && self.step().0.task.is_some()
+    }
+
+    /// Returns the question of the shown step, unless it is answered.
+    pub(crate) fn open_question(&self) -> Option<&Asked> {
+        self.step().1.asked.as_ref().filter(|_| self.answer().is_none())
+    }
+
+    /// Reports whether the learner has to find an instant.
+    pub(crate) fn awaits_instant(&self) -> bool {
+        self.open_question()
+            .is_some_and(|asked| matches!(asked.answers, Answers::Instant))
+    }
+
+    fn answer(&self) -> Option<u64> {
+        let done = self.bookmark.done.iter().find(|(step, _)| *step == self.bookmark.step);
+        done.map(|(_, answer)| *answer)
+    }
+
+    /// Notes that the shown step is done. The first answer stays.
+    pub(crate) fn finish_step(&mut self, answer: u64) {
+        if self.answer().is_none() {
+            self.bookmark.done.push((self.bookmark.step, answer));
+        }
+    }
+
+    pub(crate) fn excerpt(&self) -> Excerpt {
+        let (_, step) = self.step();
+        let at = self.open_question().map_or(step.at, |asked| asked.at);
+        let (scripted_until, end) = match &step.asked {
+            Some(asked) if matches!(asked.answers, Answers::Instant) => (step.at, last_offered(asked, step)),
+            _ => (at, at),
+        };
+        Excerpt {
+            from: step.from,
+            at,
+            scripted_until,
+            end,
+        }
+    }
+
+    /// Returns the texts of the shown step.
+    pub(crate) fn view(&self) -> LessonView {
+        let (step, played) = self.step();
+        let (captions, lights) = match (self.open_question(), &self.judge) {
+            (Some(asked), _) => (Vec::new(), &asked.lights),
+            (None, Some(judge)) => (judge.captions.clone(), &played.lights),
+            (None, None) => (played.captions.clone(), &played.lights),
+        };
+        LessonView {
+            name: self.name.clone(),
+            about: self.lesson.about.clone(),
+            bookmark: self.bookmark.clone(),
+            title: step.title.clone(),
+            question: played
+                .asked
+                .as_ref()
+                .map(|asked| question(asked, played, self.answer())),
+            task: self.judge.as_ref().map(|judge| judge.view.clone()),
+            captions,
+            lights: lights.clone(),
+            is_elsewhere: false,
+        }
+    }
+}
+
+/// Parses a file. With a translation that does not fit it, the lesson stays in its own language.
+pub(crate) fn read(file: &LessonFile) -> Result<Lesson, LessonError> {
+    Lesson::read(&file.text, file.translation.as_deref()).or_else(|_| Lesson::read(&file.text, None))
+}
+
+/// Returns the bookmark if it belongs to this run, and else only its best solution. Other captions change nothing.
+fn fitting(bookmark: Bookmark, played: &Played) -> Bookmark {
+    let instants: Vec<u8> = played.steps.iter().flat_map(|step| step.at.0.to_le_bytes()).collect();
+    let script = crc32fast::hash(&instants);
+    if bookmark.script == script && (bookmark.step as usize) < played.steps.len() {
+        return bookmark;
+    }
+    Bookmark {
+        script,
+        best: bookmark.best,
+        ..Bookmark::default()
+    }
+}
+
+/// Returns the end of the time in which a learner looks for an instant. Its distance varies, so that it is no clue.
+fn last_offered(asked: &Asked, step: &PlayedStep) -> Instant {
+    let percent = 30 + step.at.0 % 90;
+    step.at + Duration(step.at.since(asked.at).0 * percent / 100) + NEAR + NEAR
+}
+
+fn question(asked: &Asked, step: &PlayedStep, answer: Option<u64>) -> QuestionView {
+    let mut view = QuestionView {
+        text: asked.text.clone(),
+        asks_for_node: matches!(asked.answers, Answers::Nodes(_)),
+        ..QuestionView::default()
+    };
+    let (choices, replies): (Vec<_>, Vec<_>) = match &asked.answers {
+        Answers::Choices(all) => all.iter().map(|(text, reply)| (text.clone(), reply)).unzip(),
+        Answers::Nodes(all) => all.iter().map(|(id, reply)| (id.to_string(), reply)).unzip(),
+        Answers::Instant => {
+            view.between = Some((asked.at, last_offered(asked, step)));
+            view.reply = answer.map(|us| judge_instant(asked, step, Instant(us)));
+            return view;
+        }
+    };
+    view.choices = choices;
+    view.reply = answer.map(|chosen| {
+        let reply = replies.get(chosen as usize).copied().cloned().unwrap_or_default();
+        ReplyView {
+            is_right: reply.is_right,
+            chosen: chosen as u32,
+            right: (0..)
+                .zip(&replies)
+                .filter_map(|(place, reply)| reply.is_right.then_some(place))
+                .collect(),
+            facts: reply.facts,
+            because: reply.because,
+        }
+    });
+    view
+}
+
+fn judge_instant(asked: &Asked, step: &PlayedStep, chosen: Instant) -> ReplyView {
+    let distance_us = chosen.0.abs_diff(step.at.0);
+    let is_right = distance_us <= NEAR.0.max(last_offered(asked, step).since(asked.at).0 / NEAR_PART);
+    let (seconds, ms) = ((step.at.0 / 1_000) as f64 / 1e3, distance_us / 1_000);
+    let fact = match (is_right, chosen < step.at) {
+        (true, _) => format!("It happens at {seconds:.3} s."),
+        (false, true) => format!("It happens at {seconds:.3} s, {ms} ms later than you chose."),
+        (false, false) => format!("It happens at {seconds:.3} s, {ms} ms earlier than you chose."),
+    };
+    ReplyView {
+        is_right,
+        facts: vec![fact],
+        ..ReplyView::default()
+    }
+}

@@ -1,0 +1,205 @@
+//! Leads a learner through the steps of a lesson, and describes lessons for the gallery.
+
+use std::collections::VecDeque;
+
+use lessons::{Lesson, Simulation, Stage};
+use raft_core::{Duration, Instant};
+use trace::protocol::{Bookmark, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonView, Lights, RunId};
+
+use super::Recorder;
+use super::lesson_runs::{empty_start, scripted_run};
+use crate::open_lesson::{self, OpenLesson};
+
+/// The shortest time that the timeline shows of a step.
+const SHOWN_MIN: Duration = Duration::from_millis(120);
+/// How long the picture on a card continues after the script.
+const PICTURE_TAIL: Duration = Duration::from_millis(40);
+
+/// Everything about lessons.
+#[derive(Default)]
+pub(super) struct Learning {
+    pub(super) open: Option<OpenLesson>,
+    /// When the task on the live cluster was last judged, in wall milliseconds.
+    pub(super) judged_ms: f64,
+    /// What the page has of the open lesson.
+    sent: Option<LessonView>,
+    /// The lessons whose cards have no picture yet, with their names.
+    undrawn: VecDeque<(String, Lesson)>,
+}
+
+impl Recorder {
+    /// Carries out a request of the gallery or the lesson panel.
+    pub(super) fn learn(&mut self, request: LearnRequest) {
+        match request {
+            LearnRequest::Describe(file) => self.describe(file),
+            LearnRequest::Open(file, bookmark) => self.open_lesson(file, bookmark),
+            LearnRequest::Go(step) => self.go_to_step(step),
+            LearnRequest::Answer(choice) => self.answer_step(choice),
+            LearnRequest::Undo => self.undo_action(),
+            LearnRequest::Restart => {
+                if let Some(open) = &mut self.learning.open {
+                    open.earlier_attempts.push(std::mem::take(&mut open.bookmark.attempt));
+                    open.bookmark.done.clear();
+                    open.judge = None;
+                }
+                self.go_to_step(0);
+            }
+            LearnRequest::Close => self.close_lesson(),
+            LearnRequest::ReduceMotion(reduces) => self.playback.jumps = reduces,
+        }
+    }
+
+    fn describe(&mut self, file: LessonFile) {
+        match open_lesson::read(&file) {
+            Ok(lesson) => {
+                self.report(LearnReport::Card(file.name.clone(), lesson.about.clone(), Vec::new()));
+                self.learning.undrawn.push_back((file.name, lesson));
+            }
+            Err(why) => self.notify(format!("The lesson {} cannot be opened: {why}.", file.name)),
+        }
+    }
+
+    /// Runs one more lesson for the picture on its card. Returns whether more remain.
+    pub(super) fn draw_next_card(&mut self) -> bool {
+        let Some((name, lesson)) = self.learning.undrawn.pop_front() else {
+            return false;
+        };
+        let mut stage = Simulation::new(&lesson.setup);
+        // A script that fails has no picture. It says why when it is opened.
+        if let Ok(played) = lessons::play(&lesson, &mut stage) {
+            let (start, end) = (empty_start(&lesson.setup, RunId(0)), stage.now() + PICTURE_TAIL);
+            let run = scripted_run(&start, RunId(1), &lesson, stage.actions(), end);
+            let picture = timeline::thumbnail(&run.record, early_enough(played.steps[0].from, end), end);
+            self.report(LearnReport::Card(name, lesson.about, picture));
+        }
+        !self.learning.undrawn.is_empty()
+    }
+
+    fn open_lesson(&mut self, file: LessonFile, bookmark: Bookmark) {
+        let name = file.name.clone();
+        match OpenLesson::new(file, bookmark) {
+            Ok(open) => {
+                self.close_lesson();
+                let step = open.bookmark.step;
+                (self.learning.open, self.learning.sent) = (Some(open), None);
+                self.go_to_step(step);
+            }
+            Err(why) => self.notify(format!("The lesson {name} cannot be opened: {why}.")),
+        }
+    }
+
+    fn close_lesson(&mut self) {
+        if self.is_lesson_run(self.view.run) {
+            self.show_live();
+        }
+        self.discard_lesson_run();
+        (self.learning.open, self.live_mut().past) = (None, None);
+    }
+
+    fn show_live(&mut self) {
+        self.show(LIVE);
+        self.compare(None);
+        self.look(None);
+    }
+
+    fn go_to_step(&mut self, step: u32) {
+        let Some(open) = self
+            .learning
+            .open
+            .as_mut()
+            .filter(|open| step < open.lesson.about.steps)
+        else {
+            return;
+        };
+        // A learner who has looked at the past continues the task.
+        if open.bookmark.step == step && open.has_live_task() && open.judge.is_some() {
+            return self.show_live();
+        }
+        (open.bookmark.step, open.judge, open.judged_until) = (step, None, None);
+        let (is_live, is_challenge, from) = (open.has_live_task(), open.is_challenge(), open.step().1.from);
+        if !is_live && !is_challenge && open.open_question().is_none() {
+            open.finish_step(0);
+        }
+        self.live_mut().past = None;
+        if is_live {
+            self.show_live();
+        } else if is_challenge {
+            self.show_challenge();
+        } else {
+            self.show_step(from);
+        }
+    }
+
+    fn answer_step(&mut self, choice: u32) {
+        let (_, shown_at) = self.shown();
+        let Some(open) = &mut self.learning.open else { return };
+        let Some(asked_at) = open.open_question().map(|asked| asked.at) else {
+            return;
+        };
+        let answer = if open.awaits_instant() {
+            shown_at.0
+        } else {
+            choice.into()
+        };
+        open.finish_step(answer);
+        self.show_step(asked_at);
+    }
+
+    /// Shows the run as far as the learner may see it, and plays it from an instant to where the step stops.
+    fn show_step(&mut self, from: Instant) {
+        let Some(open) = &self.learning.open else { return };
+        let excerpt = open.excerpt();
+        let seen = open.script.partition_point(|(at, _)| *at <= excerpt.scripted_until);
+        let actions = open.script[..seen].to_vec();
+        self.show_lesson_run(&actions, excerpt.end);
+        self.show_between(excerpt.from, excerpt.end);
+        self.play_between(from, excerpt.at);
+    }
+
+    /// Fits the timeline to the time between two instants, with a margin.
+    pub(super) fn show_between(&mut self, from: Instant, until: Instant) {
+        let from = early_enough(from, until);
+        let margin = Duration(until.since(from).0 / 12);
+        let (first, last) = (
+            Instant(from.0.saturating_sub(margin.0)),
+            (until + margin).max(Instant(SHOWN_MIN.0)),
+        );
+        self.timeline.scene.viewport.span(first, last, Instant::NEVER);
+        self.timeline.scene.chosen = None;
+    }
+
+    /// Sends the open lesson to the page if it has changed.
+    pub(super) fn send_lesson(&mut self) {
+        let view = self.learning.open.as_ref().map(|open| {
+            let mut view = open.view();
+            let is_there = self.shown().1 == open.excerpt().at;
+            let may_move = open.is_challenge() || open.awaits_instant() || self.playback.has_target();
+            view.is_elsewhere = if open.has_live_task() {
+                (self.view.run, self.view.at) != (LIVE, None)
+            } else {
+                open.run != Some(self.view.run) || !(is_there || may_move)
+            };
+            // Nodes and entries are those of one instant.
+            if view.is_elsewhere || !is_there {
+                view.lights = Lights {
+                    area: view.lights.area,
+                    ..Lights::default()
+                };
+            }
+            view
+        });
+        if view != self.learning.sent {
+            self.learning.sent.clone_from(&view);
+            self.report(LearnReport::Lesson(view.map(Box::new)));
+        }
+    }
+
+    pub(super) fn report(&mut self, report: LearnReport) {
+        self.out.push(FromRecorder::Learn(report));
+    }
+}
+
+/// Returns `from`, or an earlier instant if the time up to `until` would be too short to see anything.
+fn early_enough(from: Instant, until: Instant) -> Instant {
+    from.min(Instant(until.0.saturating_sub(SHOWN_MIN.0)))
+}
