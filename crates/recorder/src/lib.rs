@@ -6,6 +6,7 @@
 mod answers;
 mod cluster_names;
 mod event_stream;
+mod futures;
 mod instant;
 mod open_lesson;
 mod packed_log;
@@ -18,6 +19,7 @@ mod task;
 mod timeline_control;
 mod words;
 
+pub use futures::Search;
 pub use recorder::{FileCommand, FilePart, KEPT_BYTES_MAX, OPENED_BYTES_MAX, Recorder, ReplayedRun};
 pub use run_file::{FILE_BYTES_MAX, RUN_BYTES_MAX, RunFileError, body_of, with_head};
 pub use server_run::ServerRun;

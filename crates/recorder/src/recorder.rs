@@ -7,6 +7,7 @@ mod comparison;
 mod deleted_runs;
 mod elections;
 mod exports;
+mod found_futures;
 mod gestures;
 mod learning;
 mod lesson_runs;
@@ -285,6 +286,7 @@ impl Recorder {
             Question::Look(at) => self.look_and_answer(number, at),
             // This question waits in `defer_if_incomplete`, so the instant is complete now.
             Question::Settled => self.answer(number, Answer::Done),
+            Question::FutureStart(goal) => self.send_future_start(number, &goal),
             Question::Trace => self.trace(number),
             Question::Timings => {
                 let timings = self.timings();
@@ -351,6 +353,7 @@ impl Recorder {
             Request::WithAndWithout => self.with_and_without(),
             Request::MarkRules(at, rules) => self.mark_rules(at, rules),
             Request::Extend => self.watch_for_violation(Recorder::extend),
+            Request::OpenFuture(recipe) => self.open_future(&recipe),
             Request::Ask(ConfirmableAction::GoLive) => self.ask_go_live(),
             Request::Confirm(ConfirmableAction::GoLive) => self.go_live(),
             Request::Ask(ConfirmableAction::UndoGoingBack) => self.ask_undo(),

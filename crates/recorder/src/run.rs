@@ -30,7 +30,7 @@ const EVENTS_MAX: u64 = 6_000_000;
 const SCENARIO_BYTES_MAX: usize = TAPE_BYTES_MAX / 4;
 const SCENARIO_RECORD_BYTES_MAX: usize = SCENARIO_BYTES_MAX / 4;
 /// The maximum number of events that one extension of a branch runs. More would take longer than a person waits.
-const EVENTS_AT_ONCE_MAX: u64 = 400_000;
+pub(crate) const EVENTS_AT_ONCE_MAX: u64 = 400_000;
 /// The memory limit of a branch, in bytes.
 const BRANCH_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// A tape can always take one part in so many of the run's memory limit, however large the timeline is.
@@ -475,7 +475,7 @@ impl Run {
     }
 
     /// Returns the settings of the simulated network, if the run is a scenario. The nodes themselves do not know them.
-    fn links(&self) -> Option<LinkSettings> {
+    pub(crate) fn links(&self) -> Option<LinkSettings> {
         let settings = &self.scenario.as_ref()?.settings;
         Some(LinkSettings {
             delay_us: settings.delay_us,

@@ -573,7 +573,7 @@ impl CheckedRun {
 }
 
 /// Returns the state of a running node as if it had recovered it from its disk.
-pub(crate) fn as_found(node: &Node) -> Recovery {
+pub fn as_found(node: &Node) -> Recovery {
     let view = node.view();
     Recovery {
         hard_state: HardState {

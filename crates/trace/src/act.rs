@@ -9,6 +9,9 @@ use netem::LinkSettings;
 use raft_core::{Duration, NodeId, Rules, Timing};
 use serde::{Deserialize, Serialize};
 
+/// The delay from which the description of a link names it, in microseconds.
+const SLOW_LINK_US: u64 = 50_000;
+
 /// An action on a cluster at an instant.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum UserAction {
@@ -88,6 +91,9 @@ impl fmt::Display for UserAction {
             UserAction::SetPaused(node, true) => write!(f, "pause {node}"),
             UserAction::SetPaused(node, false) => write!(f, "resume {node}"),
             UserAction::SetLink { from, to, settings } if settings.cut => write!(f, "cut {from} → {to}"),
+            UserAction::SetLink { from, to, settings } if settings.delay_us >= SLOW_LINK_US => {
+                write!(f, "let {from} → {to} deliver after {} ms", settings.delay_us / 1_000)
+            }
             UserAction::SetLink { from, to, .. } => write!(f, "repair {from} → {to}"),
             UserAction::SetTiming(timing) => write!(
                 f,

@@ -3,6 +3,7 @@
 //!
 //! Both directions are bytes of [`cluster::codec`]. A port, canvas or file is transferred with its message.
 
+mod future;
 mod learn;
 mod paper;
 mod request;
@@ -15,6 +16,7 @@ use cluster::host::{Resume, ToNode};
 use raft_core::{Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
+pub use self::future::*;
 pub use self::learn::*;
 pub use self::paper::{ElectionAccount, Lighting, LineUse, PaperRequest, PaperView};
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};

@@ -13,6 +13,7 @@ mod engines;
 mod explanations;
 mod fitting;
 mod folders;
+mod future;
 mod history;
 mod input;
 mod installed;

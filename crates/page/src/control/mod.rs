@@ -9,6 +9,7 @@ pub(crate) mod clients;
 pub(crate) mod cluster_slot;
 pub(crate) mod deferred;
 pub(crate) mod fleet;
+pub(crate) mod futures;
 pub(crate) mod history;
 pub(crate) mod learning;
 pub(crate) mod load;

@@ -200,6 +200,7 @@ impl RecorderLink {
                 }
                 deferred.resolve(&value);
             }
+            Answer::Bytes(bytes) => deferred.resolve(&Uint8Array::from(bytes.as_slice())),
             Answer::Clusters(clusters) => {
                 let list = clusters
                     .iter()

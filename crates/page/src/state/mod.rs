@@ -7,6 +7,7 @@ pub mod commands;
 pub mod election;
 pub mod entry;
 pub mod flights;
+pub mod futures;
 pub mod glossary;
 pub mod hints;
 pub mod keys;

@@ -13,6 +13,7 @@ pub(crate) mod console;
 pub(crate) mod dialog;
 pub(crate) mod field;
 pub(crate) mod focus;
+mod future;
 pub(crate) mod gallery;
 pub(crate) mod glossary;
 pub(crate) mod header;

@@ -5,6 +5,7 @@ use web_sys::KeyboardEvent;
 
 use super::confirmations::Offers;
 use super::console::Console;
+use super::future::AskTheFuture;
 use super::hints::TryNext;
 use super::inspector::Inspector;
 use super::notices::Notices;
@@ -24,6 +25,7 @@ const TABS: &[(SideTab, &str, &str, &str)] = &[
         "[aria-controls=inspector]",
     ),
     (SideTab::Paper, "Paper", "paper", "[aria-controls=paper]"),
+    (SideTab::Future, "Future", "future", "[aria-controls=future]"),
 ];
 
 /// Shows a tab and moves the focus to its button.
@@ -74,5 +76,6 @@ pub(crate) fn Side() -> impl IntoView {
             <Inspector />
         </section>
         <section id="paper" class="paper" role="tabpanel" aria-label="Paper" hidden=is_hidden(SideTab::Paper)><Paper /></section>
+        <section id="future" class="future" role="tabpanel" aria-label="Future" hidden=is_hidden(SideTab::Future)><AskTheFuture /></section>
     }
 }

@@ -76,7 +76,7 @@ impl Recorder {
         let is_about_it = match message {
             ToRecorder::Act(_) => true,
             ToRecorder::Do(request) => request.is_about_the_instant(),
-            ToRecorder::Ask { question, .. } => *question == Question::Settled,
+            ToRecorder::Ask { question, .. } => matches!(question, Question::Settled | Question::FutureStart(_)),
             _ => false,
         };
         let waits = is_about_it && self.is_incomplete();

@@ -4,6 +4,7 @@ mod asking;
 mod coming;
 mod deleting;
 mod exports;
+mod futures;
 mod going_back;
 mod long;
 mod making_exports;

@@ -25,6 +25,8 @@ pub enum Request {
     MarkRules(Instant, Rules),
     /// Runs the shown branch for two more seconds.
     Extend,
+    /// Shows a future that a search has found, as a branch: see [`super::FoundFuture::branch`].
+    OpenFuture(Vec<u8>),
     /// Asks for an action that needs confirmation. The recorder carries it out at once if it loses nothing; otherwise it asks first.
     Ask(ConfirmableAction),
     /// Confirms the action that the recorder asked about.
@@ -138,6 +140,8 @@ pub enum Question {
     Trace,
     /// Asks how long the recorder's work takes and how much it stores.
     Timings,
+    /// Asks for the shown instant as an encoded [`super::FutureStart`], to search for a future with this goal.
+    FutureStart(String),
     /// Compares the state that a node reports with the state that the tape rebuilds for the same step.
     Check {
         /// The node.
@@ -165,4 +169,6 @@ pub enum Answer {
     Part(Vec<u8>),
     /// The clusters, each with the size of its files in bytes.
     Clusters(Vec<(String, f64)>),
+    /// A value in the bytes of [`cluster::codec`].
+    Bytes(Vec<u8>),
 }

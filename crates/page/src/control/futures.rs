@@ -1,0 +1,169 @@
+//! Runs a search for a future on extra Workers, and ends them with it.
+
+use std::cell::RefCell;
+use std::sync::Arc;
+
+use cluster::codec;
+use js_sys::{Array, Uint8Array};
+use leptos::prelude::*;
+use trace::protocol::{FutureJob, FutureOutcome, FutureQuestion, FutureReport, FutureStart, Question};
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::JsFuture;
+use web_sys::{Event, Worker, WorkerOptions, WorkerType};
+
+use super::app::app;
+use super::{announcer, browser};
+use crate::state::futures::{self, Inquiry};
+
+/// The most searches that are listed. Each holds a copy of the cluster.
+const INQUIRIES_MAX: usize = 20;
+const NO_WORKER: &str = "A Worker of the search did not start, or has stopped. Check the connection and search again.";
+
+thread_local! {
+    /// The Workers of the running search.
+    static WORKERS: RefCell<Vec<Worker>> = const { RefCell::new(Vec::new()) };
+}
+
+/// The searches of this visit. At most one of them runs.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Searches {
+    /// The latest comes first.
+    pub(crate) all: RwSignal<Vec<Inquiry>>,
+    /// The number of the search whose result is shown.
+    pub(crate) shown: RwSignal<u32>,
+    /// The number of the search that runs, or waits for the recorder.
+    pub(crate) running: RwSignal<Option<u32>>,
+    /// Why the last question was refused.
+    pub(crate) refusal: RwSignal<String>,
+    next_number: RwSignal<u32>,
+}
+
+impl Searches {
+    /// Starts a search from the shown instant. `name` is that of its goal.
+    pub(crate) fn ask(self, question: FutureQuestion, name: Option<String>) {
+        let number = self.begin();
+        let answer = app().ask_recorder(Question::FutureStart(question.goal.clone()));
+        browser::spawn(async move {
+            let answer = JsFuture::from(answer).await.map_err(|why| browser::error_text(&why));
+            if self.running.get_untracked() != Some(number) {
+                return;
+            }
+            match answer.and_then(|bytes| codec::decode(&bytes_of(&bytes)).map_err(|why| why.to_string())) {
+                Ok(start) => self.search(number, question, name, Arc::new(start)),
+                Err(why) => {
+                    self.running.set(None);
+                    self.refusal.set(why);
+                }
+            }
+        });
+    }
+
+    /// Tries other futures for the same question, from the same instant.
+    pub(crate) fn ask_again(self, earlier: Inquiry) {
+        self.search(self.begin(), earlier.question, earlier.name, earlier.start);
+    }
+
+    /// Ends the running search, if there is one.
+    pub(crate) fn cancel(self) {
+        self.all.update(|all| {
+            if let Some(latest) = all.first_mut() {
+                latest.outcome.get_or_insert(FutureOutcome::Cancelled);
+            }
+        });
+        self.end_workers();
+    }
+
+    /// Returns the number of a new search, which replaces the running one.
+    fn begin(self) -> u32 {
+        self.cancel();
+        let number = self.next_number.get_untracked();
+        self.next_number.set(number + 1);
+        self.running.set(Some(number));
+        self.refusal.set(String::new());
+        number
+    }
+
+    fn search(self, number: u32, question: FutureQuestion, name: Option<String>, start: Arc<FutureStart>) {
+        let workers = futures::workers(browser::window().navigator().hardware_concurrency() as u32);
+        let state = Uint8Array::from(start.state.as_slice());
+        let inquiry = Inquiry {
+            number,
+            question: question.clone(),
+            name,
+            start,
+            working: workers,
+            tried: 0,
+            took_ms: 0,
+            outcome: None,
+        };
+        self.all.update(|all| {
+            all.insert(0, inquiry);
+            all.truncate(INQUIRIES_MAX);
+        });
+        self.shown.set(number);
+        let began_ms = browser::wall_ms();
+        // An error has no data, so it counts as a missing report.
+        let listener = Closure::<dyn Fn(Event)>::new(move |event: Event| {
+            event.prevent_default();
+            self.receive(
+                number,
+                began_ms,
+                codec::decode(&bytes_of(&browser::get(&event, "data"))).ok(),
+            );
+        });
+        let listener = listener.into_js_value();
+        for worker in 0..workers {
+            let job = FutureJob {
+                question: question.clone(),
+                round: number,
+                worker,
+                workers,
+            };
+            if start_worker(&state, &job, &listener).is_err() {
+                return self.receive(number, began_ms, None);
+            }
+        }
+    }
+
+    /// Handles the report of a Worker; `None` means that the Worker has failed.
+    fn receive(self, number: u32, began_ms: f64, report: Option<FutureReport>) {
+        if self.running.get_untracked() != Some(number) {
+            return;
+        }
+        let report = report.unwrap_or_else(|| FutureReport {
+            tried: 0,
+            outcome: Some(FutureOutcome::Failed(NO_WORKER.to_owned())),
+        });
+        let mut result = None;
+        self.all.update(|all| {
+            let Some(latest) = all.first_mut() else { return };
+            latest.add(report, (browser::wall_ms() - began_ms) as u32);
+            result = latest.outcome.is_some().then(|| latest.headline());
+        });
+        if let Some(result) = result {
+            self.end_workers();
+            announcer::announce(&result);
+        }
+    }
+
+    fn end_workers(self) {
+        WORKERS.take().iter().for_each(Worker::terminate);
+        self.running.set(None);
+    }
+}
+
+fn start_worker(state: &Uint8Array, job: &FutureJob, listener: &JsValue) -> Result<(), JsValue> {
+    let options = WorkerOptions::new();
+    options.set_type(WorkerType::Module);
+    options.set_name("search");
+    let searcher = Worker::new_with_options("recorder-search.js", &options)?;
+    WORKERS.with_borrow_mut(|workers| workers.push(searcher.clone()));
+    searcher.set_onmessage(Some(listener.unchecked_ref()));
+    searcher.set_onerror(Some(listener.unchecked_ref()));
+    let job = Uint8Array::from(codec::encode(job).as_slice());
+    searcher.post_message(&Array::of3(&worker::BUILD.into(), state, &job))
+}
+
+fn bytes_of(value: &JsValue) -> Vec<u8> {
+    value.dyn_ref().map(Uint8Array::to_vec).unwrap_or_default()
+}

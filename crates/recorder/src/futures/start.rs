@@ -1,0 +1,113 @@
+//! What all futures of a search share: their first instant and their goal.
+
+use ftqueue::{Answer, Operation};
+use lessons::{Condition, Past};
+use netem::LinkSettings;
+use raft_core::{Duration, Instant, NodeId};
+use serde::{Deserialize, Serialize};
+use sim::World;
+use trace::protocol::RunId;
+use trace::tape::{InFlightFrame, TAPE_BYTES_MAX, Tape, TapeSegment};
+use trace::{CallNumber, RunEvent, RunEventKind, SimulatedFault};
+
+/// The place at which a future leaves a run.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Fork {
+    pub(crate) run: RunId,
+    pub(crate) at: Instant,
+    /// The hash of all nodes there.
+    pub(crate) hash: u64,
+    pub(crate) frames: Vec<InFlightFrame>,
+}
+
+/// An instant of a run, as it travels to the searching Workers.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Start {
+    pub(crate) fork: Fork,
+    pub(crate) members: Vec<NodeId>,
+    /// The state or the disk of each member, with the number of its boot.
+    pub(crate) segments: Vec<(NodeId, u32, TapeSegment)>,
+    pub(crate) links: Option<LinkSettings>,
+    pub(crate) slow_disks: Vec<SimulatedFault>,
+    /// The latest writes that were answered before, if the goal is to lose one.
+    pub(crate) answered: Vec<(Operation, Answer)>,
+    /// The guarantee that was violated before.
+    pub(crate) violation: Option<String>,
+}
+
+/// A condition, and the costly things that it depends on.
+pub(crate) struct Goal {
+    pub(super) condition: Condition,
+    pub(super) needs_checkers: bool,
+    /// Whether a mere heartbeat can make it true.
+    pub(super) needs_every_instant: bool,
+    pub(crate) needs_earlier_writes: bool,
+}
+
+impl Goal {
+    /// Parses a sentence, or returns what is wrong with it.
+    pub(crate) fn parse(text: &str) -> Result<Goal, String> {
+        let lower = text.to_lowercase();
+        Ok(Goal {
+            condition: text.parse()?,
+            needs_checkers: lower.contains("guarantee"),
+            needs_every_instant: lower.contains("flight") || lower.contains("time"),
+            needs_earlier_writes: lower.contains("lost"),
+        })
+    }
+}
+
+/// A [`Start`] from which worlds can be created.
+pub(super) struct Ground {
+    pub(super) start: Start,
+    pub(super) goal: Goal,
+    /// The last instant of each future.
+    pub(super) until: Instant,
+    pub(super) past: Past,
+    tape: Tape,
+}
+
+impl Ground {
+    pub(super) fn new(mut start: Start, goal: Goal, lasts: Duration) -> Result<Ground, String> {
+        let at = start.fork.at;
+        let mut tape = Tape::new(&start.members, TAPE_BYTES_MAX);
+        for (node, boot, segment) in start.segments.drain(..) {
+            tape.add_segment(node, boot, segment).map_err(|why| why.to_string())?;
+        }
+        tape.start_known_members(&mut Vec::new());
+        let mut past = Past::default();
+        past.begin_with(tape.members().filter_map(|id| tape.node(id)));
+        let mut note = |what| past.note(&RunEvent { at, what });
+        for (operation, answer) in start.answered.drain(..) {
+            let (client, call, result) = (0, CallNumber(u64::MAX), Ok(answer));
+            note(RunEventKind::Invoked {
+                client,
+                call,
+                operation,
+            });
+            note(RunEventKind::Returned { client, call, result });
+        }
+        if let Some(text) = start.violation.clone() {
+            note(RunEventKind::Violated { text });
+        }
+        past.mark(at);
+        Ok(Ground {
+            start,
+            goal,
+            until: at + lasts,
+            past,
+            tape,
+        })
+    }
+
+    /// Returns the same world that a branch with this seed gets.
+    pub(super) fn world(&self, seed: u64) -> World<'static> {
+        let Start {
+            fork,
+            links,
+            slow_disks,
+            ..
+        } = &self.start;
+        World::from_tape_after(&self.tape, fork.at, fork.frames.clone(), seed, *links, slow_disks)
+    }
+}
