@@ -159,7 +159,7 @@ impl Search {
             comes_by_itself: trial.done.is_empty(),
             lines: story::lines(&trial),
             violation: story::violation(&trial),
-            picture: Vec::new(),
+            picture: story::picture(&trial),
             branch: codec::encode(&Recipe {
                 fork: self.ground.start.fork.clone(),
                 seed,

@@ -233,11 +233,18 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
 fn story(found: &FoundFuture, goal: AnyView) -> AnyView {
     let line = |class: String, at: Instant, text: AnyView| view! { <li class=class><span class="num">{clock(at)}</span><i></i>{text}</li> };
     let lines = found.lines.iter().map(|it| {
-        let class = it.term.map_or(String::new(), |term| format!("in-term-{}", term.0 % 5));
+        let class = it
+            .term
+            .map_or(String::new(), |term| format!("decision t{}", term.0 % 5));
         line(class, it.at, view! { <span>{it.text.clone()}</span> }.into_any())
     });
+    let strokes = found
+        .picture
+        .iter()
+        .map(|stroke| view! { <path class=stroke.class.clone() d=stroke.path.clone() /> });
     view! {
         <div class="future-story">
+            <svg viewBox="0 0 240 110" preserveAspectRatio="none" aria-hidden="true">{strokes.collect_view()}</svg>
             <ol>{lines.collect_view()}{line("future-goal".to_owned(), found.at, goal)}</ol>
         </div>
     }

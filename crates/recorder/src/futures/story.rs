@@ -1,10 +1,11 @@
-//! Tells a found future in a few lines.
+//! Tells a found future in a few lines and a picture.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::host::Fact;
-use raft_core::{Event, NodeId, Term};
-use trace::protocol::FutureLine;
+use raft_core::{Duration, Event, Instant, NodeId, Term};
+use timeline::EventIndex;
+use trace::protocol::{FutureLine, Stroke};
 use trace::{RunEvent, RunEventKind};
 
 use super::change::Change;
@@ -27,6 +28,17 @@ pub(super) fn lines(trial: &Trial) -> Vec<FutureLine> {
     let mut lines: Vec<_> = events.into_iter().map(|(_, line)| line).chain(changes).collect();
     lines.sort_by_key(|line| line.at);
     lines
+}
+
+/// Draws an exact trial from its first change to its goal. A margin on both sides makes the first and the last roles visible.
+pub(super) fn picture(trial: &Trial) -> Vec<Stroke> {
+    let start = &trial.ground.start;
+    let mut record = EventIndex::new(start.members.clone());
+    trial.events.iter().for_each(|event| record.happen(event));
+    let first = trial.done.first().map_or(start.fork.at, |planned| planned.at);
+    let margin = Duration(trial.now().since(first).0 / 12 + 1);
+    let from = Instant(first.0.saturating_sub(margin.0)).max(start.fork.at);
+    timeline::thumbnail(&record, from, trial.now() + margin)
 }
 
 /// Returns the first violation up to the end of an exact trial.
@@ -66,12 +78,9 @@ impl Narrator {
                 self.calls.insert(*client, operation.short());
                 return None;
             }
-            RunEventKind::Returned {
-                client,
-                result: Ok(answer),
-                ..
-            } => {
+            RunEventKind::Returned { client, result, .. } => {
                 let operation = self.calls.get(client)?;
+                let answer = result.map_or_else(|error| error.to_string(), |answer| answer.to_string());
                 (Rank::Turn, None, format!("{operation} is answered: {answer}"))
             }
             _ => return None,

@@ -112,6 +112,8 @@ fn a_future_from_any_kind_of_run_holds_in_its_branch_and_in_its_link() {
     for mut page in [Page::after(2), past, opened, crashed] {
         let found = find(&mut page, TWO_LEAD, ALL);
         assert_eq!((found.faults, &found.violation), (1, &None));
+        let leaders = found.picture.iter().filter(|stroke| stroke.class.starts_with("leads"));
+        assert_eq!(leaders.count(), 2);
         let branch = open(&mut page, &found);
         assert!(holds(&mut page, TWO_LEAD));
 
