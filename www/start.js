@@ -36,8 +36,10 @@ try {
   firstFolder = localStorage.getItem(FIRST) ?? FOLDER;
 } catch { /* As above. */ }
 
+let storedLanguage;
 try {
   const stored = (key) => localStorage.getItem(`${siteName(firstFolder)}-${key}`);
+  storedLanguage = stored("lang");
   const theme = new URLSearchParams(location.search).get("theme") || stored("theme");
   if (theme === "dark" || theme === "light") document.documentElement.dataset.theme = theme;
   // The sizes that a person has chosen: see `views/splitter.rs`.
@@ -46,6 +48,11 @@ try {
     if (px > 0) document.documentElement.style.setProperty(`--${size}-px`, `${px}px`);
   }
 } catch { /* Without storage, the page uses the system's theme and the original sizes. */ }
+
+// The first wish that the site can meet decides the language: see `control/language.rs`.
+document.documentElement.lang = [new URLSearchParams(location.search).get("lang"), storedLanguage, ...navigator.languages, "en"]
+  .map((tag) => tag?.toLowerCase().split("-")[0])
+  .find((code) => `,${document.documentElement.dataset.languages}`.includes(`,${code}=`));
 
 // While this lock is held, the service worker keeps the files of this build for the page, even if the host has a newer
 // build. Without locks, it does not.

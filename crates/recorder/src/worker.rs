@@ -17,6 +17,7 @@ use cluster::codec;
 use js_sys::{Object, Reflect, Uint8Array};
 use raft_core::NodeId;
 use trace::protocol::{Answer, FromRecorder, Question, Request, ToRecorder};
+use translation::Catalogue;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent, MessagePort, OffscreenCanvas};
@@ -110,8 +111,14 @@ struct Host {
 }
 
 impl Host {
-    /// Handles a message from the page. A port or a canvas comes beside its bytes.
+    /// Handles a message from the page. A port or a canvas comes beside its bytes; the catalogue of a language comes alone.
     fn handle_message(self: &Rc<Self>, data: &JsValue) {
+        let file = Reflect::get(data, &"catalogue".into())
+            .ok()
+            .and_then(|file| file.as_string());
+        if let Some(Ok(catalogue)) = file.as_deref().map(Catalogue::parse) {
+            self.with(|recorder| recorder.set_language(catalogue));
+        }
         let Some(bytes) = bytes_of(data) else { return };
         let message = match codec::decode::<ToRecorder>(&bytes) {
             Ok(message) => message,

@@ -87,13 +87,13 @@ pub fn paint(
             1 => ("", 56.0),
             _ => (" more", 10.0),
         };
-        painter.surface.text(pen, &format!("+ {left_out}{more}"), x, y);
+        painter.text(pen, &format!("+ {left_out}{more}"), x, y);
     }
     if arrows_left_out > 0 {
         let y = painter.layout.heartbeats + 9.0;
         let pen = Pen::new(&palette.faint);
         let text = format!("{arrows_left_out} more arrows");
-        painter.surface.text(pen, &text, painter.left + 6.0, y - 16.0);
+        painter.text(pen, &text, painter.left + 6.0, y - 16.0);
     }
     let shapes = painter.shapes;
     scene.shapes = shapes;
@@ -205,8 +205,14 @@ impl<'a, S: Surface> Painter<'a, S> {
         self.shapes.push((Outline::Area(rectangle), subject));
     }
 
+    /// Writes a text in the language of the scene.
+    fn text(&mut self, pen: Pen<'_>, text: &str, x: f64, y: f64) {
+        self.surface.text(pen, &self.scene.translator.text(text), x, y);
+    }
+
     /// Writes a text if there is room for it, and shortens it if necessary.
     fn text_within(&mut self, pen: Pen<'_>, text: &str, x: f64, y: f64, room: f64) {
+        let text = &self.scene.translator.text(text);
         let letters = (room / BAR_LETTER_PX).floor();
         if letters >= text.chars().count() as f64 {
             self.surface.text(pen, text, x, y);
@@ -528,6 +534,7 @@ impl<'a, S: Surface> Painter<'a, S> {
             time if x < self.left - 1.0 => format!("← shown: {time}"),
             time => time,
         };
+        let text = self.scene.translator.text(&text);
         let width = text.chars().count() as f64 * 6.5 + 8.0;
         let left = (x + 9.0).max(self.left + 2.0).min(self.width - RIGHT - width);
         self.surface

@@ -4,6 +4,7 @@ use cluster::host::MessageSummary;
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use trace::protocol::{AxisMode, Kinds, RunId};
+use translation::Translator;
 
 use crate::axis::Axis;
 use crate::causes::Cone;
@@ -23,6 +24,8 @@ const HANDLE_PX: f64 = 7.0;
 /// The owner changes the fields. `paint` draws the scene and notes what is where; [`Scene::hit`] then finds the thing under the pointer.
 #[derive(Debug)]
 pub struct Scene {
+    /// Translates the texts of the picture.
+    pub translator: Translator,
     /// The stretch of time in view.
     pub viewport: Viewport,
     /// The height of the picture, in pixels. The rows can need more.
@@ -123,6 +126,7 @@ impl Scene {
     /// Shows everything and follows the present.
     pub fn new() -> Scene {
         Scene {
+            translator: Translator::default(),
             viewport: Viewport::new(),
             height_px: 0.0,
             beside_px: 0.0,
@@ -325,7 +329,7 @@ impl Scene {
         if text.is_empty() {
             return None;
         }
-        let has = |subject: &Subject| subject.title().to_lowercase().contains(&text);
+        let has = |subject: &Subject| self.translator.text(&subject.title()).to_lowercase().contains(&text);
         let first_of = |after: Option<Instant>| {
             let follows = |at: Instant| after.is_none_or(|after| at > after);
             let marks = [&record.rare, &record.commits, &record.fine];

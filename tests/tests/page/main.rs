@@ -14,6 +14,7 @@ mod explanations;
 mod fitting;
 mod folders;
 mod future;
+mod german;
 mod history;
 mod input;
 mod installed;

@@ -11,6 +11,7 @@ pub(crate) mod deferred;
 pub(crate) mod fleet;
 pub(crate) mod futures;
 pub(crate) mod history;
+pub(crate) mod language;
 pub(crate) mod learning;
 pub(crate) mod load;
 pub(crate) mod previous_page;

@@ -94,6 +94,13 @@ impl RecorderLink {
         }
     }
 
+    /// Queues the catalogue of the page's language. Call this before the recorder starts.
+    pub(crate) fn queue_catalogue(&mut self, file: &str) {
+        let parcel = Object::new();
+        let _ = Reflect::set(&parcel, &"catalogue".into(), &file.into());
+        self.waiting.push((parcel, Array::new()));
+    }
+
     /// Stops the recorder for good and rejects all open questions.
     pub(crate) fn stop(&mut self, why: &'static str) {
         if let Some(worker) = self.worker.take() {

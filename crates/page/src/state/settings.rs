@@ -168,6 +168,7 @@ const CHOICES: [Choice; 2] = [
 const OTHERS: [(&str, &[&str]); 5] = [
     ("record", &["no"]),
     ("theme", &["light", "dark", "auto"]),
+    ("lang", &[]),
     ("cluster", &[]),
     ("learn", &[]),
     ("down", &[]),

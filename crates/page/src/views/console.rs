@@ -287,7 +287,7 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
         }
     };
     view! {
-        <li class=class><span class="line">{line.line.clone()}</span><span class="text">{text}</span><span class="meta" data-word=word>{meta}</span></li>
+        <li class=class><span class="line" data-own-text="">{line.line.clone()}</span><span class="text">{text}</span><span class="meta" data-word=word>{meta}</span></li>
     }
 }
 

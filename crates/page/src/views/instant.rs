@@ -223,7 +223,9 @@ fn Notes() -> impl IntoView {
                 notes.into_iter().map(|(at, note)| {
                     let label = format!("{:.3} s: {note}", at.0 as f64 / 1e6);
                     item(format!("{} {note}", at.0), move || view! {
-                        <RequestButton name=format!("at {}", at.0) label title="Show this instant" does=Request::LookAt(Some(at)) />
+                        <button data-do=format!("at {}", at.0) title="Show this instant" on:click=request(move || Request::LookAt(Some(at)))>
+                            <span data-own-text="">{label}</span>
+                        </button>
                     })
                 }).collect()
             })}

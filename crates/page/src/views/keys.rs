@@ -95,7 +95,7 @@ fn carry_out(action: Action) -> bool {
         Action::Faster => change_speed(SPEED_STEP),
         Action::Slower => change_speed(1.0 / SPEED_STEP),
         Action::RealTime => app.set_rate(1.0),
-        Action::CommandLine => show_console("[aria-label=Command]"),
+        Action::CommandLine => show_console(".cmd input"),
         Action::Load => open_load(),
         Action::Settings => dialog::open(dialog::SETTINGS),
         Action::Theme => click("#theme-button"),

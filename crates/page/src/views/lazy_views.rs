@@ -9,9 +9,9 @@ use js_sys::Promise;
 use leptos::prelude::WithUntracked;
 use wasm_bindgen_futures::JsFuture;
 
-use super::page;
+use super::{page, translated_document};
 use crate::control::app::app;
-use crate::control::{browser, site_files};
+use crate::control::{browser, language, site_files};
 
 /// How long the page waits for a first leader before it fetches the views, in wall milliseconds.
 const PATIENCE_MS: i32 = 1_000;
@@ -56,10 +56,14 @@ fn report_missing_part() {
     );
 }
 
-/// Mounts the views when their style sheet is in force. Before that, they would appear in the wrong places.
+/// Mounts the views when their style sheet and their language are in force. Before that, they would jump.
 fn mount_with(style: Promise) {
     browser::spawn(async {
-        match JsFuture::from(style).await {
+        let style = JsFuture::from(style);
+        if let Some(translator) = language::load().await {
+            translated_document::install(translator);
+        }
+        match style.await {
             Ok(_) => page::mount(),
             Err(_) => report_missing_part(),
         }

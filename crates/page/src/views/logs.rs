@@ -14,6 +14,7 @@ use super::glossary::{self, Spot};
 use super::why::WhyNot;
 use super::widgets;
 use crate::control::app::{App, app};
+use crate::control::language::translated;
 use crate::state::cluster::{Cluster, Node};
 use crate::state::entry::{short, write_of};
 use crate::state::selection::Selection;
@@ -373,10 +374,10 @@ impl Painter<'_> {
             } else {
                 "disk only"
             };
-            let _ = context.fill_text(role, 31.0, y + 0.5);
+            let _ = context.fill_text(&translated(role), 31.0, y + 0.5);
         }
         if self.span.end == 0 {
-            let _ = self.context.fill_text("The logs are empty.", LEFT, 11.0);
+            let _ = self.context.fill_text(&translated("The logs are empty."), LEFT, 11.0);
         }
     }
 
@@ -469,7 +470,7 @@ impl Painter<'_> {
             }
             let write = &writes[(place - base) as usize];
             let is_repeat = write.is_some() && writes[..(place - base) as usize].contains(write);
-            let text = short(entry);
+            let text = translated(&short(entry));
             let small = is_repeat || text.chars().count() > LETTERS;
             if small {
                 self.context.set_font(SMALL);
@@ -516,7 +517,7 @@ impl Painter<'_> {
         let text = if width < 2.0 * CELL {
             format!("1–{base}")
         } else {
-            format!("snapshot of 1–{base}")
+            translated(&format!("snapshot of 1–{base}"))
         };
         self.context.set_font(SMALL);
         let middle = left + width.min(self.width - left) / 2.0;

@@ -3,9 +3,11 @@
 use leptos::prelude::*;
 use trace::protocol::{LIVE, Request};
 
-use super::widgets::{act, clock, text};
+use super::widgets::{act, clock, flag, text};
 use crate::control::app::{App, app};
 use crate::control::browser;
+use crate::control::language::translated;
+use crate::state::panel::is_own_name;
 use crate::state::words;
 
 /// The left half says what is shown, the right half is the button.
@@ -31,7 +33,8 @@ pub(crate) fn ModePill() -> impl IntoView {
     app().on_frame(name_document);
     view! {
         <div class=text(|app| format!("mode {}", mode(app).0)) role="group" aria-label="Time that is shown">
-            <span data-word=text(|app| words::mode(&app.shown()).to_owned()) title=text(|app| mode(app).1)>{text(|app| mode(app).1)}</span>
+            <span data-own-text=flag(|app| matches!(mode(app), ("branch", name) if is_own_name(&name)))
+                data-word=text(|app| words::mode(&app.shown()).to_owned()) title=text(|app| mode(app).1)>{text(|app| mode(app).1)}</span>
             <button data-do=text(|app| if app.shows_past() { "now" } else { "rewind" }.to_owned())
                 title=text(|app| if app.shows_past() { "Show the present (End)" } else { "Show the latest event; the cluster keeps running" }.to_owned())
                 on:click=leave>
@@ -50,8 +53,14 @@ fn name_document() {
         .place
         .as_ref()
         .filter(|place| place.run != LIVE)
-        .map(|place| place.name.clone());
-    let cluster = (app.slot.slot > 0).then(|| format!("cluster {}", app.slot.slot + 1));
+        .map(|place| {
+            if is_own_name(&place.name) {
+                place.name.clone()
+            } else {
+                translated(&place.name)
+            }
+        });
+    let cluster = (app.slot.slot > 0).then(|| translated(&format!("cluster {}", app.slot.slot + 1)));
     let beside = app.slot.beside.as_ref().map(|(name, _)| name.clone());
     let parts = run.into_iter().chain(beside.or(cluster)).chain(["FTQueue".to_owned()]);
     let title = parts.collect::<Vec<String>>().join(" · ");

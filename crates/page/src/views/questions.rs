@@ -44,8 +44,8 @@ fn WipeDialog() -> impl IntoView {
             <h2 id="wipe-title">{text(|_| format!("Wipe the disk of {}?", WIPING.get()))}</h2>
             <p>"The node is crashed and its log is deleted: its term, its vote, and every entry that it has acknowledged."</p>
             <p><strong>"This breaks the stable storage that Raft relies on."</strong>
-                " A node that has forgotten its vote can vote twice in one term, and committed entries can be "
-                "lost. An ordinary crash never does this. A real cluster would remove such a node and add it again as a new member."</p>
+                " A node that has forgotten its vote can vote twice in one term, and committed entries can be \
+                lost. An ordinary crash never does this. A real cluster would remove such a node and add it again as a new member."</p>
             <div class="dialog-buttons">
                 <button autofocus on:click=act(|| close(WIPE))>"Cancel"</button>
                 <button class="danger" on:click=act(|| { close(WIPE); app().act(UserAction::Wipe(WIPING.get())); })>"Wipe disk"</button>

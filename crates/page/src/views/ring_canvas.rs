@@ -15,6 +15,7 @@ use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 use super::canvas::{self, Palette};
 use crate::control::app::{App, app};
 use crate::control::browser;
+use crate::control::language::translated;
 use crate::state::cluster::Node;
 use crate::state::flights::Flight;
 
@@ -259,7 +260,7 @@ fn paint_flights(
         {
             labels.push((x, y));
             context.set_fill_style_str(&palette.dim);
-            let _ = context.fill_text(&flight.label(), x + radius + 4.0, y + 4.0);
+            let _ = context.fill_text(&translated(&flight.label()), x + radius + 4.0, y + 4.0);
         }
     }
 }

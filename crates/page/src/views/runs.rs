@@ -52,12 +52,13 @@ fn run(run: RunSummary) -> widgets::Item {
     };
     let branched_from = run.branched_from.map(|(_, at)| format!("from {:.1} s", seconds(at)));
     let name = panel::label(&run);
+    let is_own = panel::is_own_name(&run.name);
     let is_shown = move |panel: &Panel| panel.shown().is_some_and(|shown| shown.id == id);
     item(format!("{} {name} {title} {is_ablated}", id.0), move || {
         view! {
             <button data-do=format!("show {}", id.0) title=title aria-pressed=panel_text(move |panel| pressed(is_shown(panel)))
                 on:click=request(move || Request::Show(id))>
-                {name} {branched_from.map(|text| view! { <small>{text}</small> })}
+                <span data-own-text=is_own>{name}</span> {branched_from.map(|text| view! { <small>{text}</small> })}
                 {is_ablated.then(|| view! { <small class="ablated">"ablated"</small> })}
             </button>
         }

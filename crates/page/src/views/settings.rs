@@ -5,6 +5,7 @@ use leptos::prelude::*;
 
 use super::dialog::{SETTINGS, close};
 use super::field;
+use super::language_choice::LanguageChoice;
 use super::widgets::{self, act, flag, text};
 use crate::control::app::app;
 use crate::control::browser;
@@ -19,6 +20,7 @@ pub(crate) fn Settings() -> impl IntoView {
     view! {
         <dialog id="settings-dialog" class="settings" aria-labelledby="settings-title">
             <h2 id="settings-title" tabindex="-1" autofocus>"Settings"</h2>
+            <LanguageChoice />
             <ClusterSettings />
             <h3>"Timers"</h3>
             <Number name="election_min" />

@@ -37,7 +37,7 @@ pub(crate) fn Transport() -> impl IntoView {
         }
     });
     view! {
-        <button class=text(|app| if app.shown_time_runs() { "" } else { "on" }.to_owned())
+        <button id="play-button" class=text(|app| if app.shown_time_runs() { "" } else { "on" }.to_owned())
             aria-label=text(|app| if app.shown_time_runs() { "Pause" } else { "Play" }.to_owned())
             title="Stop time, or let it run (Space)" on:click=run>
             {text(|app| if app.shown_time_runs() { "❚❚" } else { "▶" }.to_owned())}

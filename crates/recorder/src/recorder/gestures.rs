@@ -6,12 +6,19 @@ use serde_json::json;
 use timeline::{MarkKind, Subject, Surface};
 use trace::RunEventKind;
 use trace::protocol::{FromRecorder, Gesture, LIVE, Tip, ViewRequest};
+use translation::{Catalogue, Translator};
 
 use super::Recorder;
 use crate::answers;
 use crate::timeline_control::TimelineAction;
 
 impl Recorder {
+    /// Sets the language of the timeline, its pictures and its search. All other texts stay English: the page translates them.
+    pub fn set_language(&mut self, catalogue: Catalogue) {
+        self.timeline.scene.translator = Translator::new(catalogue);
+        self.timeline.stale = true;
+    }
+
     /// Handles a gesture on the timeline.
     pub(super) fn gesture(&mut self, gesture: Gesture) {
         let is_escape = matches!(&gesture, Gesture::Key(key) if key.eq_ignore_ascii_case("escape"));

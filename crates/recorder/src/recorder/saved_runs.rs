@@ -135,6 +135,7 @@ impl Recorder {
         let end = self.end_of(run);
         let mut scene = Scene::new();
         scene.set_look(self.timeline.scene.look(), end);
+        scene.translator = self.timeline.scene.translator.clone();
         scene.height_px = self.timeline.scene.height_px;
         let is_past = run.id != LIVE || self.view.at.is_some();
         (scene.playhead, scene.chosen) = (is_past.then_some(at), self.timeline.scene.chosen.clone());

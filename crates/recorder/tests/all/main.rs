@@ -5,6 +5,7 @@ mod coming;
 mod deleting;
 mod exports;
 mod futures;
+mod german;
 mod going_back;
 mod long;
 mod making_exports;

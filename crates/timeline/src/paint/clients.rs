@@ -81,7 +81,7 @@ impl<S: Surface> Painter<'_, S> {
             // If there is no room for both, the operation is more important than its answer.
             let room = b - left - 10.0;
             let text = operation.text();
-            let fits = text.chars().count() as f64 * BAR_LETTER_PX <= room;
+            let fits = self.scene.translator.text(&text).chars().count() as f64 * BAR_LETTER_PX <= room;
             let text = if fits { text } else { operation.operation.short() };
             self.text_within(pen, &text, left + 6.0, y + 12.0, room);
         }

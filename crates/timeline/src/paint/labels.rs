@@ -104,6 +104,7 @@ impl<S: Surface> Painter<'_, S> {
                 FlightEnd::Held => text.push_str(", held"),
                 _ => {}
             }
+            let text = self.scene.translator.text(&text);
             let group = if is_answer {
                 (flight.to, Instant(0))
             } else {

@@ -31,7 +31,7 @@ impl<S: Surface> Painter<'_, S> {
     /// Draws the name of a row if there is room for names.
     pub(super) fn name(&mut self, name: &str, y: f64) {
         if !self.is_narrow() {
-            self.surface.text(Pen::new(&self.palette.dim), name, 10.0, y);
+            self.text(Pen::new(&self.palette.dim), name, 10.0, y);
         }
     }
 
@@ -93,6 +93,6 @@ impl<S: Surface> Painter<'_, S> {
         } else {
             &palette.dim
         };
-        self.surface.text(Pen::new(ink).faded(visible), &word, 31.0, y + 4.0);
+        self.text(Pen::new(ink).faded(visible), &word, 31.0, y + 4.0);
     }
 }

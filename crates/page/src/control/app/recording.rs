@@ -81,6 +81,11 @@ impl App {
         });
     }
 
+    /// Gives the recorder the catalogue of the page's language. Call this before the recorder starts.
+    pub(crate) fn send_catalogue(&self, file: &str) {
+        self.recorder.borrow_mut().queue_catalogue(file);
+    }
+
     /// Sends a message to the recorder.
     pub(crate) fn send_to_recorder(&self, message: &ToRecorder) {
         self.recorder.borrow_mut().send(message, None);

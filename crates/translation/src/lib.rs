@@ -1,0 +1,20 @@
+//! Translates finished English texts at the moment of display, so the code that writes them needs no language.
+//!
+//! ```
+//! use translation::{Catalogue, Translator};
+//!
+//! let file = "Node {number}\n= Knoten {number}\nVoted for {node}\n= Hat {node} gewählt";
+//! let translator = Translator::new(Catalogue::parse(file).unwrap());
+//! assert_eq!(translator.text("Node 1: Voted for Node 3."), "Knoten 1: Hat Knoten 3 gewählt.");
+//! ```
+
+#![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
+
+mod catalogue;
+mod matcher;
+mod template;
+mod translator;
+
+pub use catalogue::{Catalogue, CatalogueError, Entry};
+pub use template::Template;
+pub use translator::{Translation, Translator};

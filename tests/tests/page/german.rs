@@ -1,0 +1,78 @@
+//! The page in German.
+
+use serde_json::json;
+use tests::{Page, Site, drive, drive_site, eventually};
+
+use crate::opening::recorder_is_there;
+use crate::time::{presses, says};
+
+const ESCAPE: &str = "\u{e00c}";
+
+/// Waits for a text. Then checks that the page has no text that the catalogue lacks, and no common English word.
+#[track_caller]
+fn shows(page: &Page, selector: &str, text: &str) {
+    eventually(20.0, text, || page.text(selector).contains(text).then_some(()));
+    let english = page.eval(
+        r"const marked = [...document.querySelectorAll('[data-untranslated]')].map((element) => element.dataset.untranslated);
+          const names = [...document.querySelectorAll('[title], [aria-label]')].map((element) => `${element.title} ${element.ariaLabel}`);
+          const texts = [...document.body.innerText.split('\n'), ...names];
+          return [...marked, ...texts.filter((text) => /\b(the|node|of|is|and)\b/i.test(text))];",
+    );
+    assert_eq!(english, json!([]));
+}
+
+#[test]
+fn a_visit_in_german_meets_no_english_text() {
+    drive("?nodes=3&lang=de", |page| {
+        let first = page.leader_within(20.0);
+        recorder_is_there(page);
+        page.value_of("create_queue 7");
+        page.type_into("[aria-label=Befehl]", "push 1 42\u{e007}leader\u{e007}");
+        shows(page, ".results", "es gibt keine Operation \"leader\"");
+        assert!(
+            page.submit("pop 9").text.starts_with("no queue has"),
+            "scripts get English"
+        );
+
+        page.crash(first);
+        let leader = page.other_leader_within(20.0, first);
+        shows(page, "header", "2 von 3 laufen");
+        page.click_named(&format!("Menü von Knoten {leader}"));
+        page.click_text(&format!("#menu-{leader} [role=menuitem]"), "Untersuchen");
+        shows(page, ".side", "stimmte für sich selbst");
+
+        says(page, "search", "Stimmen gewählt");
+        shows(page, "main", "Wurde Leader von Term");
+        says(page, "note", "no leader");
+        shows(page, ".notes", "s: no leader");
+        presses(page, "now");
+
+        page.click_named("Hilfe");
+        shows(page, "#help-dialog", "Was du siehst");
+        page.press(ESCAPE);
+        page.click(".gear");
+        shows(page, "#settings-dialog", "Kürzester Wahl-Timeout");
+        page.click("#language [value=en]");
+        page.click("#apply-language");
+        eventually(20.0, "the page in English", || {
+            let state =
+                page.try_eval("return [document.documentElement.lang, localStorage['ftqueue-lang'], location.search]");
+            (state == Ok(json!(["en", "en", "?nodes=3"]))).then_some(())
+        });
+    });
+}
+
+#[test]
+fn without_its_catalogue_the_page_works_in_english() {
+    drive_site(
+        &Site::without("no-catalogue", "texts/de/page.txt"),
+        "?nodes=1&lang=de",
+        |page| {
+            page.leader_within(20.0);
+            eventually(10.0, "a notice", || {
+                page.text("body").contains("so the page is in English").then_some(())
+            });
+            assert_eq!(page.eval("return document.documentElement.lang"), "en");
+        },
+    );
+}
