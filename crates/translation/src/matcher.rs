@@ -188,7 +188,10 @@ impl<'a> Matcher<'a> {
             .strip_prefix(['“', '"'])
             .and_then(|rest| rest.strip_suffix(['”', '"']));
         if letters(core) == 0 || quoted.is_some_and(|quoted| !quoted.contains(['”', '"'])) {
-            return Reading::unchanged(text, 0);
+            // A quotation stays as it is, unless the catalogue has it with its marks.
+            let entry = self.entries.iter().find(|entry| entry.english.literals == [core]);
+            let known = entry.map(|entry| text.replace(core, &entry.translated.literals[0]));
+            return Reading::unchanged(known.as_deref().unwrap_or(text), 0);
         }
         let mut best = Reading::unchanged(core, letters(core));
         for entry in self.entries {

@@ -8,7 +8,8 @@ use crate::time::{presses, says};
 
 const ESCAPE: &str = "\u{e00c}";
 
-/// Waits for a text. Then checks that the page has no text that the catalogue lacks, and no common English word.
+/// Waits for a text. Then checks that the page has no text that the catalogue lacks, and no common English word
+/// outside of quotations.
 #[track_caller]
 fn shows(page: &Page, selector: &str, text: &str) {
     eventually(20.0, text, || page.text(selector).contains(text).then_some(()));
@@ -16,7 +17,7 @@ fn shows(page: &Page, selector: &str, text: &str) {
         r"const marked = [...document.querySelectorAll('[data-untranslated]')].map((element) => element.dataset.untranslated);
           const names = [...document.querySelectorAll('[title], [aria-label]')].map((element) => `${element.title} ${element.ariaLabel}`);
           const texts = [...document.body.innerText.split('\n'), ...names];
-          return [...marked, ...texts.filter((text) => /\b(the|node|of|is|and)\b/i.test(text))];",
+          return [...marked, ...texts.filter((text) => /\b(the|node|of|is|and)\b/i.test(text.replace(/„.*?“/g, '')))];",
     );
     assert_eq!(english, json!([]));
 }

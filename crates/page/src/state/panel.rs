@@ -157,8 +157,10 @@ pub fn label(run: &RunSummary) -> String {
 
 /// Reports whether a person or a file gave a run this name. Only the names that the recorder gives are translated.
 pub fn is_own_name(name: &str) -> bool {
-    let stem = name.trim_end_matches(|sign: char| sign.is_ascii_digit() || " ()".contains(sign));
-    !["Live", "Branch", "Opened run", "Earlier visit"].contains(&stem) && !name.starts_with("Live, ")
+    let stem = name.trim_end_matches(", all rules").trim_end_matches(", simulated");
+    let stem = stem.trim_end_matches(|sign: char| sign.is_ascii_digit() || sign == ' ');
+    !["Live", "Branch", "Opened run", "Earlier visit", "Empty disks", "Future"].contains(&stem)
+        && !name.starts_with("Live, ")
 }
 
 #[cfg(test)]

@@ -22,15 +22,18 @@ const SHOWN: [&str; 14] = [
     "sim/src/world",
     "sim/src/disk.rs",
 ];
-/// Endings of the names of files and folders among them that write for programs or for the command line.
-const FOR_OTHERS: [&str; 7] = [
+/// Endings of the names of files and folders among them whose texts are for programs, scripts or the command line.
+const FOR_OTHERS: [&str; 10] = [
     "tests.rs",
     "script_api.rs",
     "server_run.rs",
     "svg.rs",
     "export",
     "export.rs",
-    "answers.rs",
+    "recorder/src/answers.rs",
+    "lessons/src/words",
+    "lessons/src/words.rs",
+    "lessons/src/check.rs",
 ];
 /// A literal after one of these is for programmers or for the browser.
 const CODE_BEFORE: [&str; 17] = [

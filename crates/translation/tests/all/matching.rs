@@ -8,6 +8,8 @@ const FILE: &str = "
     = Knoten {#n}
     entry {n}
     = Eintrag {n}
+    & “vote once”
+    = „einmal wählen“
     1 item
     = 1 Element
     {a} and {b}
@@ -37,6 +39,7 @@ fn captures_and_sentences_are_translated_in_turn() {
             "Committed entry 5 (§5.3). Node 1\nNode 2",
             "Hat Eintrag 5 festgeschrieben (§5.3). Knoten 1\nKnoten 2",
         ),
+        ("“vote once” and “Node 2”", "„einmal wählen“ und “Node 2”"),
         ("No event contains “Node 2”.", "Kein Ereignis enthält „Node 2“."),
         (&"Node 7; ".repeat(500), &"Knoten 7; ".repeat(500)),
     ] {
