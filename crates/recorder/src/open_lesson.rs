@@ -2,7 +2,7 @@
 
 use lessons::{Answers, Asked, Judge, Lesson, LessonError, Played, PlayedStep, Simulation, Step, TimedActions};
 use raft_core::{Duration, Instant};
-use trace::protocol::{Bookmark, LessonFile, LessonKind, LessonView, QuestionView, ReplyView, RunId};
+use trace::protocol::{Bookmark, LessonFile, LessonKind, LessonView, NO_ANSWER, QuestionView, ReplyView, RunId};
 
 /// An instant counts as right within this distance, or within one part in so many of the time that was offered.
 const NEAR: Duration = Duration::from_millis(8);
@@ -202,13 +202,15 @@ fn judge_instant(asked: &Asked, step: &PlayedStep, chosen: Instant) -> ReplyView
     let distance_us = chosen.0.abs_diff(step.at.0);
     let is_right = distance_us <= NEAR.0.max(last_offered(asked, step).since(asked.at).0 / NEAR_PART);
     let (seconds, ms) = ((step.at.0 / 1_000) as f64 / 1e3, distance_us / 1_000);
-    let fact = match (is_right, chosen < step.at) {
+    let is_skipped = chosen.0 == u64::from(NO_ANSWER);
+    let fact = match (is_right || is_skipped, chosen < step.at) {
         (true, _) => format!("It happens at {seconds:.3} s."),
         (false, true) => format!("It happens at {seconds:.3} s, {ms} ms later than you chose."),
         (false, false) => format!("It happens at {seconds:.3} s, {ms} ms earlier than you chose."),
     };
     ReplyView {
         is_right,
+        chosen: if is_skipped { NO_ANSWER } else { 0 },
         facts: vec![fact],
         ..ReplyView::default()
     }

@@ -55,12 +55,15 @@ pub(crate) fn receive(report: LearnReport) {
     match report {
         LearnReport::Card(name, about, picture) => match card(&name) {
             Some(card) => card.picture.set(picture),
-            None => cards.write().push(Card {
-                bookmark: ArcRwSignal::new(bookmark(&name)),
-                picture: ArcRwSignal::new(picture),
-                name,
-                about,
-            }),
+            None => {
+                let card = Card {
+                    bookmark: ArcRwSignal::new(bookmark(&name)),
+                    picture: ArcRwSignal::new(picture),
+                    name,
+                    about,
+                };
+                cards.write().push(card);
+            }
         },
         LearnReport::Lesson(view) => {
             if let Some(view) = &view {

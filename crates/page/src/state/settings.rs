@@ -165,12 +165,14 @@ const CHOICES: [Choice; 2] = [
 
 /// Other names that an address may contain, with their possible values; none means any value. Other parts of the page
 /// read them.
-const OTHERS: [(&str, &[&str]); 5] = [
+const OTHERS: &[(&str, &[&str])] = &[
     ("record", &["no"]),
     ("theme", &["light", "dark", "auto"]),
     ("lang", &[]),
     ("cluster", &[]),
     ("learn", &[]),
+    ("embed", &["cluster", "logs", "timeline", "console", "lesson"]),
+    ("hall", &["on"]),
     ("down", &[]),
 ];
 

@@ -42,7 +42,6 @@ fn glossary() -> Arc<Glossary> {
 /// Shows a plain text of the page's language, with the first occurrence of each word of the glossary marked.
 ///
 /// Only the first marked word is a tab stop; F2 goes on from there. So the text must not stand inside a button.
-#[allow(dead_code, reason = "for the captions of lessons")]
 pub(crate) fn explained(text: &str) -> AnyView {
     let text = text.to_owned();
     let pieces = move || {

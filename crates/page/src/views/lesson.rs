@@ -1,16 +1,18 @@
 //! The panel of the open lesson. It stands above the console and the inspector, because tasks need both.
 
+mod hall;
 mod lights;
 mod question;
 mod task;
 
 use leptos::prelude::*;
-use trace::protocol::{ConfirmableAction, LearnRequest, LessonKind, LessonView, Request};
-use web_sys::{KeyboardEvent, MouseEvent};
+use trace::protocol::{ConfirmableAction, LearnRequest, LessonKind, LessonView, NO_ANSWER, Request};
+use web_sys::MouseEvent;
 
+use self::hall::HallButton;
 use super::gallery;
-use super::ring::is_within;
-use super::widgets::{self, Flag, Item, Text, act, item, list, pressed, request};
+use super::glossary::explained;
+use super::widgets::{Flag, Item, Text, act, item, list, pressed, request};
 use crate::control::app::app;
 use crate::control::learning::{self, learning};
 
@@ -24,17 +26,8 @@ pub(crate) fn LessonPanel() -> impl IntoView {
         app().learn(LearnRequest::Close);
         gallery::focus_button();
     });
-    let arrows = widgets::on(|event: KeyboardEvent| {
-        let is_plain = !(event.alt_key() || event.ctrl_key() || event.meta_key() || is_within(&event, "input"));
-        match event.key().as_str() {
-            "ArrowLeft" if is_plain => turn(-1),
-            "ArrowRight" if is_plain => turn(1),
-            _ => return,
-        }
-        event.prevent_default();
-    });
     view! {
-        <section class="panel lesson" aria-label="Lesson" hidden=|| learning().lesson.read().is_none() on:keydown=arrows>
+        <section class="panel lesson" aria-label="Lesson" hidden=|| learning().lesson.read().is_none()>
             <div class="lesson-head">
                 <b data-own-text="" title=lesson_text(|view| view.about.title.clone())>{lesson_text(|view| view.about.title.clone())}</b>
                 <span class="num" hidden=lesson_flag(|view| view.about.steps == 1)>
@@ -42,7 +35,8 @@ pub(crate) fn LessonPanel() -> impl IntoView {
                 </span>
                 <button class="fold" aria-label="Show the text of the lesson" aria-expanded=move || pressed(!is_folded.get())
                     on:click=act(move || is_folded.update(|it| *it = !*it))></button>
-                <button aria-label="Close the lesson" title="Your place is kept" on:click=close>"×"</button>
+                <HallButton />
+                <button class="close" aria-label="Close the lesson" title="Your place is kept" on:click=close>"×"</button>
             </div>
             <div class="lesson-body" tabindex="0" role="group" aria-labelledby="step-title">
                 <h2 id="step-title" data-own-text="">{lesson_text(|view| view.title.clone())}</h2>
@@ -69,11 +63,12 @@ fn Foot() -> impl IntoView {
             .flat_map(|task| &task.score)
             .any(|score| score.can_undo)
     };
-    let is_last = |view: &LessonView| view.bookmark.step + 1 == view.about.steps;
+    let is_last = |view: &LessonView| view.bookmark.step + 1 == view.about.steps && !is_asking(view);
     let is_done = |view: &LessonView| view.bookmark.done.iter().any(|(step, _)| *step == view.bookmark.step);
     let emphasis = |is_next: bool| if is_next { "on" } else { "" }.to_owned();
     let next_name = move |view: &LessonView| match (is_last(view), is_done(view)) {
         (false, true) => "Next",
+        (false, false) if is_asking(view) => "Show answer",
         (false, false) => "Skip",
         (true, _) if learning::name_after(&view.name).is_some() => "Next card",
         (true, _) => "Gallery",
@@ -81,7 +76,7 @@ fn Foot() -> impl IntoView {
     let next = act(move || {
         let after = untrack(|| with_lesson(|view| is_last(view).then(|| learning::name_after(&view.name))));
         match after {
-            None => turn(1),
+            None => go_on(),
             Some(Some(name)) => app().open_named_lesson(name),
             Some(None) => gallery::open(),
         }
@@ -96,15 +91,28 @@ fn Foot() -> impl IntoView {
                 disabled=lesson_flag(|view| view.task.is_some() && !view.is_elsewhere) on:click=act(|| turn(0))>
                 {lesson_text(|view| if view.is_elsewhere { "Return to step" } else { "Replay" }.to_owned())}
             </button>
-            <button data-do="lesson-next" class=lesson_text(move |view| emphasis(is_done(view))) on:click=next>
+            <button data-do="lesson-next" class=lesson_text(move |view| emphasis(is_done(view)) + if is_last(view) { " leaves" } else { "" }) on:click=next>
                 {lesson_text(move |view| next_name(view).to_owned())}
             </button>
         </div>
     }
 }
 
+fn is_asking(view: &LessonView) -> bool {
+    view.question.as_ref().is_some_and(|question| question.reply.is_none())
+}
+
+/// Shows the answer to the open question, or else the next step.
+fn go_on() {
+    if untrack(|| with_lesson(is_asking)) {
+        app().learn(LearnRequest::Answer(NO_ANSWER));
+    } else {
+        turn(1);
+    }
+}
+
 /// Shows an earlier or a later step, or the same one again.
-pub(super) fn turn(by: i32) {
+fn turn(by: i32) {
     if let Some(step) = untrack(|| with_lesson(|view| view.bookmark.step.checked_add_signed(by))) {
         app().learn(LearnRequest::Go(step));
     }
@@ -133,7 +141,7 @@ fn paragraph(place: usize, class: &'static str, text: &str) -> Item {
     let text = text.to_owned();
     item(
         format!("{place} {class} {text}"),
-        move || view! { <p class=class data-own-text="">{text}</p> },
+        move || view! { <p class=class>{explained(&text)}</p> },
     )
 }
 

@@ -3,6 +3,7 @@
 use leptos::mount::mount_to;
 use leptos::prelude::*;
 
+use super::embedding::{self, EmbedDialog, WholePage};
 use super::gallery::{self, Gallery};
 use super::header::Header;
 use super::key_help::KeyHelp;
@@ -38,7 +39,7 @@ pub(crate) fn mount() {
         starting.remove();
     }
     let places: [Place; 13] = [
-        (".top", || view! { <Header /> }.into_any()),
+        (".top", || view! { <Header /><WholePage /> }.into_any()),
         (".cluster h2", || {
             view! { <Partitions /><StartAll /><RulesButton /> }.into_any()
         }),
@@ -53,7 +54,7 @@ pub(crate) fn mount() {
         (".places", || view! { <Places /> }.into_any()),
         ("main", || view! { <LessonPanel /><Gallery /><Splitters /> }.into_any()),
         ("#page", || {
-            view! { <Settings /><KeyHelp /><Promises /><RulesDialog /><MessageMenu /><Questions /><FileToOpen /> }
+            view! { <Settings /><KeyHelp /><Promises /><RulesDialog /><MessageMenu /><Questions /><FileToOpen /><EmbedDialog /> }
                 .into_any()
         }),
     ];
@@ -67,6 +68,7 @@ pub(crate) fn mount() {
     canvas::follow_system_colours();
     app().start_recorder();
     history::follow();
+    embedding::start();
     gallery::start();
     script_api::install();
     app().touch();

@@ -6,8 +6,8 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{DragEvent, Element, Event, FileList, HtmlElement, HtmlInputElement};
 
-use super::menu;
 use super::widgets::{self, RequestButton, act};
+use super::{embedding, menu};
 use crate::control::app::{app, run_in};
 use crate::control::browser;
 
@@ -37,6 +37,7 @@ pub(crate) fn Share() -> impl IntoView {
             {PRODUCTS.iter().map(|(product, name, label)| view! {
                 <RequestButton name=(*name).to_owned() label=*label does=Request::Export(*product) />
             }).collect_view()}
+            <button data-do="embed" on:click=act(embedding::open)>"Embed…"</button>
             <button on:click=choose>"Open a run…"</button>
         </div></details>
     }

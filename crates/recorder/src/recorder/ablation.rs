@@ -110,7 +110,9 @@ impl Recorder {
         let is_first =
             self.violation_watch.acted.is_some() || self.lineage(self.run_shown(), Instant::NEVER).all(is_clean);
         change(self);
-        self.violation_watch.acted = is_first.then_some((self.view.run, self.view.at));
+        // In a challenge, the next action is often meant for the same instant.
+        let moves = is_first && !self.is_lesson_run(self.view.run);
+        self.violation_watch.acted = moves.then_some((self.view.run, self.view.at));
         self.violation_watch.since_ms = None;
     }
 

@@ -4,7 +4,9 @@ use std::collections::VecDeque;
 
 use lessons::{Lesson, Simulation, Stage};
 use raft_core::{Duration, Instant};
-use trace::protocol::{Bookmark, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonView, Lights, RunId};
+use trace::protocol::{
+    Bookmark, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonView, Lights, NO_ANSWER, RunId,
+};
 
 use super::Recorder;
 use super::lesson_runs::{empty_start, scripted_run};
@@ -136,7 +138,7 @@ impl Recorder {
         let Some(asked_at) = open.open_question().map(|asked| asked.at) else {
             return;
         };
-        let answer = if open.awaits_instant() {
+        let answer = if open.awaits_instant() && choice != NO_ANSWER {
             shown_at.0
         } else {
             choice.into()

@@ -5,6 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::UserAction;
 
+/// The answer of a learner who only wants to see what happens.
+pub const NO_ANSWER: u32 = u32::MAX;
+
 /// A request of the gallery or of the lesson panel.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum LearnRequest {

@@ -14,6 +14,10 @@ pub(super) fn follow() {
     Effect::new(|before: Option<Option<LessonView>>| {
         let (before, view) = (before.flatten(), learning().lesson.get());
         let lights = |view: &Option<LessonView>| view.as_ref().map(|view| view.lights.clone()).unwrap_or_default();
+        // A frame with a single panel keeps showing that panel.
+        if browser::find("[data-embed]:not([data-embed=lesson])").is_some() {
+            return view;
+        }
         untrack(|| {
             if let Some(view) = &view {
                 lead_to(before.as_ref(), view);

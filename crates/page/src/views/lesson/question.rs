@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 use raft_core::Instant;
-use trace::protocol::{LearnRequest, QuestionView, ReplyView, Request};
+use trace::protocol::{LearnRequest, NO_ANSWER, QuestionView, ReplyView, Request};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, MouseEvent};
 
@@ -99,7 +99,14 @@ fn instant((first, last): (Instant, Instant)) -> impl IntoView {
     }
 }
 
-fn reply(ReplyView { is_right, facts, .. }: ReplyView) -> impl IntoView {
+fn reply(
+    ReplyView {
+        is_right,
+        facts,
+        chosen,
+        ..
+    }: ReplyView,
+) -> impl IntoView {
     let (class, verdict) = if is_right {
         ("ok", "Right.")
     } else {
@@ -107,7 +114,7 @@ fn reply(ReplyView { is_right, facts, .. }: ReplyView) -> impl IntoView {
     };
     view! {
         <p class="reply">
-            <b class=class>{verdict}</b>
+            <b class=class hidden={chosen == NO_ANSWER}>{verdict}</b>
             {facts.into_iter().map(|fact| view! { " "<span>{fact}</span> }).collect_view()}
         </p>
     }

@@ -1,0 +1,110 @@
+//! Shows one panel or a lesson alone, for a frame in another page, and gives teachers the code of such a frame.
+
+use leptos::prelude::*;
+use web_sys::{Event, Url};
+
+use super::dialog;
+use super::places::{self, PanelTab};
+use super::widgets::{self, act, text};
+use crate::control::app::app;
+use crate::control::learning::learning;
+use crate::control::{browser, stored_settings};
+
+/// The id of the dialog.
+const DIALOG: &str = "embed-dialog";
+
+/// What a frame can show: its word in the address, its name, its tab in a narrow window, and a good height in pixels.
+const PARTS: [(&str, &str, PanelTab, u32); 5] = [
+    ("cluster", "Cluster", PanelTab::Cluster, 480),
+    ("logs", "Logs", PanelTab::Logs, 440),
+    ("timeline", "Timeline", PanelTab::Time, 560),
+    ("console", "Console", PanelTab::Console, 480),
+    ("lesson", "Lesson", PanelTab::Cluster, 780),
+];
+
+/// Applies the setting `embed` of the address.
+pub(crate) fn start() {
+    let part = PARTS
+        .into_iter()
+        .find(|(word, ..)| stored_settings::address_says("embed", word));
+    if let (Some((word, _, tab, _)), Some(page)) = (part, browser::find("#page")) {
+        let _ = page.set_attribute("data-embed", word);
+        places::show(tab);
+    }
+}
+
+/// The link from a frame to the whole page.
+#[component]
+pub(crate) fn WholePage() -> impl IntoView {
+    // Once is enough: an address with a run is long, and the frame was made for what it names at the start.
+    view! { <a class="whole-page" target="_blank" rel="noopener" href=address_of(None)>"Open the whole page"</a> }
+}
+
+/// The dialog with the code of a frame.
+#[component]
+pub(crate) fn EmbedDialog() -> impl IntoView {
+    let (picked, is_copied) = (RwSignal::new(None::<String>), RwSignal::new(None));
+    let has_lesson = || learning().lesson.read().is_some();
+    let chosen = move || {
+        let possible = |word: &str| word != "lesson" || has_lesson();
+        let part = PARTS
+            .into_iter()
+            .find(|(word, ..)| picked.get().as_deref() == Some(*word) && possible(word));
+        part.unwrap_or(PARTS[if has_lesson() { PARTS.len() - 1 } else { 0 }])
+    };
+    let code = move || {
+        let (word, _, _, height) = chosen();
+        // The browser has encoded quotation marks and angle brackets in the address.
+        let address = address_of(Some(word)).replace('&', "&amp;");
+        format!(r#"<iframe src="{address}" title="FTQueue" width="100%" height="{height}"></iframe>"#)
+    };
+    let options = PARTS.map(|(word, name, ..)| {
+        view! { <option value=word disabled=move || word == "lesson" && !has_lesson()>{name}</option> }
+    });
+    let pick = widgets::on(move |event: Event| {
+        picked.set(Some(event_target_value(&event)));
+        is_copied.set(None);
+    });
+    let copy = act(move || browser::spawn(async move { is_copied.set(Some(browser::copy(&untrack(code)).await)) }));
+    let outcome = move || match is_copied.get() {
+        None => "",
+        Some(true) => "The code is on the clipboard.",
+        Some(false) => "The page may not use the clipboard. Select the code and copy it.",
+    };
+    let is_open = || browser::find("#embed-dialog[open]").is_some();
+    view! {
+        <dialog id=DIALOG aria-labelledby="embed-title">
+            <h2 id="embed-title">"Embed in another page"</h2>
+            <label class="row"><span>"What to show"</span>
+                <select prop:value=move || chosen().0 on:change=pick>{options.collect_view()}</select>
+            </label>
+            <p>"The frame shows the open lesson, or else a live cluster. To embed the shown instant, use Share ▸ Copy link first."</p>
+            <textarea class="mono" rows="4" readonly aria-label="Code of the frame"
+                prop:value=text(move |_| if is_open() { code() } else { String::new() })></textarea>
+            <p><button on:click=copy>"Copy the code"</button>" "<span role="status">{outcome}</span></p>
+            <div class="dialog-buttons"><button on:click=act(|| dialog::close(DIALOG))>"Close"</button></div>
+        </dialog>
+    }
+}
+
+/// Opens the dialog.
+pub(super) fn open() {
+    dialog::open(DIALOG);
+    app().touch();
+}
+
+/// Returns the address of this page for a frame with one part of it, or for the whole.
+fn address_of(part: Option<&str>) -> String {
+    let Ok(address) = browser::window().location().href().and_then(|href| Url::new(&href)) else {
+        return String::new();
+    };
+    let fields = address.search_params();
+    // Other browsers do not have the clusters of this one.
+    for own in ["embed", "cluster", "down"] {
+        fields.delete(own);
+    }
+    if let Some(part) = part {
+        fields.set("embed", part);
+    }
+    address.href()
+}
