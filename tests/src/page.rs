@@ -434,17 +434,17 @@ impl Page {
         text.as_str().unwrap_or_default().to_owned()
     }
 
-    /// Returns the visible text of an element in the page's first frame.
+    /// Does something in the page's first frame.
     #[track_caller]
-    pub fn text_in_frame(&self, selector: &str) -> String {
+    pub fn in_frame<T>(&self, act: impl FnOnce() -> T) -> T {
         self.runtime
             .block_on(self.browser.enter_frame(0))
             .expect("there is a frame");
-        let text = self.text(selector);
+        let result = act();
         self.runtime
             .block_on(self.browser.enter_default_frame())
             .expect("the page is there");
-        text
+        result
     }
 
     /// Returns the accessible names of all elements for this selector.
@@ -585,6 +585,28 @@ impl Page {
         self.resize(380, 800);
         let touch = serde_json::json!({ "enabled": true, "maxTouchPoints": 2 });
         self.command("Emulation.setTouchEmulationEnabled", touch);
+    }
+
+    /// Touches the middle of an element with a finger, when it is visible and nothing covers it.
+    #[track_caller]
+    pub fn tap(&self, selector: &str) {
+        let point = eventually(20.0, &format!("{selector} under a finger"), || {
+            let point = self.eval(&format!(
+                "const element = document.querySelector({selector:?});
+                 if (!element) return null;
+                 element.scrollIntoView({{ block: 'nearest' }});
+                 await new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)));
+                 const box = element.getBoundingClientRect(), x = box.x + box.width / 2, y = box.y + box.height / 2;
+                 return element.contains(document.elementFromPoint(x, y)) ? {{ x, y }} : null"
+            ));
+            point.is_object().then_some(point)
+        });
+        for (kind, points) in [("touchStart", vec![point]), ("touchEnd", Vec::new())] {
+            self.command(
+                "Input.dispatchTouchEvent",
+                serde_json::json!({ "type": kind, "touchPoints": points }),
+            );
+        }
     }
 
     /// Limits how many bytes the browser stores for the page; `None` restores the usual limit.

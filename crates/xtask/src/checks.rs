@@ -89,6 +89,8 @@ const IN_FIREFOX: &[&str] = &[
     "keys::a_tooltips_key_works_where_the_tooltip_is",
     "keys::digits_crash_nobody_from_elsewhere",
     "keys::enter_and_escape_that_end_a_composition_are_the_input_methods",
+    "learning::a_lesson_by_keyboard_alone",
+    "learning::a_lesson_and_a_panel_work_in_a_frame_of_another_site",
     "lifecycle::a_cluster_that_another_tab_has_taken_meanwhile_is_named",
     "lifecycle::clients_and_load_of_a_hidden_page_go_on",
     "lifecycle::nodes_do_not_stop_when_the_page_comes_to_itself",

@@ -3,6 +3,7 @@
 use serde_json::Value;
 use tests::{Page, drive, eventually};
 
+use crate::learning::says;
 use crate::opening::recorder_is_there;
 use crate::time::{look, now_us, presses};
 
@@ -60,6 +61,15 @@ fn nothing_serious_is_found_in_any_mode() {
             }
             page.click_text(".top button", "Settings");
             well("the settings");
+            page.eval("document.querySelector('dialog[open]').close(); document.querySelector('.learn').click()");
+            says(page, "#gallery", "When the leader fails");
+            page.type_into("#gallery input[type=search]", "leader fails");
+            well("the gallery");
+            page.click("[data-lesson=when-the-leader-fails]");
+            says(page, ".lesson", "1 of 5");
+            page.click("[data-do=lesson-next]");
+            says(page, ".answers", "Node 2");
+            well("a question");
         });
     }
 }

@@ -20,6 +20,7 @@ mod input;
 mod installed;
 mod keys;
 mod latency;
+mod learning;
 mod lifecycle;
 mod links;
 mod long;

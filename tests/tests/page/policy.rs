@@ -178,7 +178,7 @@ fn a_frame_without_an_origin_says_what_it_wants() {
         );
         page.load(&serve_text(frame));
         eventually(15.0, "advice", || {
-            page.text_in_frame("#starting")
+            page.in_frame(|| page.text("#starting"))
                 .contains("allow-same-origin")
                 .then_some(())
         });
@@ -186,7 +186,7 @@ fn a_frame_without_an_origin_says_what_it_wants() {
 }
 
 /// Serves one document without the site's policy, which would allow no frame in it. Returns its address.
-fn serve_text(document: String) -> String {
+pub(crate) fn serve_text(document: String) -> String {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port is free");
     let port = listener.local_addr().expect("it has an address").port();
     let length = document.len();

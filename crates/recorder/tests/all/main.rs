@@ -7,6 +7,7 @@ mod exports;
 mod futures;
 mod german;
 mod going_back;
+mod learning;
 mod long;
 mod making_exports;
 #[path = "../../../sim/tests/all/node_pieces/mod.rs"]

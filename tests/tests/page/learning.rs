@@ -1,0 +1,172 @@
+//! The gallery, lessons and challenges: by keyboard, by touch, and in a frame.
+
+use tests::{Page, drive, eventually};
+
+use crate::opening::recorder_is_there;
+use crate::policy::serve_text;
+
+/// WebDriver's characters for keys.
+const TAB: &str = "\u{e004}";
+const ENTER: &str = "\u{e007}";
+const PAGE_DOWN: &str = "\u{e00f}";
+const LEFT: &str = "\u{e012}";
+const RIGHT: &str = "\u{e014}";
+
+/// With these timeouts, a busy machine causes no election during a task.
+const CALM: &str = "?election_min=900&election_max=1400";
+
+/// Waits until an element shows a text.
+#[track_caller]
+pub(crate) fn says(page: &Page, selector: &str, text: &str) {
+    eventually(30.0, &format!("“{text}” in {selector}"), || {
+        page.text(selector).contains(text).then_some(())
+    });
+}
+
+fn has_focus(page: &Page, selector: &str) -> bool {
+    page.eval(&format!("return document.activeElement.matches({selector:?})")) == true
+}
+
+/// Waits until the lesson shows a text and has the focus.
+#[track_caller]
+fn reads(page: &Page, text: &str) {
+    says(page, ".lesson", text);
+    eventually(30.0, "the focus in the lesson", || {
+        has_focus(page, ".lesson-body").then_some(())
+    });
+}
+
+/// Presses Tab until an element has the focus, and then a key.
+#[track_caller]
+fn press_on(page: &Page, selector: &str, key: &str) {
+    let found = (0..150).any(|_| {
+        let is_there = has_focus(page, selector);
+        page.press(if is_there { key } else { TAB });
+        is_there
+    });
+    assert!(found, "Tab never reaches {selector}");
+}
+
+fn is_visible(page: &Page, selector: &str) -> bool {
+    page.eval(&format!(
+        "return document.querySelector({selector:?}).checkVisibility()"
+    )) == true
+}
+
+#[test]
+fn a_lesson_by_keyboard_alone() {
+    drive(CALM, |page| {
+        recorder_is_there(page);
+        let has_fetched =
+            "return performance.getEntriesByType('resource').some(({ name }) => name.endsWith('lessons.json'))";
+        assert_eq!(page.eval(has_fetched), false);
+        page.find(".first-visit");
+        press_on(page, ".top .learn", ENTER);
+        says(page, "#gallery", "When the leader fails");
+        assert_eq!(page.eval(has_fetched), true);
+        press_on(page, "[data-lesson=when-the-leader-fails]", ENTER);
+        reads(page, "1 of 5");
+
+        page.press(RIGHT);
+        reads(page, "Which node will take over?");
+        press_on(page, ".answers button:nth-of-type(2)", ENTER);
+        reads(page, "The run says otherwise. Node 2 would have needed");
+        says(page, ".status", &page.text(".answers .right"));
+
+        page.press(RIGHT);
+        reads(page, "3 of 5");
+        press_on(page, ".answers button:nth-of-type(2)", ENTER);
+        reads(page, "Right.");
+
+        page.reload();
+        reads(page, "Right.");
+        assert_eq!(
+            page.eval("return document.querySelector('.first-visit') === null"),
+            true
+        );
+        page.press(LEFT);
+        reads(page, "Node 2 would have needed");
+        page.press(RIGHT);
+        reads(page, "3 of 5");
+        page.press(RIGHT);
+        reads(page, "4 of 5");
+        press_on(page, ".answers input", &RIGHT.repeat(5));
+        press_on(page, ".answers button", ENTER);
+        reads(page, "later than you chose");
+
+        page.press(RIGHT);
+        reads(page, "Make another node take over");
+        let leader: String = page.text(".goal").chars().filter(char::is_ascii_digit).collect();
+        press_on(page, &format!(".node[data-node='{leader}']"), ENTER);
+        says(page, ".goal.reached + .goal.reached", "Another node leads");
+        assert!(!page.text(".lesson").contains("Solved."));
+        page.press(ENTER);
+        says(page, ".lesson", "Solved.");
+        page.click(".top .learn");
+        says(page, "[data-lesson=when-the-leader-fails]", "✓ done");
+    });
+}
+
+#[test]
+fn a_challenge_and_a_question_by_touch_on_a_phone() {
+    drive("", |page| {
+        page.become_phone();
+        recorder_is_there(page);
+        page.tap(".places .learn");
+        page.tap("[data-lesson=make-it-unavailable]");
+        for (actions, node) in [2, 3, 4].into_iter().enumerate() {
+            says(page, ".lesson", &format!("Your actions: {actions}"));
+            assert!(!page.text(".lesson").contains("Solved."));
+            page.tap(&format!(".node[data-node='{node}']"));
+        }
+        says(page, ".lesson", "Your best: 3");
+        page.tap("[data-do=lesson-undo]");
+        says(page, ".availability", "3 of 5 run");
+        page.tap("[data-do=best-run]");
+        says(page, ".availability", "unavailable");
+
+        page.tap(".places .learn");
+        says(page, "[data-lesson=make-it-unavailable]", "solved in 3");
+        page.tap("[data-lesson=when-the-leader-fails]");
+        says(page, ".lesson", "1 of 5");
+        page.tap("[data-do=lesson-next]");
+        says(page, ".answers", "Node 3");
+        page.tap(".node[data-node='3']");
+        says(page, ".reply", "Right.");
+        assert_eq!(page.eval("return document.documentElement.scrollWidth"), 380);
+    });
+}
+
+#[test]
+fn a_lesson_and_a_panel_work_in_a_frame_of_another_site() {
+    drive("?nodes=3&learn=forgotten-vote&hall=on", |page| {
+        says(page, ".lesson", "1 of 4");
+        page.click("#files summary");
+        page.press(PAGE_DOWN);
+        says(page, ".lesson", "2 of 4");
+        let size = page.eval("return parseFloat(getComputedStyle(document.querySelector('.lesson-body')).fontSize)");
+        assert!(size.as_f64() >= Some(18.0), "{size}");
+        page.eval("document.querySelector('[data-do=embed]').click()");
+        let code = eventually(10.0, "the code of the frame", || {
+            let code = page.eval("return document.querySelector('#embed-dialog textarea').value");
+            code.as_str()
+                .filter(|code| code.contains("embed=lesson"))
+                .map(str::to_owned)
+        });
+        let embed = |code: String| page.load(&serve_text(code).replace("127.0.0.1", "localhost"));
+
+        embed(code.replace("forgotten-vote", "when-the-leader-fails"));
+        page.in_frame(|| {
+            says(page, ".lesson", "1 of 5");
+            page.click("[data-do=lesson-next]");
+            says(page, ".lesson", "Which node will take over?");
+            assert!(is_visible(page, ".whole-page") && !is_visible(page, ".gear"));
+        });
+
+        embed(code.replace("embed=lesson", "embed=cluster"));
+        page.in_frame(|| {
+            says(page, ".ring-foot", "both lead term 2");
+            assert!(is_visible(page, ".cluster") && !is_visible(page, ".timeline") && !is_visible(page, ".lesson"));
+        });
+    });
+}
