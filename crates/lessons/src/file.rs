@@ -25,9 +25,10 @@ const LEVELS: [(&str, Level); 3] = [
     ("the paper", Level::Paper),
     ("storage and time", Level::StorageAndTime),
 ];
-const AREAS: [(&str, Area); 6] = [
+const AREAS: [(&str, Area); 7] = [
     ("ring", Area::Ring),
     ("logs", Area::Logs),
+    ("terms", Area::Terms),
     ("queues", Area::Queues),
     ("timeline", Area::Timeline),
     ("console", Area::Console),

@@ -3,7 +3,7 @@
 use cluster::host::MessageSummary;
 use cluster::node::Node;
 use ftqueue::{Answer, Operation, Write};
-use raft_core::{LogIndex, Term};
+use raft_core::{Duration, LogIndex, Term};
 
 use super::Form;
 use crate::moment::{Call, Counted, Member, Moment};
@@ -71,9 +71,7 @@ pub(super) const NUMBERS: &[Form] = &[
     ("the votes of NODES", |m, v| {
         number(v[0].member(m)?.view()?.votes.len() as u64)
     }),
-    ("the timeout of NODES", |m, v| {
-        number(v[0].member(m)?.view()?.timeout.0 / 1_000)
-    }),
+    ("the timeout of NODES", |m, v| millis(v[0].member(m)?.view()?.timeout)),
     ("the index of ENTRY", |m, v| number(v[0].entry()?.index(m)?.0)),
     ("the number of elections", |m, _| {
         number(
@@ -84,10 +82,10 @@ pub(super) const NUMBERS: &[Form] = &[
         )
     }),
     ("the number of KIND", |_, v| number(v[0].nodes().len() as u64)),
-    ("the elapsed time", |m, _| number(m.at.since(m.past.marked).0 / 1_000)),
+    ("the elapsed time", |m, _| millis(m.at.since(m.past.marked))),
     ("the duration of CALL", |m, v| {
         let call = *calls(m, &v[0]).last()?;
-        number(call.ended.map_or(m.at, |(at, _)| at).since(call.invoked).0 / 1_000)
+        millis(call.ended.map_or(m.at, |(at, _)| at).since(call.invoked))
     }),
     ("the answer to CALL", |m, v| {
         match calls(m, &v[0]).last()?.ended?.1?.ok()? {
@@ -170,6 +168,11 @@ fn exactly(index: LogIndex, term: Term) -> Option<Value> {
 
 fn number(number: u64) -> Option<Value> {
     Some(Value::Number(number))
+}
+
+/// Returns a duration in whole milliseconds, rounded as on the timeline.
+fn millis(duration: Duration) -> Option<Value> {
+    number(duration.0.saturating_add(500) / 1_000)
 }
 
 fn operations(fits: fn(&Operation) -> bool) -> Option<Value> {

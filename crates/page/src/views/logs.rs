@@ -11,6 +11,7 @@ use web_sys::{CanvasRenderingContext2d, Event, HtmlCanvasElement, HtmlElement, M
 
 use super::canvas::{self, Palette, dashes};
 use super::glossary::{self, Spot};
+use super::log_terms::{self, TermsButton, cell_px, column_px};
 use super::why::WhyNot;
 use super::widgets;
 use crate::control::app::{App, app};
@@ -22,10 +23,6 @@ use crate::state::words::{self, Part};
 
 /// The width of the node names.
 const LEFT: f64 = 88.0;
-/// The distance between two entries.
-const COLUMN: f64 = 65.0;
-/// The width of an entry.
-const CELL: f64 = 62.0;
 /// The distance between two nodes.
 const ROW: f64 = 25.0;
 /// The height of an entry.
@@ -98,6 +95,7 @@ pub(crate) fn Logs() -> impl IntoView {
                 </span>
                 <span class="grow"></span>
                 <button hidden=follows on:click=widgets::act(move || handle.latest())>"latest"</button>
+                <TermsButton />
             </h2>
             <p class="sr-only">{widgets::text(summary)}</p>
             <div class="logs-view" tabindex="0" role="group" aria-label="Entries of the logs" node_ref=handle.scroller
@@ -168,7 +166,7 @@ impl Handle {
         else {
             return;
         };
-        let index = LogIndex(span.first + ((x - LEFT + offset).max(0.0) / COLUMN) as u64 + 1);
+        let index = LogIndex(span.first + ((x - LEFT + offset).max(0.0) / column_px()) as u64 + 1);
         let chosen = if x < LEFT {
             Selection::Node(node.id)
         } else if index <= node.last_index() {
@@ -199,9 +197,9 @@ impl Handle {
         let span = Span::of(&model);
         let along = x - LEFT + self.offset_px(&scroller, &canvas, span);
         let is_low = (y - TOP) % ROW >= ROW - TRIANGLE.1;
-        let part = match along % COLUMN {
-            inside if inside >= CELL - 1.0 => Part::RightEdge,
-            inside if is_low && inside >= CELL - TRIANGLE.0 => Part::BottomRight,
+        let part = match along % column_px() {
+            inside if inside >= cell_px() - 1.0 => Part::RightEdge,
+            inside if is_low && inside >= cell_px() - TRIANGLE.0 => Part::BottomRight,
             inside if is_low && inside <= TRIANGLE.0 => Part::BottomLeft,
             _ if is_low => Part::Bottom,
             _ => Part::Middle,
@@ -209,7 +207,7 @@ impl Handle {
         Some(words::in_log(
             &model,
             node,
-            LogIndex(span.first + (along / COLUMN) as u64 + 1),
+            LogIndex(span.first + (along / column_px()) as u64 + 1),
             part,
         ))
     }
@@ -236,8 +234,9 @@ impl Handle {
             let end = scroller.scroll_width() - scroller.client_width();
             if scroller.scroll_left() < end {
                 scroller.set_scroll_left(end);
-                self.placed.set_value(scroller.scroll_left());
             }
+            // The browser scrolls back by itself when the logs become shorter.
+            self.placed.set_value(scroller.scroll_left());
         }
         let next = Drawn {
             scroll_left: scroller.scroll_left(),
@@ -300,7 +299,7 @@ impl Span {
 
 /// Returns the width of all entries together.
 fn content_px(span: Span) -> f64 {
-    LEFT + (span.end - span.first) as f64 * COLUMN + 10.0
+    LEFT + (span.end - span.first) as f64 * column_px() + 10.0
 }
 
 /// Returns the width of the element that scrolls.
@@ -320,8 +319,8 @@ struct Painter<'a> {
 
 impl Painter<'_> {
     fn paint(&self, model: &Cluster) {
-        let first = self.span.first + (self.offset / COLUMN).floor() as u64;
-        let last = self.span.first + ((self.offset + self.width - LEFT) / COLUMN).ceil().max(0.0) as u64;
+        let first = self.span.first + (self.offset / column_px()).floor() as u64;
+        let last = self.span.first + ((self.offset + self.width - LEFT) / column_px()).ceil().max(0.0) as u64;
         self.context.set_text_baseline("middle");
         self.names(model);
         self.context.save();
@@ -334,14 +333,14 @@ impl Painter<'_> {
             self.context.set_global_alpha(0.14);
             let height = TOP + model.nodes().count() as f64 * ROW;
             self.context
-                .fill_rect(self.x(index.0 - 1) - 2.0, 2.0, CELL + 4.0, height);
+                .fill_rect(self.x(index.0 - 1) - 2.0, 2.0, cell_px() + 4.0, height);
             self.context.set_global_alpha(1.0);
         }
         self.context.set_fill_style_str(&self.palette.faint);
         for place in first..last.min(self.span.end) {
-            let _ = self
-                .context
-                .fill_text(&(place + 1).to_string(), self.x(place) + 1.0, 11.0);
+            let _ =
+                self.context
+                    .fill_text_with_max_width(&(place + 1).to_string(), self.x(place) + 1.0, 11.0, cell_px());
         }
         self.context.set_text_align("center");
         for (row, node) in model.nodes().enumerate() {
@@ -354,7 +353,7 @@ impl Painter<'_> {
     }
 
     fn x(&self, place: u64) -> f64 {
-        LEFT + (place as f64 - self.span.first as f64) * COLUMN - self.offset
+        LEFT + (place as f64 - self.span.first as f64) * column_px() - self.offset
     }
 
     fn names(&self, model: &Cluster) {
@@ -415,7 +414,7 @@ impl Painter<'_> {
         for (row, node) in model.nodes().enumerate().filter(|(_, node)| node.is_up()) {
             let commit = node.status.as_ref().map_or(0, |status| status.commit_index.0);
             if commit > self.span.first {
-                let (x, y) = (self.x(commit) - (COLUMN - CELL) / 2.0, TOP + row as f64 * ROW);
+                let (x, y) = (self.x(commit) - (column_px() - cell_px()) / 2.0, TOP + row as f64 * ROW);
                 context.move_to(x, y - 2.0);
                 context.line_to(x, y + ROW - 2.0);
             }
@@ -442,18 +441,19 @@ impl Painter<'_> {
             let colour = self.palette.term(entry.term);
             self.context.begin_path();
             if index <= commit {
-                let _ = self.context.round_rect_with_f64(x, y, CELL, CELL_HEIGHT, 4.0);
+                let _ = self.context.round_rect_with_f64(x, y, cell_px(), CELL_HEIGHT, 4.0);
                 self.context.set_fill_style_str(colour);
                 self.context.fill();
                 if index <= applied {
                     self.context.set_fill_style_str(&self.palette.panel);
                     self.context.set_global_alpha(0.55);
-                    self.context.fill_rect(x + 2.0, y + CELL_HEIGHT - 3.0, CELL - 4.0, 1.5);
+                    self.context
+                        .fill_rect(x + 2.0, y + CELL_HEIGHT - 3.0, cell_px() - 4.0, 1.5);
                     self.context.set_global_alpha(1.0);
                 }
                 self.context.set_fill_style_str(&self.palette.panel);
             } else if is_disk_only {
-                let _ = self.context.round_rect_with_f64(x, y, CELL, CELL_HEIGHT, 4.0);
+                let _ = self.context.round_rect_with_f64(x, y, cell_px(), CELL_HEIGHT, 4.0);
                 self.context.set_fill_style_str(colour);
                 self.context.set_global_alpha(DISK_ONLY);
                 self.context.fill();
@@ -461,7 +461,7 @@ impl Painter<'_> {
             } else {
                 let _ = self
                     .context
-                    .round_rect_with_f64(x + 0.7, y + 0.7, CELL - 1.4, CELL_HEIGHT - 1.4, 4.0);
+                    .round_rect_with_f64(x + 0.7, y + 0.7, cell_px() - 1.4, CELL_HEIGHT - 1.4, 4.0);
                 dashes(self.context, if index > durable { &[1.5, 2.0] } else { &[4.0, 3.0] });
                 self.context.set_stroke_style_str(colour);
                 self.context.stroke();
@@ -470,13 +470,17 @@ impl Painter<'_> {
             }
             let write = &writes[(place - base) as usize];
             let is_repeat = write.is_some() && writes[..(place - base) as usize].contains(write);
-            let text = translated(&short(entry));
+            let text = if log_terms::are_shown() {
+                entry.term.0.to_string()
+            } else {
+                translated(&short(entry))
+            };
             let small = is_repeat || text.chars().count() > LETTERS;
             if small {
                 self.context.set_font(SMALL);
             }
-            let middle = x + CELL / 2.0 - if is_repeat { 5.0 } else { 0.0 };
-            let room = CELL - if is_repeat { 14.0 } else { 4.0 };
+            let middle = x + cell_px() / 2.0 - if is_repeat { 5.0 } else { 0.0 };
+            let room = cell_px() - if is_repeat { 14.0 } else { 4.0 };
             let _ = self
                 .context
                 .fill_text_with_max_width(&text, middle, y + CELL_HEIGHT / 2.0, room);
@@ -485,7 +489,7 @@ impl Painter<'_> {
             }
             if is_repeat {
                 self.has_repeats.set(true);
-                self.repeat(x + CELL - 4.0, y + 3.0);
+                self.repeat(x + cell_px() - 4.0, y + 3.0);
             }
         }
     }
@@ -505,7 +509,10 @@ impl Painter<'_> {
 
     /// Draws the entries that a snapshot replaces as one bar.
     fn snapshot(&self, base: u64, y: f64) {
-        let (left, end) = (self.x(self.span.first).max(LEFT), self.x(base) - COLUMN + CELL);
+        let (left, end) = (
+            self.x(self.span.first).max(LEFT),
+            self.x(base) - column_px() + cell_px(),
+        );
         let width = end - left;
         self.context.begin_path();
         let _ = self
@@ -514,7 +521,7 @@ impl Painter<'_> {
         self.context.set_fill_style_str(&self.palette.line);
         self.context.fill();
         self.context.set_fill_style_str(&self.palette.ink);
-        let text = if width < 2.0 * CELL {
+        let text = if width < 2.0 * cell_px() {
             format!("1–{base}")
         } else {
             translated(&format!("snapshot of 1–{base}"))

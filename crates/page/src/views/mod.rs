@@ -30,6 +30,7 @@ pub(crate) mod lazy_views;
 pub(crate) mod lesson;
 pub(crate) mod links;
 pub(crate) mod load;
+pub(crate) mod log_terms;
 pub(crate) mod logs;
 pub(crate) mod menu;
 pub(crate) mod messages;

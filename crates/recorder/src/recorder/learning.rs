@@ -5,7 +5,8 @@ use std::collections::VecDeque;
 use lessons::{Lesson, Simulation, Stage};
 use raft_core::{Duration, Instant};
 use trace::protocol::{
-    Bookmark, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonView, Lights, NO_ANSWER, RunId,
+    Bookmark, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, Lights, NO_ANSWER,
+    RunId,
 };
 
 use super::Recorder;
@@ -69,6 +70,12 @@ impl Recorder {
         let mut stage = Simulation::new(&lesson.setup);
         // A script that fails has no picture. It says why when it is opened.
         if let Ok(played) = lessons::play(&lesson, &mut stage) {
+            // Challenges begin alike, so their pictures show the goal.
+            if lesson.about.kind == LessonKind::Challenge
+                && let Ok((actions, until)) = lessons::model_solution(&lesson, &lesson.steps[0], lesson.setup.seed)
+            {
+                lessons::judge_attempt(&lesson.steps[0], &mut stage, played.names, &actions, until);
+            }
             let (start, end) = (empty_start(&lesson.setup, RunId(0)), stage.now() + PICTURE_TAIL);
             let run = scripted_run(&start, RunId(1), &lesson, stage.actions(), end);
             let picture = timeline::thumbnail(&run.record, early_enough(played.steps[0].from, end), end);

@@ -223,6 +223,8 @@ pub enum Area {
     Ring,
     /// The logs.
     Logs,
+    /// The logs, with the term in each entry.
+    Terms,
     /// The queues.
     Queues,
     /// The timeline.

@@ -160,6 +160,11 @@ impl App {
             FromRecorder::Ready { build, wall_ms } => self.recorder_is_ready(&build, wall_ms),
             FromRecorder::Shown(shown) => {
                 let past = shown.map(|shown| Cluster::at(*shown, &self.live.borrow()));
+                let run_of = |cluster: &Cluster| cluster.place.as_ref().map(|place| place.run);
+                if past.as_ref().is_some_and(|past| run_of(past) != run_of(&self.shown())) {
+                    // The gallery would cover what a person has just opened.
+                    learning::learning().shows_gallery.set(false);
+                }
                 self.show(past);
             }
             FromRecorder::Learn(report) => learning::receive(report),

@@ -7,6 +7,7 @@ use crate::control::app::app;
 use crate::control::browser;
 use crate::control::learning::learning;
 use crate::state::selection::{Selection, SideTab};
+use crate::views::log_terms;
 use crate::views::places::{self, PanelTab};
 
 /// Starts to follow the open lesson.
@@ -79,6 +80,9 @@ fn light(before: &Lights, lights: &Lights) {
         app.signals.selected.set(selection(lights).unwrap_or_default());
         app.touch();
     }
+    if [before.area, lights.area].contains(&Some(Area::Terms)) {
+        log_terms::show(lights.area == Some(Area::Terms));
+    }
     if let Some(area) = lights.area.filter(|area| before.area != Some(*area)) {
         places::show(place_of(area).1);
     } else if lights.entry.is_some() && lights.area.is_none() {
@@ -90,7 +94,7 @@ fn light(before: &Lights, lights: &Lights) {
 fn place_of(area: Area) -> (&'static str, PanelTab) {
     match area {
         Area::Ring => ("ring", PanelTab::Cluster),
-        Area::Logs => ("logs", PanelTab::Logs),
+        Area::Logs | Area::Terms => ("logs", PanelTab::Logs),
         Area::Queues => ("queues", PanelTab::Logs),
         Area::Timeline => ("timeline", PanelTab::Time),
         Area::Console => ("console", PanelTab::Console),

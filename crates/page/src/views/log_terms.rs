@@ -1,0 +1,41 @@
+//! The switch that shows log entries as the paper draws them: as narrow boxes with their terms.
+
+use std::cell::Cell;
+
+use leptos::prelude::*;
+
+use super::widgets::{act, pressed, text};
+use crate::control::app::app;
+
+thread_local! {
+    static ARE_SHOWN: Cell<bool> = const { Cell::new(false) };
+}
+
+/// The switch in the head of the logs.
+#[component]
+pub(super) fn TermsButton() -> impl IntoView {
+    view! {
+        <button data-do="terms" aria-pressed=text(|_| pressed(are_shown())) title="Show the term of each entry, as the paper does"
+            on:click=act(|| show(!are_shown()))>"Terms"</button>
+    }
+}
+
+/// Reports whether entries show their terms, and not their commands.
+pub(super) fn are_shown() -> bool {
+    ARE_SHOWN.get()
+}
+
+pub(super) fn show(terms: bool) {
+    ARE_SHOWN.set(terms);
+    app().touch();
+}
+
+/// Returns the width of an entry.
+pub(super) fn cell_px() -> f64 {
+    if are_shown() { 26.0 } else { 62.0 }
+}
+
+/// Returns the distance between two entries.
+pub(super) fn column_px() -> f64 {
+    cell_px() + 3.0
+}
