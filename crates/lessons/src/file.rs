@@ -25,7 +25,7 @@ const LEVELS: [(&str, Level); 3] = [
     ("the paper", Level::Paper),
     ("storage and time", Level::StorageAndTime),
 ];
-const AREAS: [(&str, Area); 7] = [
+pub(crate) const AREAS: [(&str, Area); 7] = [
     ("ring", Area::Ring),
     ("logs", Area::Logs),
     ("terms", Area::Terms),

@@ -14,6 +14,7 @@
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
 mod check;
+mod draft;
 mod file;
 mod judge;
 mod lesson;
@@ -27,6 +28,7 @@ mod value;
 mod words;
 
 pub use check::{check, model_solution};
+pub use draft::{file_of, phrases_for_nodes, sentences_about};
 pub use judge::{Judge, count_actions, judge_attempt};
 pub use lesson::{ActionKind, Lesson, Setup, Step, Task};
 pub use lines::{FILE_BYTES_MAX, LessonError, text_of};

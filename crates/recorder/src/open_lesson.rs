@@ -1,8 +1,10 @@
 //! The lesson that a learner has open: its played script, the learner's answers, and what the page shows of them.
 
+use std::collections::BTreeMap;
+
 use lessons::{Answers, Asked, Judge, Lesson, LessonError, Played, PlayedStep, Simulation, Step, TimedActions};
 use raft_core::{Duration, Instant};
-use trace::protocol::{Bookmark, LessonFile, LessonKind, LessonView, NO_ANSWER, QuestionView, ReplyView, RunId};
+use trace::protocol::{Bookmark, LIVE, LessonFile, LessonKind, LessonView, NO_ANSWER, QuestionView, ReplyView, RunId};
 
 /// An instant counts as right within this distance, or within one part in so many of the time that was offered.
 const NEAR: Duration = Duration::from_millis(8);
@@ -10,7 +12,7 @@ const NEAR_PART: u64 = 25;
 
 /// A lesson with the progress of its learner.
 pub(crate) struct OpenLesson {
-    name: String,
+    pub(crate) file: LessonFile,
     pub(crate) lesson: Lesson,
     pub(crate) played: Played,
     /// The actions of the whole script.
@@ -18,6 +20,10 @@ pub(crate) struct OpenLesson {
     pub(crate) bookmark: Bookmark,
     /// The run that shows the script as far as the learner has come.
     pub(crate) run: Option<RunId>,
+    /// The runs from the line `run:`, each with the notes that it came with.
+    pub(crate) recorded: BTreeMap<RunId, BTreeMap<Instant, String>>,
+    /// The run and the instant to which a preview returns.
+    pub(crate) shown_before: (RunId, Option<Instant>),
     /// The judge of the shown step's task, once that has begun.
     pub(crate) judge: Option<Judge>,
     /// The attempt at a challenge before each action of this visit.
@@ -41,27 +47,37 @@ pub(crate) struct Excerpt {
 }
 
 impl OpenLesson {
-    /// Reads a file and plays its script.
-    pub(crate) fn new(file: LessonFile, bookmark: Bookmark) -> Result<OpenLesson, LessonError> {
-        let lesson = read(&file)?;
+    /// Plays the script of a lesson in the simulator.
+    pub(crate) fn simulated(file: LessonFile, lesson: Lesson, bookmark: Bookmark) -> Result<OpenLesson, LessonError> {
         let mut stage = Simulation::new(&lesson.setup);
         let played = lessons::play(&lesson, &mut stage)?;
         let is_challenge = lesson.about.kind == LessonKind::Challenge;
         let solution = is_challenge.then(|| lessons::model_solution(&lesson, &lesson.steps[0], lesson.setup.seed));
         Ok(OpenLesson {
-            name: file.name,
             par: solution
                 .transpose()?
                 .map_or(0, |(actions, _)| lessons::count_actions(&actions)),
-            bookmark: fitting(bookmark, &played),
             script: stage.actions().to_vec(),
+            ..OpenLesson::of_played(file, lesson, played, bookmark)
+        })
+    }
+
+    /// Returns a played lesson that has no run yet.
+    pub(crate) fn of_played(file: LessonFile, lesson: Lesson, played: Played, bookmark: Bookmark) -> OpenLesson {
+        OpenLesson {
+            file,
+            par: 0,
+            bookmark: fitting(bookmark, &played),
+            script: Vec::new(),
+            recorded: BTreeMap::new(),
+            shown_before: (LIVE, None),
             lesson,
             played,
             run: None,
             judge: None,
             earlier_attempts: Vec::new(),
             judged_until: None,
-        })
+        }
     }
 
     /// Returns the shown step.
@@ -87,6 +103,16 @@ impl OpenLesson {
     pub(crate) fn awaits_instant(&self) -> bool {
         self.open_question()
             .is_some_and(|asked| matches!(asked.answers, Answers::Instant))
+    }
+
+    /// Returns the instant of the next open question that the rest of the run would give away.
+    pub(crate) fn next_prediction(&self) -> Option<Instant> {
+        let steps = (0..).zip(&self.played.steps).skip(self.bookmark.step as usize);
+        let open = steps.filter(|(place, _)| self.bookmark.done.iter().all(|(done, _)| done != place));
+        let next = open
+            .filter_map(|(_, step)| step.asked.as_ref())
+            .find(|asked| !matches!(asked.answers, Answers::Instant))?;
+        Some(next.at.max(self.excerpt().end))
     }
 
     fn answer(&self) -> Option<u64> {
@@ -125,7 +151,7 @@ impl OpenLesson {
             (None, None) => (played.captions.clone(), &played.lights),
         };
         LessonView {
-            name: self.name.clone(),
+            name: self.file.name.clone(),
             about: self.lesson.about.clone(),
             bookmark: self.bookmark.clone(),
             title: step.title.clone(),
@@ -139,6 +165,12 @@ impl OpenLesson {
             is_elsewhere: false,
         }
     }
+}
+
+/// Returns the notice for a lesson that does not open. It leaves out the checksum in the name of an own lesson.
+pub(crate) fn refusal(name: &str, why: &dyn std::fmt::Display) -> String {
+    let name = name.split_once('/').map_or(name, |(_, title)| title);
+    format!("The lesson {name} cannot be opened: {why}.")
 }
 
 /// Parses a file. With a translation that does not fit it, the lesson stays in its own language.

@@ -15,6 +15,7 @@ mod lineage;
 mod live_tasks;
 mod missing_rule;
 mod opening;
+mod own_lessons;
 mod paper_tab;
 mod pending_instant;
 mod persisted_runs;
@@ -26,6 +27,7 @@ mod run_tree;
 mod saved_runs;
 mod schedule;
 mod state_checks;
+mod teaching;
 mod tracks;
 mod view;
 mod with_and_without;
@@ -47,6 +49,7 @@ use trace::tape::{BeginError, TAPE_BYTES_MAX, TapeSegment};
 use self::state_checks::Check;
 use self::view::View;
 use crate::run::Run;
+use crate::task::Task;
 use crate::timeline_control::TimelineControl;
 
 /// The number of calls of [`Recorder::judge`] after which the live run starts without the members that have not reported: they may
@@ -89,6 +92,7 @@ pub struct Recorder {
     timeline: TimelineControl,
     playback: playback::Playback,
     learning: learning::Learning,
+    lesson_work: Option<Task<own_lessons::Finish>>,
     /// Requests to compare a node's state with the tape.
     checks: Vec<Check>,
     /// The latest durations of each kind of work, in microseconds, oldest first.
@@ -134,6 +138,7 @@ impl Recorder {
             timeline: TimelineControl::new(),
             playback: playback::Playback::default(),
             learning: learning::Learning::default(),
+            lesson_work: None,
             checks: Vec::new(),
             durations: BTreeMap::new(),
             rollback: rollback::RollbackState::default(),
@@ -210,6 +215,7 @@ impl Recorder {
     pub fn work(&mut self, steps_max: usize) -> bool {
         let more = self.continue_opening()
             | self.continue_export()
+            | self.continue_lesson_work()
             | self.draw_next_card()
             | self.live_mut().work(steps_max)
             | self.continue_twin()
@@ -275,6 +281,7 @@ impl Recorder {
             ToRecorder::Do(request) => self.carry_out(request),
             ToRecorder::Act(act) => self.watch_for_violation(|recorder| recorder.act(&act)),
             ToRecorder::Learn(request) => self.learn(request),
+            ToRecorder::Teach(request) => self.teach(request),
             ToRecorder::OpenFile { name, bytes } => self.open_file(name, bytes),
             ToRecorder::OpenLink(link) => self.open_another_link(&link),
             ToRecorder::Ask { number, question } => self.answer_question(number, question),
@@ -367,6 +374,7 @@ impl Recorder {
             Request::OpenCluster(name) => self.open_cluster(name),
             // The Worker handles this: only it has access to files.
             Request::DeleteUnused { .. } => {}
+            Request::CancelOpening if self.opening.is_none() && self.lesson_work.is_some() => self.cancel_lesson_work(),
             Request::CancelOpening if self.opening.is_none() && self.twins.making.is_some() => {
                 self.twins.making = None;
                 self.view.panel_is_stale = true;

@@ -4,20 +4,21 @@
 //! run from its file. A branch gets them from a simulated [`World`] that continues from an instant of another run. A scenario gets them from a
 //! world, too, which has its own checkers.
 
+mod external_event;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use ftqueue::{Answer, Operation, QueueError};
 use netem::LinkSettings;
 use raft_core::{Duration, Instant, MEMBERS_MAX, NodeId, Rule};
-use serde::{Deserialize, Serialize};
 use sim::chronicle::CheckedRun;
 use sim::{Outcome, Scenario, World};
 use timeline::EventIndex;
 use trace::protocol::{LIVE, RunId, Verdict};
 use trace::tape::{InFlightFrame, NodeSegment, TAPE_BYTES_MAX, TapeSegment};
-use trace::{CallNumber, ClientEvent, Faults, RunEvent, RunEventKind, SimulatedFault, UserAction};
+use trace::{ClientEvent, Faults, RunEvent, SimulatedFault, UserAction};
 
+use self::external_event::ExternalEvent;
 use crate::event_stream::{EventStream, Section, Source, TapeReplay};
 use crate::packed_log::PackedLog;
 use crate::task::{self, Yielder};
@@ -65,78 +66,11 @@ pub(crate) struct Run {
     pub(crate) preventing: Option<Vec<Rule>>,
     /// A summary of the events since a task on this run began.
     pub(crate) past: Option<lessons::Past>,
+    /// While a lesson hides the end of the run: the last visible instant, and the whole timeline.
+    hidden: Option<(Instant, EventIndex)>,
     faults: Faults,
     /// The memory limit, in bytes.
     bytes_max: usize,
-}
-
-/// An event that no node reports: of a client call, a fault or a violated guarantee.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-enum ExternalEvent {
-    Invoked(u16, u64, Operation),
-    /// An event of a call that only the client knows: it sent a write with this session and number, or cancelled the call.
-    OfCall(u16, ClientEvent),
-    Returned(u16, u64, Result<Answer, QueueError>),
-    GaveUp(u16, u64),
-    FaultBegan(usize, String),
-    FaultEnded(usize),
-    Lost(NodeId),
-    Violated(String),
-}
-
-impl ExternalEvent {
-    /// Returns `None` for events that nodes report: a replay of the tape produces those.
-    fn of(what: RunEventKind) -> Option<ExternalEvent> {
-        Some(match what {
-            RunEventKind::Invoked {
-                client,
-                call,
-                operation,
-            } => ExternalEvent::Invoked(client, call.0, operation),
-            RunEventKind::Returned { client, call, result } => ExternalEvent::Returned(client, call.0, result),
-            RunEventKind::GaveUp { client, call } => ExternalEvent::GaveUp(client, call.0),
-            RunEventKind::FaultBegan { fault, text } => ExternalEvent::FaultBegan(fault, text),
-            RunEventKind::FaultEnded { fault } => ExternalEvent::FaultEnded(fault),
-            RunEventKind::Lost { node } => ExternalEvent::Lost(node),
-            RunEventKind::Violated { text } => ExternalEvent::Violated(text),
-            RunEventKind::Fact { .. } | RunEventKind::Started { .. } | RunEventKind::Crashed { .. } => return None,
-        })
-    }
-
-    /// Returns the event as the timeline and exports show it, or `None` if they do not show it.
-    fn what(self) -> Option<RunEventKind> {
-        Some(match self {
-            ExternalEvent::Invoked(client, call, operation) => RunEventKind::Invoked {
-                client,
-                call: CallNumber(call),
-                operation,
-            },
-            ExternalEvent::OfCall(..) => return None,
-            ExternalEvent::Returned(client, call, result) => RunEventKind::Returned {
-                client,
-                call: CallNumber(call),
-                result,
-            },
-            ExternalEvent::GaveUp(client, call) => RunEventKind::GaveUp {
-                client,
-                call: CallNumber(call),
-            },
-            ExternalEvent::FaultBegan(fault, text) => RunEventKind::FaultBegan { fault, text },
-            ExternalEvent::FaultEnded(fault) => RunEventKind::FaultEnded { fault },
-            ExternalEvent::Lost(node) => RunEventKind::Lost { node },
-            ExternalEvent::Violated(text) => RunEventKind::Violated { text },
-        })
-    }
-
-    fn client_event(self) -> Option<(u16, ClientEvent)> {
-        match self {
-            ExternalEvent::Invoked(client, _, operation) => Some((client, ClientEvent::Invoked(operation))),
-            ExternalEvent::OfCall(client, event) => Some((client, event)),
-            ExternalEvent::Returned(client, _, result) => Some((client, ClientEvent::Returned(result))),
-            ExternalEvent::GaveUp(client, _) => Some((client, ClientEvent::GaveUp)),
-            _ => None,
-        }
-    }
 }
 
 /// Converts the outcome of a simulated run to the verdict that the page shows.
@@ -210,6 +144,7 @@ impl Run {
             scenario: None,
             preventing: None,
             past: None,
+            hidden: None,
             faults: Faults::from(1),
             bytes_max,
         }
@@ -407,6 +342,9 @@ impl Run {
 
     /// Runs a branch until this instant, then replays and checks the new part.
     pub(crate) fn extend(&mut self, until: Instant) {
+        if self.hidden.is_some() {
+            return;
+        }
         let Some(branch) = &mut self.branch else { return };
         let events_max = branch.world.events() + EVENTS_AT_ONCE_MAX;
         let done = (branch.world).run_until(until, |world| world.events() >= events_max);
@@ -494,6 +432,12 @@ impl Run {
         self.chronicle.tape.kept_from().max(self.left())
     }
 
+    /// Returns the instant of the first state on this run's own tape. The run of a link can begin long after 0.
+    pub(crate) fn first_state(&self) -> Instant {
+        let earliest = self.chronicle.tape.reader(self.first(), Instant::NEVER).earliest();
+        earliest.unwrap_or_default().max(self.first())
+    }
+
     /// Returns the instant at which it continues from another run, or 0.
     pub(crate) fn left(&self) -> Instant {
         self.branched_from.map_or(Instant(0), |(_, at)| at)
@@ -508,7 +452,24 @@ impl Run {
             .and_then(|judged| judged.violation.as_ref());
         let violated_at = violation.map_or(Instant(0), |(at, _)| *at);
         let reached = self.chronicle.tape.reached().max(self.left()).max(violated_at);
-        self.branch.as_ref().map_or(reached, |branch| branch.world.now())
+        let end = self.branch.as_ref().map_or(reached, |branch| branch.world.now());
+        self.hidden.as_ref().map_or(end, |(last, _)| end.min(*last))
+    }
+
+    /// Makes the run appear to end at an instant, or shows all of it again.
+    pub(crate) fn hide_after(&mut self, last: Option<Instant>) {
+        if let Some((_, whole)) = self.hidden.take() {
+            self.record = whole;
+        }
+        if let Some(last) = last {
+            let visible = self.record.until(last);
+            self.hidden = Some((last, std::mem::replace(&mut self.record, visible)));
+        }
+    }
+
+    /// Reports whether a lesson hides this instant.
+    pub(crate) fn hides(&self, at: Instant) -> bool {
+        self.hidden.as_ref().is_some_and(|(last, _)| at > *last)
     }
 
     /// Returns the events between two instants, as a section of an [`EventStream`].
@@ -592,7 +553,7 @@ pub(crate) const GOES_ON: Duration = Duration::from_millis(2_000);
 
 #[cfg(test)]
 mod tests {
-    use ftqueue::{Sequence, SessionId};
+    use ftqueue::{Answer, Sequence, SessionId};
     use raft_core::Duration;
     use sim::ScenarioOptions;
 

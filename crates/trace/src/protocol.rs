@@ -8,6 +8,7 @@ mod learn;
 mod paper;
 mod request;
 mod runs;
+mod teach;
 mod timeline;
 
 use cluster::Epoch;
@@ -21,6 +22,7 @@ pub use self::learn::*;
 pub use self::paper::{ElectionAccount, Lighting, LineUse, PaperRequest, PaperView};
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};
 pub use self::runs::*;
+pub use self::teach::*;
 pub use self::timeline::{AxisMode, COLOURS, Gesture, Kinds, TimelineView, Tip, ViewRequest};
 use crate::{ClientEvent, UserAction};
 
@@ -118,6 +120,8 @@ pub enum ToRecorder {
         /// The question.
         question: Question,
     },
+    /// A request of the lesson editor.
+    Teach(TeachRequest),
 }
 
 /// A message from the recorder to the page. All messages of one turn of the recorder's loop are posted together.
@@ -232,6 +236,8 @@ pub enum FromRecorder {
     Paper(PaperView),
     /// Why the other nodes did not win an election.
     Election(ElectionAccount),
+    /// A report for the lesson editor.
+    Teach(TeachReport),
 }
 
 /// How a member continues after a rollback.

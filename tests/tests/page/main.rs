@@ -42,6 +42,7 @@ mod site;
 mod steady;
 mod storage;
 mod tabs;
+mod teaching;
 mod time;
 mod translated;
 mod typing;

@@ -20,6 +20,7 @@ mod acts;
 mod lessons;
 mod node_messages;
 mod operations;
+mod own_lessons;
 mod recording;
 mod rollback;
 mod storage;

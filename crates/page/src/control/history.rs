@@ -9,6 +9,7 @@ use wasm_bindgen::JsValue;
 
 use super::app::app;
 use super::browser::{self, Alarm};
+use super::learning;
 use crate::state::cluster::Place;
 
 /// How long an instant must be shown before the history stores it, in wall milliseconds. Browsers limit the number of
@@ -58,7 +59,8 @@ fn enter(step: Step) -> Result<(), JsValue> {
     if location.hash()?.is_empty() {
         return history.push_state(&written(step), "");
     }
-    if step == (LIVE, None) {
+    // A lesson stays open while the present is shown.
+    if step == (LIVE, None) && learning::linked_in_address().is_none() {
         // The address contains a run that is no longer shown. After a reload, a person expects what they see now.
         let address = format!("{}{}", location.pathname()?, location.search()?);
         return history.push_state_with_url(&JsValue::NULL, "", Some(&address));
@@ -83,6 +85,7 @@ pub(crate) fn follow() {
     browser::on(&browser::window(), "hashchange", || {
         if !is_known() {
             app().open_link();
+            app().open_lesson_link();
         }
     });
     browser::on(&browser::window(), "popstate", || {

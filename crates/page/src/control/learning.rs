@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use js_sys::{Array, JSON};
 use leptos::prelude::*;
-use trace::protocol::{About, Bookmark, LearnReport, LessonFile, LessonView, Stroke};
+use trace::protocol::{About, Bookmark, LearnReport, LessonFile, LessonView, LinkUse, Stroke};
 use web_sys::Url;
 
 use super::site_storage::Store;
@@ -13,6 +13,8 @@ use crate::state::progress;
 
 /// The field of the address that names the open lesson.
 const FIELD: &str = "learn";
+/// The text before a whole lesson in an address.
+const LINK: &str = "lesson=";
 
 /// A card of the gallery.
 #[derive(Clone)]
@@ -38,6 +40,8 @@ pub(crate) struct Learning {
 thread_local! {
     static LEARNING: Learning = Learning::default();
     static FILES: RefCell<Vec<LessonFile>> = RefCell::default();
+    /// The names of the lessons from files and links, with the letters of their links.
+    static OWN: RefCell<Vec<(String, Option<String>)>> = RefCell::default();
 }
 
 pub(crate) fn learning() -> Learning {
@@ -74,6 +78,10 @@ pub(crate) fn receive(report: LearnReport) {
                     .map(|view| view.name.as_str())
                     .filter(|name| file(name).is_some()),
             );
+            let name = view.as_ref().map(|view| &view.name);
+            if lesson.with_untracked(|before| before.as_ref().map(|view| &view.name) != name) {
+                link_in_address(name.and_then(|name| own_letters(name)).flatten());
+            }
             lesson.set(view.map(|view| *view));
         }
         LearnReport::Playing(plays) => is_playing.set(plays),
@@ -150,6 +158,48 @@ pub(crate) fn name_in_address(name: Option<&str>) {
         address.set_hash("");
     }
     let _ = history.replace_state_with_url(&history.state().unwrap_or_default(), "", Some(&address.href()));
+}
+
+/// Notes that a lesson comes from a file or link.
+pub(crate) fn add_own(name: String, letters: Option<String>) {
+    if own_letters(&name).is_none() {
+        OWN.with_borrow_mut(|own| own.push((name, letters)));
+    }
+}
+
+/// Returns `Some` for a lesson from a file or link, with the letters of its link unless they are too many.
+pub(crate) fn own_letters(name: &str) -> Option<Option<String>> {
+    OWN.with_borrow(|own| Some(own.iter().find(|(known, _)| known == name)?.1.clone()))
+}
+
+/// Returns the letters of the lesson in an address. The recorder repairs what chat apps have changed in them.
+pub(crate) fn lesson_in(address: &str) -> Option<String> {
+    let link = address.split_once('#')?.1.trim_start_matches("%20");
+    Some(link.strip_prefix(LINK).or(link.strip_prefix("lesson%3D"))?.to_owned())
+}
+
+/// Returns the letters of the lesson in this tab's address.
+pub(crate) fn linked_in_address() -> Option<String> {
+    lesson_in(&address()?.hash())
+}
+
+/// Returns the address of this page with a lesson.
+pub(crate) fn link_to_lesson(letters: &str, purpose: LinkUse) -> String {
+    address().map_or(String::new(), |address| {
+        address.set_search(if purpose == LinkUse::Frame { "embed=lesson" } else { "" });
+        address.set_hash(&[LINK, letters].concat());
+        address.href()
+    })
+}
+
+/// Puts a whole lesson into the address, so that a reload keeps it, or takes it out.
+pub(crate) fn link_in_address(letters: Option<String>) {
+    if letters != linked_in_address()
+        && let (Some(address), Ok(history)) = (address(), browser::window().history())
+    {
+        address.set_hash(&letters.map(|letters| [LINK, &letters].concat()).unwrap_or_default());
+        let _ = history.replace_state_with_url(&history.state().unwrap_or_default(), "", Some(&address.href()));
+    }
 }
 
 fn address() -> Option<Url> {

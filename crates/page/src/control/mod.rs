@@ -20,3 +20,4 @@ pub(crate) mod script_api;
 pub(crate) mod site_files;
 pub(crate) mod site_storage;
 pub(crate) mod stored_settings;
+pub(crate) mod teaching;

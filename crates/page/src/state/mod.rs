@@ -22,6 +22,7 @@ pub mod results;
 pub mod rules;
 pub mod selection;
 pub mod settings;
+pub mod step_form;
 pub mod verdict;
 pub mod why;
 pub mod words;

@@ -4,6 +4,7 @@ use leptos::prelude::*;
 use trace::protocol::{About, LessonKind, Level};
 use web_sys::KeyboardEvent;
 
+use super::share;
 use super::widgets::{self, act, item, list, pressed};
 use crate::control::app::app;
 use crate::control::browser;
@@ -91,6 +92,7 @@ pub(crate) fn start() {
     match learning::named_in_address() {
         Some(name) if name.is_empty() => open(),
         Some(name) => app().open_named_lesson(name),
+        None if learning::linked_in_address().is_some() => app().open_lesson_link(),
         None => set_offered(Store::Local.get(OFFERED).is_none()),
     }
     Store::Local.set(OFFERED, "yes");
@@ -100,6 +102,12 @@ pub(super) fn open() {
     set_offered(false);
     app().open_gallery();
     browser::focus("#gallery");
+}
+
+/// Lets a person choose a file. The gallery closes, so that it cannot cover a notice about that file.
+fn choose_lesson() {
+    close();
+    share::choose_file();
 }
 
 fn close() {
@@ -162,6 +170,10 @@ pub(crate) fn Gallery() -> impl IntoView {
                 <div class="group" role="group" aria-label="Kinds of cards">{filters.collect_view()}</div>
                 <input type="search" aria-label="Search the gallery" placeholder="vote, snapshot, §5.4"
                     on:input=widgets::on(move |event: web_sys::Event| searched.set(event_target_value(&event))) />
+                <div class="gallery-own">
+                    <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
+                    <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>
+                </div>
             </div>
             <p role="status">{emptiness}</p>
             {GROUPS.map(|it| group(it, fits)).collect_view()}

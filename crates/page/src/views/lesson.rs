@@ -6,7 +6,7 @@ mod question;
 mod task;
 
 use leptos::prelude::*;
-use trace::protocol::{ConfirmableAction, LearnRequest, LessonKind, LessonView, NO_ANSWER, Request};
+use trace::protocol::{ConfirmableAction, LearnRequest, LessonKind, LessonView, LinkUse, NO_ANSWER, PREVIEW, Request};
 use web_sys::MouseEvent;
 
 use self::hall::HallButton;
@@ -46,6 +46,8 @@ pub(crate) fn LessonPanel() -> impl IntoView {
                     <button data-do="lesson-live" hidden=lesson_flag(|view| view.task.is_some() || view.is_elsewhere)
                         title="Start Web Workers in this very state, beside your own cluster"
                         on:click=request(|| Request::Ask(ConfirmableAction::GoLive))>"Run it live"</button>
+                    {share_button("lesson-link", "Copy link", LinkUse::Address)}
+                    {share_button("lesson-embed", "Copy embed code", LinkUse::Frame)}
                     <span>{lesson_text(|view| view.about.paper.clone())}</span>
                 </p>
             </div>
@@ -70,6 +72,7 @@ fn Foot() -> impl IntoView {
         (false, true) => "Next",
         (false, false) if is_asking(view) => "Show answer",
         (false, false) => "Skip",
+        (true, _) if view.name == PREVIEW => "End preview",
         (true, _) if learning::name_after(&view.name).is_some() => "Next card",
         (true, _) => "Gallery",
     };
@@ -77,6 +80,7 @@ fn Foot() -> impl IntoView {
         let after = untrack(|| with_lesson(|view| is_last(view).then(|| learning::name_after(&view.name))));
         match after {
             None => go_on(),
+            Some(_) if untrack(|| with_lesson(|view| view.name == PREVIEW)) => app().write_lesson(),
             Some(Some(name)) => app().open_named_lesson(name),
             Some(None) => gallery::open(),
         }
@@ -109,6 +113,13 @@ fn go_on() {
     } else {
         turn(1);
     }
+}
+
+/// Returns a button that shares a lesson from a file or link.
+fn share_button(name: &'static str, label: &'static str, purpose: LinkUse) -> impl IntoView {
+    let letters = || with_lesson(|view| learning::own_letters(&view.name));
+    let copy = act(move || app().copy_lesson_link(untrack(letters).flatten(), purpose));
+    view! { <button data-do=name hidden=move || letters().is_none() on:click=copy>{label}</button> }
 }
 
 /// Shows an earlier or a later step, or the same one again.

@@ -11,6 +11,7 @@ pub(crate) mod canvas;
 pub(crate) mod confirmations;
 pub(crate) mod console;
 pub(crate) mod dialog;
+mod editor;
 pub(crate) mod embedding;
 pub(crate) mod field;
 pub(crate) mod focus;

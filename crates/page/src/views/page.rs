@@ -3,6 +3,7 @@
 use leptos::mount::mount_to;
 use leptos::prelude::*;
 
+use super::editor::LessonEditor;
 use super::embedding::{self, EmbedDialog, WholePage};
 use super::gallery::{self, Gallery};
 use super::header::Header;
@@ -52,7 +53,9 @@ pub(crate) fn mount() {
         (".timeline-body", || view! { <Timeline /> }.into_any()),
         (".sheet", || view! { <Sheet /> }.into_any()),
         (".places", || view! { <Places /> }.into_any()),
-        ("main", || view! { <LessonPanel /><Gallery /><Splitters /> }.into_any()),
+        ("main", || {
+            view! { <LessonPanel /><LessonEditor /><Gallery /><Splitters /> }.into_any()
+        }),
         ("#page", || {
             view! { <Settings /><KeyHelp /><Promises /><RulesDialog /><MessageMenu /><Questions /><FileToOpen /><EmbedDialog /> }
                 .into_any()

@@ -1,15 +1,15 @@
 //! The list *Share*: links, files and exports of the shown run; and runs that a person opens, from a file or a link.
 
 use leptos::prelude::*;
-use trace::protocol::{ExportKind, FILE_BYTES_MAX, Request, ToRecorder};
+use trace::protocol::{ExportKind, FILE_BYTES_MAX, Request, TeachRequest, ToRecorder};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{DragEvent, Element, Event, FileList, HtmlElement, HtmlInputElement};
+use web_sys::{DragEvent, Element, Event, FileList, HtmlInputElement};
 
 use super::widgets::{self, RequestButton, act};
 use super::{embedding, menu};
 use crate::control::app::{app, run_in};
-use crate::control::browser;
+use crate::control::{browser, learning};
 
 /// The exports: the kind, the name by which tests find the button, and the label.
 const PRODUCTS: [(ExportKind, &str, &str); 9] = [
@@ -27,19 +27,22 @@ const PRODUCTS: [(ExportKind, &str, &str); 9] = [
 /// The list of exports.
 #[component]
 pub(crate) fn Share() -> impl IntoView {
-    let choose = act(|| {
-        if let Some(input) = browser::document().get_element_by_id("open-run") {
-            input.unchecked_into::<HtmlElement>().click();
-        }
-    });
     view! {
         <details class="files" id="files"><summary>"Share"</summary><div class="files-menu" on:click=act(|| menu::close_list("#files"))>
             {PRODUCTS.iter().map(|(product, name, label)| view! {
                 <RequestButton name=(*name).to_owned() label=*label does=Request::Export(*product) />
             }).collect_view()}
             <button data-do="embed" on:click=act(embedding::open)>"Embed…"</button>
-            <button on:click=choose>"Open a run…"</button>
+            <button on:click=act(choose_file)>"Open a run…"</button>
+            <button data-do="add-step" title="Write a lesson about this run" on:click=act(|| app().add_step())>"Add a step"</button>
         </div></details>
+    }
+}
+
+/// Lets a person choose files with runs or lessons.
+pub(super) fn choose_file() {
+    if let Some(input) = browser::find("#open-run") {
+        input.click();
     }
 }
 
@@ -60,11 +63,11 @@ pub(crate) fn FileToOpen() -> impl IntoView {
         open_all(input.files());
         input.set_value("");
     });
-    view! { <input type="file" id="open-run" multiple accept=".ftqr,.ftq" aria-label="Open a run" hidden on:change=chosen /> }
+    view! { <input type="file" id="open-run" multiple accept=".ftqr,.ftq,.txt" aria-label="Open a run" hidden on:change=chosen /> }
 }
 
 /// The fields into which the browser itself puts text that is dropped there.
-const TEXT_FIELDS: &str = "input:not([type='checkbox'], [type='range'], [type='file'])";
+const TEXT_FIELDS: &str = "textarea, input:not([type='checkbox'], [type='range'], [type='file'])";
 
 /// Opens files and links that are dropped anywhere on the page. Other text can be dropped into fields.
 fn take_drops() {
@@ -81,6 +84,9 @@ fn take_drops() {
             }
             event.prevent_default();
             open_all(dropped.files());
+            if let Some(letters) = learning::lesson_in(address.trim()) {
+                app().teach(TeachRequest::ReadLink(letters));
+            }
             if let Some(link) = link {
                 app().send_to_recorder(&ToRecorder::OpenLink(link));
             }

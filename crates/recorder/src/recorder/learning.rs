@@ -6,7 +6,7 @@ use lessons::{Lesson, Simulation, Stage};
 use raft_core::{Duration, Instant};
 use trace::protocol::{
     Bookmark, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, Lights, NO_ANSWER,
-    RunId,
+    PREVIEW, RunId,
 };
 
 use super::Recorder;
@@ -58,7 +58,7 @@ impl Recorder {
                 self.report(LearnReport::Card(file.name.clone(), lesson.about.clone(), Vec::new()));
                 self.learning.undrawn.push_back((file.name, lesson));
             }
-            Err(why) => self.notify(format!("The lesson {} cannot be opened: {why}.", file.name)),
+            Err(why) => self.notify(open_lesson::refusal(&file.name, &why)),
         }
     }
 
@@ -84,24 +84,49 @@ impl Recorder {
         !self.learning.undrawn.is_empty()
     }
 
-    fn open_lesson(&mut self, file: LessonFile, bookmark: Bookmark) {
+    pub(super) fn open_lesson(&mut self, file: LessonFile, bookmark: Bookmark) {
         let name = file.name.clone();
-        match OpenLesson::new(file, bookmark) {
+        let open = match open_lesson::read(&file) {
+            Ok(lesson) if lesson.run.is_some() => return self.open_recorded_lesson(file, lesson, bookmark),
+            read => read.and_then(|lesson| OpenLesson::simulated(file, lesson, bookmark)),
+        };
+        match open {
             Ok(open) => {
                 self.close_lesson();
-                let step = open.bookmark.step;
-                (self.learning.open, self.learning.sent) = (Some(open), None);
-                self.go_to_step(step);
+                self.begin_lesson(open);
             }
-            Err(why) => self.notify(format!("The lesson {name} cannot be opened: {why}.")),
+            Err(why) => self.notify(open_lesson::refusal(&name, &why)),
         }
     }
 
-    fn close_lesson(&mut self) {
+    pub(super) fn begin_lesson(&mut self, open: OpenLesson) {
+        let step = open.bookmark.step;
+        (self.learning.open, self.learning.sent) = (Some(open), None);
+        self.go_to_step(step);
+    }
+
+    pub(super) fn close_lesson(&mut self) {
+        self.cancel_lesson_work();
         if self.is_lesson_run(self.view.run) {
             self.show_live();
         }
-        self.discard_lesson_run();
+        let preview = self.learning.open.as_ref().filter(|open| open.file.name == PREVIEW);
+        if let Some((run, at)) = preview
+            .map(|open| open.shown_before)
+            .filter(|(run, _)| self.runs.contains_key(run))
+        {
+            self.show(run);
+            self.look(at);
+        }
+        self.leave_lesson_in_place();
+    }
+
+    /// Ends the lesson without showing anything else. If its run is shown, that stays as an ordinary run.
+    pub(super) fn leave_lesson_in_place(&mut self) {
+        self.hide_recorded_runs_after(None);
+        if !self.is_lesson_run(self.view.run) {
+            self.discard_lesson_run();
+        }
         (self.learning.open, self.live_mut().past) = (None, None);
     }
 
@@ -160,7 +185,11 @@ impl Recorder {
         let excerpt = open.excerpt();
         let seen = open.script.partition_point(|(at, _)| *at <= excerpt.scripted_until);
         let actions = open.script[..seen].to_vec();
-        self.show_lesson_run(&actions, excerpt.end);
+        if open.recorded.is_empty() {
+            self.show_lesson_run(&actions, excerpt.end);
+        } else if !self.show_recorded_run() {
+            return;
+        }
         self.show_between(excerpt.from, excerpt.end);
         self.play_between(from, excerpt.at);
     }

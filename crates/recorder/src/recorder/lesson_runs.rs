@@ -18,7 +18,7 @@ const EMPTY_START: &str = "Empty disks";
 impl Recorder {
     /// Reports whether a run belongs to the open lesson. Actions never change such a run; they start a branch.
     pub(super) fn is_lesson_run(&self, id: RunId) -> bool {
-        self.lesson_run().is_some_and(|run| run.id == id)
+        (self.learning.open.as_ref()).is_some_and(|open| open.run == Some(id) || open.recorded.contains_key(&id))
     }
 
     pub(super) fn lesson_run(&self) -> Option<&Run> {
@@ -37,8 +37,16 @@ impl Recorder {
         (self.is_empty_start(parent) && self.forks_of(parent).count() == 1).then_some(parent)
     }
 
-    /// Returns the empty start of the lesson's run, if the learner has added no branch and no note.
+    /// Returns the first run of the lesson, if the learner has added no branch and no note.
     pub(super) fn untouched_lesson_start(&self) -> Option<RunId> {
+        let recorded = &self.learning.open.as_ref()?.recorded;
+        if let Some(first) = recorded.keys().next() {
+            let forks: usize = recorded.keys().map(|id| self.forks_of(*id).count()).sum();
+            let has_same_notes = recorded
+                .iter()
+                .all(|(id, notes)| self.runs.get(id).is_some_and(|run| run.notes == *notes));
+            return (has_same_notes && forks + 1 == recorded.len()).then_some(*first);
+        }
         let run = self
             .lesson_run()
             .filter(|run| run.notes.is_empty() && self.forks_of(run.id).count() == 0)?;
@@ -56,8 +64,9 @@ impl Recorder {
 
     /// Removes the lesson's run, which is not shown, unless the learner has added to it.
     pub(super) fn discard_lesson_run(&mut self) {
-        if let Some((start, run)) = self.untouched_lesson_start().zip(self.lesson_run().map(|run| run.id)) {
-            self.runs.retain(|id, _| *id != start && *id != run);
+        if let Some((start, open)) = self.untouched_lesson_start().zip(self.learning.open.as_ref()) {
+            self.runs
+                .retain(|id, _| *id != start && Some(*id) != open.run && !open.recorded.contains_key(id));
             self.view.compared = self.view.compared.filter(|other| self.runs.contains_key(other));
             if self.view.run == start {
                 self.view.run = LIVE;

@@ -41,6 +41,13 @@ pub(super) struct OpenedRuns {
     is_cut: bool,
 }
 
+impl OpenedRuns {
+    /// Returns the place of the run to show.
+    pub(super) fn shown(&self) -> u32 {
+        self.saved.as_ref().map_or(0, |(head, _)| head.shown.0)
+    }
+}
+
 impl Recorder {
     /// Has [`Recorder::work`] open and create files in small steps. Without this call, they are opened and created at once.
     pub fn work_in_steps(&mut self) {
@@ -50,6 +57,7 @@ impl Recorder {
     /// Reports whether a file is being opened or created.
     pub fn is_busy(&self) -> bool {
         self.paper.is_awaited()
+            || self.lesson_work.is_some()
             || self.twins.making.is_some()
             || self.opening.is_some()
             || !self.exports.queue.is_empty()
@@ -64,16 +72,7 @@ impl Recorder {
             unaffected: "Your own cluster runs as usual",
         };
         let work = |yielder: Rc<Yielder>| async move {
-            let mut why = RunFileError::Damaged;
-            for bytes in run_file::from_letters(&letters.ok_or(RunFileError::LongLink)?) {
-                match run_file::read_in_steps(&bytes, &yielder).await {
-                    Ok(opened) => return runs_of_file(&opened, None, room, &yielder).await,
-                    // Only one reading can be the one that was sent. The error of a reading that starts like a run says most.
-                    Err(RunFileError::Foreign | RunFileError::Damaged) => {}
-                    Err(error) => why = error,
-                }
-            }
-            Err(why)
+            runs_of_link(&letters.ok_or(RunFileError::LongLink)?, room, &yielder).await
         };
         self.start_opening(from, Task::new("the link", work));
     }
@@ -97,6 +96,9 @@ impl Recorder {
 
     /// Opens a file. If another one is still being opened, this one waits.
     pub(super) fn open_file(&mut self, name: String, bytes: Vec<u8>) {
+        if self.read_lesson_file(&name, &bytes) {
+            return;
+        }
         let waiting: usize = self.files_to_open.iter().map(|(_, bytes)| bytes.len()).sum();
         if self.opening.is_some() && waiting + bytes.len() <= FILE_BYTES_MAX {
             return self.files_to_open.push_back((name, bytes));
@@ -164,9 +166,9 @@ impl Recorder {
     }
 
     /// Adds the runs of a file and shows the saved instant. If its hash differs from the saved one, a notice says so.
-    fn add_opened(&mut self, name: &str, opened: OpenedRuns) -> Result<(), RunFileError> {
+    pub(super) fn add_opened(&mut self, name: &str, opened: OpenedRuns) -> Result<(), RunFileError> {
         check_room(opened.runs.len(), self.room())?;
-        let first = self.next_run;
+        let (first, shown) = (self.next_run, opened.shown());
         self.next_run += opened.runs.len() as u32;
         for mut run in opened.runs {
             run.id.0 += first;
@@ -179,7 +181,6 @@ impl Recorder {
             }
             self.runs.insert(run.id, run);
         }
-        let shown = opened.saved.as_ref().map_or(0, |(head, _)| head.shown.0);
         (self.view.run, self.view.at) = (RunId(first + shown), Some(opened.at));
         let compared = opened.saved.as_ref().and_then(|(head, _)| head.compared);
         self.view.compared = compared.map(|run| RunId(first + run.0));
@@ -197,6 +198,20 @@ impl Recorder {
         }
         Ok(())
     }
+}
+
+/// Rebuilds the runs in the letters of a link.
+pub(super) async fn runs_of_link(letters: &str, room: usize, yielder: &Yielder) -> Result<OpenedRuns, RunFileError> {
+    let mut why = RunFileError::Damaged;
+    for bytes in run_file::from_letters(letters) {
+        match run_file::read_in_steps(&bytes, yielder).await {
+            Ok(opened) => return runs_of_file(&opened, None, room, yielder).await,
+            // Only one reading can be the one that was sent. The error of a reading that starts like a run says most.
+            Err(RunFileError::Foreign | RunFileError::Damaged) => {}
+            Err(error) => why = error,
+        }
+    }
+    Err(why)
 }
 
 /// Rebuilds the runs of a saved run or of a scenario.

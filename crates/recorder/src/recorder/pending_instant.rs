@@ -5,7 +5,7 @@
 //! complete, unless the host has announced the end of a node that it has not passed on yet.
 
 use raft_core::{Instant, NodeId};
-use trace::protocol::{Answer, LIVE, Question, ToRecorder};
+use trace::protocol::{Answer, LIVE, Question, TeachRequest, ToRecorder};
 
 use super::Recorder;
 
@@ -74,7 +74,7 @@ impl Recorder {
     /// Stores the message for later if it is about the shown instant and that is incomplete. Returns whether it did.
     pub(super) fn defer_if_incomplete(&mut self, message: &ToRecorder) -> bool {
         let is_about_it = match message {
-            ToRecorder::Act(_) => true,
+            ToRecorder::Act(_) | ToRecorder::Teach(TeachRequest::Inspect(_)) => true,
             ToRecorder::Do(request) => request.is_about_the_instant(),
             ToRecorder::Ask { question, .. } => matches!(question, Question::Settled | Question::FutureStart(_)),
             _ => false,

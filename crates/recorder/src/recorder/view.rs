@@ -67,6 +67,7 @@ impl Recorder {
 
     fn parts(&self, view: FromRecorder) -> Vec<FromRecorder> {
         let twin = self.twins.making.as_ref().map(|(_, task)| task.progress());
+        let lesson = self.lesson_work.as_ref().map(|task| task.progress());
         let listed = self.runs.values().filter(|run| !self.is_empty_start(run.id));
         vec![
             FromRecorder::Runs(listed.map(|run| self.summary(run)).collect()),
@@ -79,7 +80,13 @@ impl Recorder {
             FromRecorder::Confirmation(self.rollback.confirmation.clone()),
             FromRecorder::CanUndoGoingBack(self.rollback.epochs.previous.is_some()),
             FromRecorder::Deleted(self.deleted_last()),
-            FromRecorder::Opening(self.opening.as_ref().map(|opening| opening.task.progress()).or(twin)),
+            FromRecorder::Opening(
+                self.opening
+                    .as_ref()
+                    .map(|opening| opening.task.progress())
+                    .or(lesson)
+                    .or(twin),
+            ),
             FromRecorder::Exporting(self.exports.queue.front().map(|export| export.task.progress())),
             FromRecorder::Clusters(Clusters {
                 open: self.is_beside().map(str::to_owned),
@@ -161,7 +168,7 @@ impl Recorder {
             return judged.clone();
         }
         let judgement = run.chronicle.report();
-        let violation = judgement.violations.first();
+        let violation = judgement.violations.first().filter(|first| !run.hides(first.at));
         // Before the live run starts and commits an entry, there is nothing to check.
         let is_behind = run.id == LIVE && run.chronicle.has_started() && judgement.committed.0 > 0;
         let behind_us = self.now.since(run.chronicle.tape.reached()).0;
@@ -186,7 +193,7 @@ impl Recorder {
             id: run.id,
             name: run.name.clone(),
             branched_from: run.branched_from.filter(|(parent, _)| !self.is_empty_start(*parent)),
-            acts: acts.map(described).collect(),
+            acts: acts.filter(|(at, _)| !run.hides(*at)).map(described).collect(),
             span: (!is_live).then(|| (self.first_known(run), run.end())),
             bytes: if is_live { 0 } else { run.bytes() as u64 },
             notes: run.notes.iter().map(|(at, note)| (*at, note.clone())).collect(),

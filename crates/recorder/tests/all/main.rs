@@ -25,3 +25,4 @@ mod retention;
 mod rules;
 mod run_files;
 mod server_run;
+mod teaching;

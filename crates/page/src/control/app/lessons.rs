@@ -42,13 +42,18 @@ impl App {
 
     /// Opens a lesson where the learner left it.
     pub(crate) fn open_lesson(&self, file: LessonFile) {
+        self.send_motion_preference();
+        let bookmark = learning::bookmark(&file.name);
+        self.learn(LearnRequest::Open(file, bookmark));
+        learning().shows_gallery.set(false);
+    }
+
+    /// Tells the recorder whether the steps of lessons jump to their instants.
+    pub(crate) fn send_motion_preference(&self) {
         let reduced = browser::window().match_media("(prefers-reduced-motion: reduce)");
         self.learn(LearnRequest::ReduceMotion(
             reduced.ok().flatten().is_some_and(|query| query.matches()),
         ));
-        let bookmark = learning::bookmark(&file.name);
-        self.learn(LearnRequest::Open(file, bookmark));
-        learning().shows_gallery.set(false);
     }
 
     /// Reports whether time passes at the shown instant: in the live cluster, or because the past is played.

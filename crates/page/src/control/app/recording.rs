@@ -168,6 +168,7 @@ impl App {
                 self.show(past);
             }
             FromRecorder::Learn(report) => learning::receive(report),
+            FromRecorder::Teach(report) => self.handle_teach_report(report),
             FromRecorder::File { name } => {
                 let saved = browser::download(&name, file);
                 self.report(saved.map_err(|error| format!("the file was not saved: {}", browser::error_text(&error))));
@@ -196,6 +197,7 @@ impl App {
             FromRecorder::Open { cluster, down } => {
                 // The open lesson would hide the other cluster.
                 learning::name_in_address(None);
+                learning::link_in_address(None);
                 self.open_cluster(&cluster, &down);
             }
             FromRecorder::Chosen(chosen) => self.select(match chosen {

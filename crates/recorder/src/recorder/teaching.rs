@@ -1,0 +1,285 @@
+//! Serves the lesson editor: finds what is true at an instant, and adds the run to a draft.
+//!
+//! The recorder keeps no draft. It recognizes the run of one by the hashes of the nodes at the instants of its steps.
+
+use lessons::{Condition, Lesson, Names, Stage};
+use raft_core::{Duration, Instant, Term};
+use trace::protocol::{
+    Anchor, AnswerKind, Bookmark, Draft, DraftStep, Findings, FromRecorder, LIVE, LessonFile, PREVIEW, Sentence,
+    TeachReport, TeachRequest, Truth,
+};
+
+use super::Recorder;
+use super::opening::runs_of_link;
+use super::own_lessons::{lineage_of, play_recorded};
+use super::saved_runs::file_name;
+use crate::lesson_link;
+use crate::recorded_stage::RecordedStage;
+use crate::run::Run;
+use crate::run_file::{self, SavedRun};
+use crate::task::{self, Yielder};
+
+/// How much of the run a lesson has before its first step and after its last one.
+const MARGIN: Duration = Duration::from_millis(1_000);
+/// How much it has before the first step if a condition needs earlier events, such as the cause of a violation.
+const LONG_MARGIN: Duration = Duration::from_millis(20_000);
+/// A true sentence counts as new if it was false so many microseconds before.
+const EARLIER_US: [u64; 5] = [MARGIN.0, 300_000, 100_000, 20_000, 1];
+
+const OTHER_RUN: &str = "All steps must be in one run. Click a step to return to its run, or start a new lesson.";
+const LOST_RUN: &str =
+    "The run of this step is gone. Show an instant in the run of the lesson, and move the step there.";
+const SPLIT_RUN: &str =
+    "These steps cannot be saved together: a rollback or a dropped part of the run lies between them.";
+const TOO_LONG: &str =
+    "The run is too long for a lesson. Keep the steps closer together, or use a branch, which takes almost no room.";
+
+impl Recorder {
+    /// Carries out a request of the lesson editor.
+    pub(super) fn teach(&mut self, request: TeachRequest) {
+        match request {
+            TeachRequest::Inspect(others) => self.inspect(&others),
+            TeachRequest::Show(draft, place) => self.show_draft(draft, place as usize),
+            TeachRequest::Check(draft) => self.check_draft(draft),
+            TeachRequest::Preview(draft) => {
+                let file = LessonFile {
+                    name: PREVIEW.to_owned(),
+                    text: lessons::file_of(&draft),
+                    translation: None,
+                };
+                self.open_lesson(file, Bookmark::default());
+            }
+            TeachRequest::Save(draft) => {
+                let name = file_name(&["lesson", &draft.title].join("-")) + ".txt";
+                self.save_file(name, "text/plain", lessons::file_of(&draft).into_bytes());
+            }
+            TeachRequest::Link(draft, purpose) => {
+                self.tell_editor(TeachReport::Link(
+                    lesson_link::write(&lessons::file_of(&draft)),
+                    purpose,
+                ));
+            }
+            TeachRequest::ReadLink(link) => match lesson_link::read(&link) {
+                Ok(text) => self.read_own_lesson("The link", text),
+                Err(why) => self.notify(why.to_owned()),
+            },
+        }
+    }
+
+    fn tell_editor(&mut self, report: TeachReport) {
+        self.out.push(FromRecorder::Teach(report));
+    }
+
+    fn has_anchors(&self, run: &Run, anchors: &[Anchor]) -> bool {
+        anchors
+            .iter()
+            .all(|(at, hash)| *at >= self.first_known(run) && self.hash_at(run, *at) == *hash)
+    }
+
+    /// Returns a run with all steps of a draft: the shown one if possible.
+    fn run_of_draft(&self, draft: &Draft) -> Option<&Run> {
+        let anchors: Vec<Anchor> = draft.steps.iter().map(|step| step.anchor).collect();
+        let mut runs = [self.run_shown()].into_iter().chain(self.runs.values());
+        runs.find(|run| !self.is_empty_start(run.id) && self.has_anchors(run, &anchors))
+    }
+
+    fn inspect(&mut self, others: &[Anchor]) {
+        let (run, mut at) = self.shown();
+        if (run.id, self.view.at) == (LIVE, None) {
+            at = at.min(run.chronicle.tape.covered()).max(self.first_known(run));
+        }
+        self.leave_lesson_in_place();
+        // The editor appears only after the lesson has gone.
+        self.send_lesson();
+        self.play(None);
+        if !self.has_anchors(self.run_shown(), others) {
+            return self.tell_editor(TeachReport::Refused(OTHER_RUN.to_owned()));
+        }
+        self.look(Some(at));
+        self.tell_editor(TeachReport::Findings(self.findings(at)));
+    }
+
+    fn findings(&self, at: Instant) -> Findings {
+        let (run, names) = (self.run_shown(), Names::default());
+        let from = before(at, MARGIN).max(self.first_known(run));
+        let stage = || {
+            task::run_to_completion(RecordedStage::new(
+                self.lineage(run, at).collect(),
+                from,
+                &Yielder::default(),
+            ))
+        };
+        let (mut present, mut earlier) = (stage(), stage());
+        present.skip_to(at);
+        let moment = present.moment();
+        // Each sentence with the time since it was last seen to be false.
+        let mut true_ones: Vec<(u64, Condition, Sentence)> = Vec::new();
+        let mut false_ones = Vec::new();
+        for text in lessons::sentences_about(&moment) {
+            let condition: Condition = text.parse().expect("the offered sentences are conditions");
+            if condition.is_true(&moment, &names) {
+                true_ones.push((
+                    u64::MAX,
+                    condition,
+                    Sentence {
+                        text,
+                        truth: Truth::True,
+                    },
+                ));
+            } else {
+                false_ones.push(Sentence {
+                    text,
+                    truth: Truth::False,
+                });
+            }
+        }
+        for us in EARLIER_US {
+            earlier.skip_to(before(at, Duration(us)));
+            let moment = earlier.moment();
+            for (age, condition, sentence) in &mut true_ones {
+                if !condition.is_true(&moment, &names) {
+                    (*age, sentence.truth) = (us, Truth::New);
+                }
+            }
+        }
+        true_ones.sort_by_key(|(age, ..)| *age);
+        Findings {
+            anchor: (at, self.hash_at(run, at)),
+            members: moment.members.iter().map(|member| member.id).collect(),
+            sentences: true_ones
+                .into_iter()
+                .map(|(.., sentence)| sentence)
+                .chain(false_ones)
+                .collect(),
+            nodes: lessons::phrases_for_nodes(&moment),
+        }
+    }
+
+    /// Shows a step. If its run is gone, as after a reload, this opens the draft's own copy.
+    fn show_draft(&mut self, draft: Draft, place: usize) {
+        let Some(at) = draft.steps.get(place).map(|step| step.anchor.0) else {
+            return;
+        };
+        let show = move |recorder: &mut Recorder| {
+            recorder.look(Some(at));
+            recorder.tell_editor(TeachReport::Findings(recorder.findings(at)));
+        };
+        if let Some(run) = self.run_of_draft(&draft) {
+            self.show(run.id);
+            return show(self);
+        }
+        let room = self.room();
+        let work = async move |yielder: &Yielder| runs_of_link(&draft.run, room, yielder).await;
+        self.start_lesson_work(work, move |recorder, opened| {
+            match opened.and_then(|opened| recorder.add_opened("The lesson", opened)) {
+                Ok(()) => show(recorder),
+                Err(why) => recorder.tell_editor(TeachReport::Refused(format!(
+                    "The run of the lesson cannot be opened: {why}."
+                ))),
+            }
+        });
+    }
+
+    fn check_draft(&mut self, mut draft: Draft) {
+        draft.steps.sort_by_key(|step| step.anchor.0);
+        if draft.steps.is_empty() {
+            draft.run.clear();
+            return self.tell_editor(TeachReport::Checked(draft));
+        }
+        // A lesson has no compared run.
+        let compared = self.view.compared.take();
+        let parts = self
+            .run_of_draft(&draft)
+            .map_or(Some(Vec::new()), |run| self.parts_for(run, &mut draft));
+        self.view.compared = compared;
+        let work = async move |yielder: &Yielder| with_run(draft, parts.ok_or(SPLIT_RUN)?, yielder).await;
+        self.start_lesson_work(work, |recorder, checked| {
+            recorder.tell_editor(checked.map_or_else(TeachReport::Refused, TeachReport::Checked));
+        });
+    }
+
+    /// Returns a short and a long part of a run that have all steps. Fills in what the draft needs to know of the run.
+    fn parts_for(&self, run: &Run, draft: &mut Draft) -> Option<Vec<SavedRun>> {
+        let (first, last) = (draft.steps.first()?.anchor.0, draft.steps.last()?.anchor.0);
+        let run = self.run_at(run, last);
+        let (root, left) = self.lineage(run, last).find(|(run, _)| self.needs_its_tape(run))?;
+        if root.first() > first.min(left) {
+            return None;
+        }
+        draft.start = before(first, MARGIN).max(root.first_state().min(first));
+        let (mut asked, mut until) = (draft.start, left + MARGIN);
+        for step in &mut draft.steps {
+            let at = step.anchor.0;
+            step.entry_term = self.term_of_lit_entry(run, step);
+            // The end of the run must not give away the instant that the learner looks for.
+            if step.asks_for == Some(AnswerKind::Instant) && root.id == run.id {
+                until = until.max(at + at.since(asked) + MARGIN);
+            }
+            asked = at;
+        }
+        let part = |margin| {
+            let mut saved = self.saved(run, last, before(first.min(left), margin), until)?;
+            // The teacher's notes could answer the questions.
+            saved.head.notes.clear();
+            saved.head.branches.iter_mut().for_each(|branch| branch.notes.clear());
+            Some(saved)
+        };
+        [MARGIN, LONG_MARGIN].into_iter().map(part).collect()
+    }
+
+    fn term_of_lit_entry(&self, run: &Run, step: &DraftStep) -> Option<Term> {
+        let ((id, index), at) = (step.lights.entry?, step.anchor.0);
+        let nodes = self.run_at(run, at).chronicle.tape.cluster_at(at).nodes;
+        let (_, running) = nodes.into_iter().find(|(member, _)| *member == id)?;
+        let node = running.or_else(|| Some(self.disk_at(run, id, at)?.starts_as))?;
+        Some(node.view().entry(index)?.term)
+    }
+}
+
+fn before(at: Instant, by: Duration) -> Instant {
+    Instant(at.0.saturating_sub(by.0))
+}
+
+/// Returns the draft with the first of these parts of a run on which it plays. Without any, it keeps the run that it has.
+async fn with_run(mut draft: Draft, parts: Vec<SavedRun>, yielder: &Yielder) -> Result<Draft, String> {
+    let mut refusal = None;
+    for part in parts {
+        let bytes = run_file::write_in_steps(part, yielder, 1.0)
+            .await
+            .map_err(|_| TOO_LONG)?;
+        yielder.continue_from(0.0);
+        draft.run = run_file::to_letters(&bytes);
+        match rehearse(&draft, yielder).await {
+            Ok(()) => return Ok(draft),
+            Err(why) => refusal = refusal.or(Some(why)),
+        }
+    }
+    match refusal {
+        Some(why) => Err(why),
+        None if draft.run.is_empty() => Err(LOST_RUN.to_owned()),
+        None => rehearse(&draft, yielder).await.map(|()| draft),
+    }
+}
+
+/// Plays the file of a draft as a learner's page will.
+async fn rehearse(draft: &Draft, yielder: &Yielder) -> Result<(), String> {
+    /// The title can still grow after the check.
+    const TITLE_BYTES: usize = 1_024;
+    let text = lessons::file_of(draft);
+    if text.len() + TITLE_BYTES > lessons::FILE_BYTES_MAX {
+        return Err(TOO_LONG.to_owned());
+    }
+    let refusal = |why: String| format!("The lesson would not play: {why}.");
+    let lesson = Lesson::read(&text, None).map_err(|error| refusal(error.why))?;
+    let (opened, _) = play_recorded(&lesson, yielder).await.map_err(refusal)?;
+    let lineage = lineage_of(&opened);
+    let is_there = |(at, hash): Anchor| {
+        let run = lineage.iter().find(|(run, _)| run.left() <= at);
+        run.is_some_and(|(run, _)| run.chronicle.tape.cluster_at(at).hash() == hash)
+    };
+    if draft.steps.iter().all(|step| is_there(step.anchor)) {
+        Ok(())
+    } else {
+        Err(LOST_RUN.to_owned())
+    }
+}

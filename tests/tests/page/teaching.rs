@@ -1,0 +1,51 @@
+//! Writes a lesson, and opens its link in a fresh profile.
+
+use tests::{Page, drive, eventually};
+
+fn wait_for(page: &Page, selector: &str, text: &str) {
+    let script = format!("return document.querySelector({selector:?})?.innerText.includes({text:?}) ?? false");
+    eventually(30.0, text, || (page.eval(&script) == true).then_some(()));
+}
+
+#[test]
+fn a_written_lesson_survives_a_reload_and_its_link_is_answered_elsewhere() {
+    let (mut hash, mut crashed) = (String::new(), 0);
+    drive("?nodes=3", |page| {
+        crashed = page.leader_within(5.0);
+        page.crash(crashed);
+        page.other_leader_within(10.0, crashed);
+        page.eval("await ftqueue.trace()");
+        page.click("#files summary");
+        page.click("#files [data-do=add-step]");
+        wait_for(page, ".editor", "Step at");
+        page.click("[data-do=step-save]");
+        wait_for(page, ".editor", "Give the step a title");
+        page.type_into("[name=step-title]", "A crash");
+        page.type_into("[name=caption]", "<b>{one}</b>\nstep: two");
+        page.click("[name=asks-for] [value='2']");
+        page.type_into("[name=question]", "Who will be down?");
+        page.click("[name=right-nodes] [value='the crashed nodes']");
+        page.click("[data-do=step-save]");
+        wait_for(page, ".draft-steps", "A crash");
+
+        page.reload();
+        wait_for(page, ".draft-steps", "A crash");
+        page.eval("navigator.clipboard.writeText = async text => { window.copied = new URL(text).hash; }");
+        page.click("[data-do=draft-link]");
+        hash = eventually(30.0, "the link", || {
+            page.eval("return window.copied ?? null").as_str().map(str::to_owned)
+        });
+    });
+    drive(&hash, |page| {
+        wait_for(page, ".lesson", "Who will be down?");
+        page.click_text(".answers button", &format!("Node {crashed}"));
+        wait_for(page, ".answers .right", &format!("Node {crashed}"));
+        page.reload();
+        wait_for(page, ".lesson", "<b>{one}</b>");
+        wait_for(page, ".lesson", "step: two");
+        page.click(".lesson .close");
+        eventually(30.0, "an address without the lesson", || {
+            (page.eval("return location.hash") == "").then_some(())
+        });
+    });
+}
