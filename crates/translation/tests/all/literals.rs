@@ -23,7 +23,7 @@ const SHOWN: [&str; 14] = [
     "sim/src/disk.rs",
 ];
 /// Endings of the names of files and folders among them whose texts are for programs, scripts or the command line.
-const FOR_OTHERS: [&str; 10] = [
+const FOR_OTHERS: [&str; 11] = [
     "tests.rs",
     "script_api.rs",
     "server_run.rs",
@@ -34,6 +34,7 @@ const FOR_OTHERS: [&str; 10] = [
     "lessons/src/words",
     "lessons/src/words.rs",
     "lessons/src/check.rs",
+    "lessons/src/draft.rs",
 ];
 /// A literal after one of these is for programmers or for the browser.
 const CODE_BEFORE: [&str; 17] = [
