@@ -350,7 +350,7 @@ impl Recorder {
     fn carry_out(&mut self, request: Request) {
         match request {
             Request::Show(run) => self.show(run),
-            Request::Delete(run) => self.delete(self.own_empty_start(run).unwrap_or(run)),
+            Request::Delete(run) => self.delete_with_empty_start(run),
             Request::Undelete => self.undelete(),
             Request::ForgetDeleted => {
                 self.deleted.clear();

@@ -293,6 +293,17 @@ impl EventIndex {
         })
     }
 
+    /// Returns the last client operations that were called up to an instant, oldest first.
+    pub fn last_operations(&self, at: Instant, count: usize) -> Vec<ClientOperation> {
+        /// The most operations that are examined. They are ordered by their answers, not by their calls.
+        const EXAMINED_MAX: usize = 64;
+        let returned = self.operations.from(self.operations.until(at).saturating_sub(count));
+        let near = returned.take(EXAMINED_MAX).chain(self.waiting.values().cloned());
+        let mut called: Vec<ClientOperation> = near.filter(|operation| operation.invoked <= at).collect();
+        called.sort_by_key(|operation| operation.invoked);
+        called.split_off(called.len().saturating_sub(count))
+    }
+
     /// Reports whether a client operation returned between two instants.
     pub fn was_asked_between(&self, from: Instant, until: Instant) -> bool {
         self.operations.until(until) > self.operations.until(from)

@@ -231,6 +231,8 @@ pub enum FromRecorder {
         cluster: String,
         /// The members that must not start yet.
         down: Vec<NodeId>,
+        /// The instant and the states from which a new cluster continues; `None` if its nodes start from their disks.
+        states: Option<(Instant, Vec<Resumed>)>,
     },
     /// The lines of the paper at the shown instant.
     Paper(PaperView),

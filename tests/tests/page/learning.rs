@@ -160,7 +160,7 @@ fn a_lesson_and_a_panel_work_in_a_frame_of_another_site() {
             says(page, ".lesson", "1 of 5");
             page.click("[data-do=lesson-next]");
             says(page, ".lesson", "Which node will take over?");
-            assert!(is_visible(page, ".whole-page") && !is_visible(page, ".gear"));
+            assert!(is_visible(page, ".whole-page") && !is_visible(page, ".top .learn"));
         });
 
         embed(code.replace("embed=lesson", "embed=cluster"));
@@ -168,5 +168,25 @@ fn a_lesson_and_a_panel_work_in_a_frame_of_another_site() {
             says(page, ".ring-foot", "both lead term 2");
             assert!(is_visible(page, ".cluster") && !is_visible(page, ".timeline") && !is_visible(page, ".lesson"));
         });
+    });
+}
+
+#[test]
+fn a_situation_goes_on_in_workers_with_its_roles_cuts_and_rules() {
+    drive("?nodes=3&learn=forgotten-vote", |page| {
+        says(page, ".ring-foot", "both lead term 2");
+        says(page, ".run-calls", "pop 1 → 5");
+        page.click("[data-do=lesson-live]");
+        page.click("[data-do='go-live now']");
+        eventually(30.0, "the second cluster", || {
+            let name = page.try_eval("return (await ftqueue.status()).cluster").ok()?;
+            name.as_str()?.starts_with("beside-").then_some(())
+        });
+        // A node that starts from its disk, and reaches nobody, could never lead.
+        eventually(30.0, "two leaders", || {
+            (page.names(".node.leader").len() == 2).then_some(())
+        });
+        says(page, ".top", "ablated");
+        says(page, ".mode", "Live");
     });
 }

@@ -80,10 +80,10 @@ impl Servers {
         servers
     }
 
-    /// Ends the cluster like Ctrl-C, and checks that its recorded run violates no guarantee.
+    /// Ends the cluster with SIGTERM, and checks that its recorded run violates no guarantee.
     fn is_kept_and_safe(&mut self) {
         let told = Command::new("kill")
-            .args(["-INT", &self.page.id().to_string()])
+            .args(["-TERM", &self.page.id().to_string()])
             .status();
         assert!(told.is_ok_and(|told| told.success()));
         let ended = self.page.wait().expect("it was started");

@@ -91,6 +91,10 @@ pub(crate) fn follow() {
     browser::on(&browser::window(), "popstate", || {
         let app = app();
         let state = browser::window().history().and_then(|history| history.state());
+        // The browser's buttons change what is shown, but not which lesson is open.
+        if browser::window().location().hash().is_ok_and(|hash| hash.is_empty()) {
+            learning::name_in_address(learning::open_name().as_deref());
+        }
         let (run, at) = read(&state.unwrap_or(JsValue::NULL));
         let is_there = run == LIVE || app.panel.borrow().runs.iter().any(|known| known.id == run);
         // A run that was deleted meanwhile cannot be shown again.

@@ -112,6 +112,13 @@ pub(crate) fn file(name: &str) -> Option<LessonFile> {
     FILES.with_borrow(|files| files.iter().find(|file| file.name.eq_ignore_ascii_case(name)).cloned())
 }
 
+/// Returns the name of the open lesson, if it is one of the gallery.
+pub(crate) fn open_name() -> Option<String> {
+    learning()
+        .lesson
+        .with_untracked(|view| Some(file(&view.as_ref()?.name)?.name))
+}
+
 /// Returns the name of the file that follows another one in the gallery.
 pub(crate) fn name_after(name: &str) -> Option<String> {
     FILES.with_borrow(|files| Some(files.iter().skip_while(|file| file.name != name).nth(1)?.name.clone()))

@@ -49,6 +49,8 @@ pub struct Place {
     pub hash: u64,
     /// The note at this instant, or an empty text.
     pub note: String,
+    /// The last client calls in words, with the instants of their answers.
+    pub calls: Vec<(String, Option<Instant>)>,
 }
 
 /// A node, as it last reported itself.
@@ -149,6 +151,7 @@ impl Cluster {
             end: shown.end,
             hash: shown.hash,
             note: shown.note,
+            calls: shown.calls,
         });
         cluster
     }

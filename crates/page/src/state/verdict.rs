@@ -41,7 +41,11 @@ pub fn pills(verdict: &Verdict) -> Vec<VerdictBadge> {
         pills.push(VerdictBadge::Broken {
             at: *at,
             what: verdict.lost_write.clone().unwrap_or_else(|| guarantee.to_owned()),
-            why: verdict.cause.clone().unwrap_or_else(|| format!("at {at}")),
+            why: verdict.cause.clone().unwrap_or_else(|| match verdict.lost_write {
+                // The write may have been lost much later.
+                Some(_) => format!("first violation at {at}"),
+                None => format!("at {at}"),
+            }),
             title: text.clone(),
         });
         // Nothing that is checked later can change this verdict.

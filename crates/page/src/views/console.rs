@@ -13,6 +13,7 @@ use leptos::prelude::*;
 
 use super::keys;
 use super::load::Load;
+use super::run_calls::RunCalls;
 use super::widgets::{self, act, flag, text};
 use crate::control::app::{App, app};
 use crate::control::browser::{self, wall_ms};
@@ -141,6 +142,7 @@ pub(crate) fn Console() -> impl IntoView {
     view! {
         <Load />
         <Results at_end />
+        <RunCalls />
         <UnderWay />
         <div class="op-buttons" role="group" aria-label="Operations">
             {Operation::HELP.iter().map(|help| view! {

@@ -7,7 +7,7 @@ use super::dialog;
 use super::places::{self, PanelTab};
 use super::widgets::{self, act, text};
 use crate::control::app::app;
-use crate::control::learning::learning;
+use crate::control::learning::{self, learning};
 use crate::control::{browser, stored_settings};
 
 /// The id of the dialog.
@@ -105,6 +105,10 @@ fn address_of(part: Option<&str>) -> String {
     }
     if let Some(part) = part {
         fields.set("embed", part);
+    }
+    if let Some(name) = learning::open_name().filter(|_| part == Some("lesson")) {
+        fields.set("learn", &name);
+        address.set_hash("");
     }
     address.href()
 }

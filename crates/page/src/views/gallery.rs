@@ -84,7 +84,7 @@ pub(crate) fn LearnButton() -> impl IntoView {
 /// Offers the gallery during the first visit, where the top line has room.
 #[component]
 pub(crate) fn LearnOffer() -> impl IntoView {
-    view! { <button class="learn-offer" on:click=act(open)>"New to Raft? Start here"</button> }
+    view! { <button class="learn-offer" on:click=act(open)>"New to Raft?"</button> }
 }
 
 /// Opens what the address names, or offers the gallery to a first visitor.
@@ -142,6 +142,12 @@ pub(crate) fn Gallery() -> impl IntoView {
                 .split_whitespace()
                 .all(|word| text.contains(word))
     };
+    // An old search would hide the first lessons.
+    Effect::new(move |_| {
+        if learning().shows_gallery.get() {
+            searched.set(String::new());
+        }
+    });
     let filters = FILTERS.map(|(name, wanted)| {
         view! { <button aria-pressed=move || pressed(kind.get() == wanted) on:click=act(move || kind.set(wanted))>{name}</button> }
     });
@@ -168,7 +174,7 @@ pub(crate) fn Gallery() -> impl IntoView {
             </div>
             <div class="gallery-tools">
                 <div class="group" role="group" aria-label="Kinds of cards">{filters.collect_view()}</div>
-                <input type="search" aria-label="Search the gallery" placeholder="vote, snapshot, §5.4"
+                <input type="search" aria-label="Search the gallery" placeholder="vote, snapshot, §5.4" prop:value=move || searched.get()
                     on:input=widgets::on(move |event: web_sys::Event| searched.set(event_target_value(&event))) />
                 <div class="gallery-own">
                     <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
@@ -248,7 +254,7 @@ fn card(
             <span class="facts">
                 <span>{format!("{minutes} min")}</span>
                 <span>{paper}</span>
-                <span class="warn" hidden=!is_ablated>"ablated"</span>
+                <span class="warn" hidden=!is_ablated>"one rule off"</span>
                 {progress}
             </span>
         </button>

@@ -51,6 +51,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
                     <span>{lesson_text(|view| view.about.paper.clone())}</span>
                 </p>
             </div>
+            <div role="status"><p class="lesson-note" hidden=lesson_flag(|view| note(view).is_empty())>{lesson_text(note)}</p></div>
             <Foot />
         </section>
     }
@@ -99,6 +100,16 @@ fn Foot() -> impl IntoView {
                 {lesson_text(move |view| next_name(view).to_owned())}
             </button>
         </div>
+    }
+}
+
+/// Returns what a learner must know about the page right now, if anything.
+fn note(view: &LessonView) -> String {
+    match view.task.as_ref().map(|task| &task.score) {
+        _ if view.is_elsewhere => "The page shows another run or instant than this step.".to_owned(),
+        Some(Some(score)) => score.refusal.clone().unwrap_or_default(),
+        Some(None) if app().members().len() != 5 => "This task was written for five nodes.".to_owned(),
+        _ => String::new(),
     }
 }
 

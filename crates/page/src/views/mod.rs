@@ -47,6 +47,7 @@ pub(crate) mod queues;
 pub(crate) mod ring;
 pub(crate) mod ring_canvas;
 pub(crate) mod rules;
+mod run_calls;
 mod runs;
 pub(crate) mod settings;
 pub(crate) mod share;

@@ -52,7 +52,11 @@ pub(crate) fn Settings() -> impl IntoView {
                     let Chosen { nodes, start_all, single_keys, are_processes, .. } = *settings;
                     *settings = Chosen { nodes, start_all, single_keys, are_processes, ..Chosen::default() };
                 }))>"Defaults"</button>
-                <button on:click=act(|| close(SETTINGS))>"Close"</button>
+                // A field that loses the focus can show a warning, which would move this button away before the click ends.
+                <button on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default()) on:click=act(|| {
+                    browser::find(":focus").map(|field| field.blur());
+                    close(SETTINGS);
+                })>"Close"</button>
             </div>
         </dialog>
     }

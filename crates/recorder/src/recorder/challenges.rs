@@ -43,7 +43,7 @@ impl Recorder {
         };
         let (step, played) = open.step();
         let refusal = if !step.task.as_ref().is_some_and(|task| task.allows(action)) {
-            "This challenge does not allow that action. Its panel lists what you can do."
+            "This challenge does not allow that action."
         } else if open.bookmark.attempt.len() >= ACTIONS_MAX {
             "This attempt has too many actions. Undo some, or start again."
         } else {
@@ -60,7 +60,9 @@ impl Recorder {
             self.look(Some(at));
             return true;
         };
-        self.notify(refusal.to_owned());
+        if let Some(score) = open.judge.as_mut().and_then(|judge| judge.view.score.as_mut()) {
+            score.refusal = Some(refusal.to_owned());
+        }
         true
     }
 
@@ -112,6 +114,7 @@ impl Recorder {
         judge.view.score = Some(Score {
             actions,
             par: open.par,
+            refusal: None,
             allowed: allowed.map(|kind| kind.text().to_owned()).collect(),
             can_undo: actions > 0 || !open.earlier_attempts.is_empty(),
         });

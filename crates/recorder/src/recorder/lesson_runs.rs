@@ -31,6 +31,15 @@ impl Recorder {
         id != LIVE && self.runs.get(&id).is_some_and(is_empty)
     }
 
+    /// Deletes a run. If it is that of a lesson, its instants mean nothing in the live run, so the present is shown.
+    pub(super) fn delete_with_empty_start(&mut self, id: RunId) {
+        let (start, shown) = (self.own_empty_start(id), self.view.run);
+        self.delete(start.unwrap_or(id));
+        if start.is_some() && self.view.run != shown {
+            self.look(None);
+        }
+    }
+
     /// Returns the empty start of a run if no other run needs it.
     pub(super) fn own_empty_start(&self, id: RunId) -> Option<RunId> {
         let (parent, _) = self.runs.get(&id)?.branched_from?;

@@ -508,9 +508,13 @@ impl Recorder {
         match outcome {
             Ok(cluster) => {
                 let down = transition.nodes.iter().filter(|node| !node.runs).map(|node| node.id);
+                // The nodes of a scenario leave links and faults to their simulated world.
+                let from = transition.from.as_ref().and_then(|(id, _)| self.runs.get(id));
+                let has_links = from.is_some_and(|run| run.scenario.is_none());
                 self.out.push(FromRecorder::Open {
                     cluster,
                     down: down.collect(),
+                    states: has_links.then_some((transition.at, transition.nodes)),
                 });
             }
             Err(why) => self.notify(format!(
@@ -524,6 +528,7 @@ impl Recorder {
         self.out.push(FromRecorder::Open {
             cluster: cluster.unwrap_or_default(),
             down: Vec::new(),
+            states: None,
         });
     }
 

@@ -13,6 +13,9 @@ use super::Recorder;
 use crate::instant;
 use crate::run::Run;
 
+/// The most client calls that the console lists of a branch or an opened run.
+const CALLS_SHOWN_MAX: usize = 3;
+
 /// The run and the instant that the page shows, and what was sent to it.
 #[derive(Default)]
 pub(super) struct View {
@@ -234,7 +237,11 @@ impl Recorder {
         }
         let moment = self.run_at(run, at).chronicle.tape.cluster_at(at);
         let previous = self.view.previous.as_ref().filter(|(of, _)| *of == run.id);
+        let calls = run
+            .record
+            .last_operations(at, if run.id == LIVE { 0 } else { CALLS_SHOWN_MAX });
         let shown = Shown {
+            calls: calls.iter().map(|call| (call.text(), call.returned)).collect(),
             run: run.id,
             name: run.name.clone(),
             at: moment.at,

@@ -299,6 +299,7 @@ fn an_opened_run_starts_a_separate_cluster() {
     let open = FromRecorder::Open {
         cluster: "beside-1-n7".to_owned(),
         down: Vec::new(),
+        states: None,
     };
     assert!(page.take_out().contains(&open));
 }

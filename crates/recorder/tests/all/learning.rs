@@ -159,7 +159,8 @@ fn every_challenge_is_solved_by_its_solution_and_the_link_opens_that_run() {
 fn a_challenge_counts_allowed_actions_and_keeps_the_best() {
     let mut learner = Learner::open(file("make-it-unavailable"), Bookmark::default());
     learner.sends(ToRecorder::Act(UserAction::Wipe(NodeId(2))));
-    assert!(learner.notices[0].contains("does not allow") && learner.view.bookmark.attempt.is_empty());
+    let score = learner.view.task.clone().unwrap().score.unwrap();
+    assert!(score.refusal.is_some() && learner.view.bookmark.attempt.is_empty());
     let solve = |learner: &mut Learner, detours: usize| {
         learner.wants(LearnRequest::Restart);
         for _ in 0..detours {

@@ -203,6 +203,8 @@ pub struct Score {
     pub allowed: Vec<String>,
     /// Whether there is something to take back.
     pub can_undo: bool,
+    /// Why the last action was refused, if it was.
+    pub refusal: Option<String>,
 }
 
 /// The things that a step points at.

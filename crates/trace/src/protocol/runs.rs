@@ -29,6 +29,8 @@ pub struct Shown {
     pub hash: u64,
     /// The note at this instant.
     pub note: String,
+    /// The last client calls up to this instant in words, with the instants of their answers; none in the live run.
+    pub calls: Vec<(String, Option<Instant>)>,
 }
 
 /// A member at an instant.

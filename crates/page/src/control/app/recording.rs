@@ -174,6 +174,8 @@ impl App {
                 self.report(saved.map_err(|error| format!("the file was not saved: {}", browser::error_text(&error))));
             }
             FromRecorder::Link(letters) => {
+                // The link opens a run, and no lesson.
+                learning::name_in_address(None);
                 let window = browser::window();
                 // It replaces the address. Setting `location.hash` would open the link here.
                 if let Ok(history) = window.history() {
@@ -194,11 +196,14 @@ impl App {
             FromRecorder::Stop { to } => self.stop_for_rollback(to),
             FromRecorder::Resume { at, epoch, nodes } => self.resume(at, epoch, nodes),
             FromRecorder::Stays { why } => self.cancel_rollback(why),
-            FromRecorder::Open { cluster, down } => {
+            FromRecorder::Open { cluster, down, states } => {
+                if let Some(states) = &states {
+                    super::rollback::keep_states(&cluster, states);
+                }
                 // The open lesson would hide the other cluster.
                 learning::name_in_address(None);
                 learning::link_in_address(None);
-                self.open_cluster(&cluster, &down);
+                self.open_cluster(&cluster, (states.is_some() || !down.is_empty()).then_some(&down));
             }
             FromRecorder::Chosen(chosen) => self.select(match chosen {
                 Some((title, lines)) => Selection::Event { title, lines },

@@ -8,13 +8,14 @@
 
 use std::cell::RefCell;
 
-use cluster::Epoch;
 use cluster::host::{Resume, ToNode};
+use cluster::{Epoch, codec};
 use raft_core::{Instant, NodeId};
 use trace::protocol::{Resumed, ToRecorder};
 
 use super::App;
 use crate::control::browser;
+use crate::control::site_storage::Store;
 
 /// The state of a rollback in progress.
 #[derive(Default)]
@@ -151,7 +152,7 @@ impl App {
 
     /// Reloads the page with another cluster of this browser, or with the tab's own cluster if `cluster` is empty. The
     /// nodes in `down` will not start.
-    pub(crate) fn open_cluster(&self, cluster: &str, down: &[NodeId]) {
+    pub(crate) fn open_cluster(&self, cluster: &str, down: Option<&[NodeId]>) {
         let location = browser::window().location();
         let moved = location.search().and_then(|search| {
             let query = web_sys::UrlSearchParams::new_with_str(&search)?;
@@ -161,7 +162,7 @@ impl App {
             if !cluster.is_empty() {
                 query.set("cluster", cluster);
             }
-            if !down.is_empty() {
+            if let Some(down) = down {
                 let down: Vec<String> = down.iter().map(|id| id.0.to_string()).collect();
                 query.set(DOWN, &down.join(" "));
             }
@@ -187,6 +188,11 @@ impl App {
             let _ = history.replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(&address));
             Some(down)
         });
+        let states = self.slot.beside.as_ref().and_then(|(cluster, _)| take_states(cluster));
+        // Only the address that created the cluster has the field, so no later visit uses states that were left over.
+        if let Some((at, nodes)) = states.filter(|_| down.is_some()) {
+            return self.resume(at, self.slot.epoch.get(), nodes);
+        }
         let down = down.unwrap_or_default();
         for id in self.members() {
             let name = id.0.to_string();
@@ -195,6 +201,20 @@ impl App {
             }
         }
     }
+}
+
+/// Keeps the states of a new cluster's nodes across the reload that opens it. If they are too large for the browser, the
+/// nodes start from their disks.
+pub(super) fn keep_states(cluster: &str, states: &(Instant, Vec<Resumed>)) {
+    let text: String = codec::encode(states).into_iter().map(char::from).collect();
+    Store::Session.set(cluster, &text);
+}
+
+/// Returns those states, and only once: when the nodes have run, the states no longer fit their disks.
+fn take_states(cluster: &str) -> Option<(Instant, Vec<Resumed>)> {
+    let text = Store::Session.get(cluster)?;
+    Store::Session.remove(cluster);
+    codec::decode(&text.chars().map(|letter| letter as u8).collect::<Vec<u8>>()).ok()
 }
 
 /// The field of the address with the nodes that must not start.
