@@ -4,7 +4,7 @@
 
 use wasm_bindgen::prelude::*;
 
-use crate::control::app::{App, app};
+use crate::control::app::{App, app, link};
 use crate::control::cluster_slot::ClusterSlot;
 use crate::control::{browser, previous_page, stored_settings};
 use crate::views::{lazy_views, ring_canvas};
@@ -22,6 +22,9 @@ pub async fn open_page() -> Result<(), JsValue> {
 }
 
 async fn open() -> Result<(), String> {
+    if link().is_some() {
+        browser::show_start_message("Opening the shared run…");
+    }
     let (slot, refused) = ClusterSlot::acquire().await;
     let before = previous_page::how_it_ended(&slot, refused.is_some());
     let is_cluster_handled = slot.beside.is_some() || refused.is_some();

@@ -394,15 +394,7 @@ impl Recorder {
             Request::Note(text) => self.note(&text),
             Request::Export(product) => self.export(product),
             Request::Grab(to, message) => self.grab(to, message),
-            Request::AlterMessage(surgery) => {
-                if let Some((to, message)) = self.view.grabbed {
-                    self.act_on_node(
-                        to,
-                        ToNode::AlterMessage { message, surgery },
-                        UserAction::AlterMessage { to, message, surgery },
-                    );
-                }
-            }
+            Request::AlterMessage(surgery) => self.alter_message(surgery),
             Request::FireTimer(node) => self.act_on_node(node, ToNode::FireTimer, UserAction::FireTimer(node)),
             Request::View(request) => self.change_view(request),
             Request::SaveState(node) => self.save_state(node),

@@ -1,7 +1,7 @@
 //! Handles gestures, keys and searches on the timeline. The `timeline` crate draws it.
 
 use raft_core::{Instant, NodeId};
-use timeline::{EventIndex, Flight, Hit, Jump, Layout, Palette, Scene, Subject};
+use timeline::{EventIndex, Flight, FlightEnd, Hit, Jump, Layout, Palette, Scene, Subject};
 use trace::protocol::{AxisMode, Gesture, RunId, TimelineView, Tip, ViewRequest};
 
 /// How far a key pans the timeline, as a share of its width.
@@ -280,6 +280,9 @@ impl TimelineControl {
         // Nothing comes after the present, so a person there wants to see the last event.
         let is_later = later && self.scene.playhead.is_some();
         if let Some(subject) = self.scene.jump(record, jump, from, is_later) {
+            if jump == Jump::Election {
+                self.zoom_to_votes(subject.at(), record, now);
+            }
             return self.choose(subject, now);
         }
         let what = match jump {
@@ -301,6 +304,24 @@ impl TimelineControl {
         vec![TimelineAction::NotFound(format!(
             "There is no {what} {side} this instant."
         ))]
+    }
+
+    /// Zooms in on an election until its messages lie apart. Never zooms out.
+    fn zoom_to_votes(&mut self, at: Instant, record: &EventIndex, now: Instant) {
+        /// How many message delays are displayed on each side.
+        const DELAYS: u64 = 6;
+        /// The least time on each side, in microseconds. It leaves room for the flushes.
+        const SIDE_US_MIN: u64 = 50_000;
+        let side_us = match self.scene.jump(record, Jump::Message, at, true) {
+            Some(Subject::Flight(flight)) if flight.end == FlightEnd::Arrives => {
+                (flight.ends.since(flight.sent).0 * DELAYS).max(SIDE_US_MIN)
+            }
+            _ => SIDE_US_MIN,
+        };
+        let viewport = &mut self.scene.viewport;
+        let side_us = side_us.min(viewport.end().since(viewport.start()).0 / 2);
+        let from = at.0.saturating_sub(side_us);
+        viewport.span(Instant(from), Instant(from + 2 * side_us), now);
     }
 
     fn search(&mut self, record: &EventIndex, now: Instant) -> Vec<TimelineAction> {

@@ -14,6 +14,8 @@ use crate::run_tree::RunTree;
 use crate::subject::{Subject, seconds};
 use crate::viewport::Viewport;
 
+/// What is added to the distance of an area, in pixels, so that a line in front of a bar is hit first.
+const AREA_PX: f64 = 2.0;
 /// The greatest distance at which the pointer still hits something, in pixels.
 const REACH_PX: f64 = 6.0;
 /// The greatest distance at which the pointer hits an end of the overview's frame, in pixels.
@@ -221,7 +223,11 @@ impl Scene {
         let near = self
             .shapes
             .iter()
-            .map(|(outline, subject)| (outline.distance(x, y), subject));
+            .map(|(outline, subject)| match (outline.distance(x, y), subject) {
+                // Arrows begin and end on marks. An arrow can be hit elsewhere, a mark cannot.
+                (distance, Subject::Mark(_)) if distance <= AREA_PX + 1.0 => (distance - AREA_PX - 1.0, subject),
+                (distance, _) => (distance, subject),
+            });
         let found =
             near.filter(|(distance, _)| *distance <= REACH_PX)
                 .fold(None, |best: Option<(f64, &Subject)>, found| match best {
@@ -415,8 +421,7 @@ impl Outline {
             Outline::Area([left, top, width, height]) => {
                 let across = (left - x).max(x - left - width).max(0.0);
                 let down = (top - y).max(y - top - height).max(0.0);
-                // A line in front of a bar is hit first.
-                length_of(across, down) + 2.0
+                length_of(across, down) + AREA_PX
             }
         }
     }

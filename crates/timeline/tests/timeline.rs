@@ -299,6 +299,21 @@ fn the_pointer_finds_what_is_painted() {
 }
 
 #[test]
+fn a_mark_wins_over_the_arrow_that_begins_on_it() {
+    let mut record = run();
+    record.happen(&fact_event(
+        ms(450),
+        TWO,
+        Fact::Raft(Event::BecameCandidate { term: Term(2) }),
+    ));
+    record.happen(&sent(ms(450), id(TWO, 9), ONE, append(2), arrives(ms(460))));
+    let mut scene = scene(&record);
+    drawn(&record, &mut scene);
+    let hit = scene.hit(&record, scene.x(ms(450)), scene.layout(record.members()).lane(TWO));
+    assert!(matches!(hit, Hit::Subject(Subject::Mark(_))), "{hit:?}");
+}
+
+#[test]
 fn jumps_go_to_the_next_of_a_kind() {
     let record = run();
     let scene = scene(&record);

@@ -52,7 +52,7 @@ fn a_large_minimum_font_cuts_nothing() {
         recorder_is_there(page);
         page.value_of("create_queue 7");
         eventually(20.0, "the explanation", || {
-            page.text(".why").contains("Click an entry").then_some(())
+            page.text(".why").contains("Select an entry").then_some(())
         });
         assert_eq!(page.eval("return getComputedStyle(document.body).fontSize"), "18px");
         is_whole(page, ".status, .mode, .why");

@@ -48,7 +48,7 @@ use crate::state::panel::Panel;
 use crate::state::results::{ResultLine, Results};
 use crate::state::selection::{Selection, SideTab};
 use crate::state::settings::Settings;
-pub(crate) use recording::{copy_link, run_in};
+pub(crate) use recording::{copy_link, link, run_in};
 use rollback::RollbackState;
 use storage::StorageWatch;
 pub(crate) use storage::{ask_a_person, delete_doomed};

@@ -269,3 +269,12 @@ pub(crate) fn download(name: &str, file: &JsValue) -> Result<(), JsValue> {
     });
     Ok(())
 }
+
+/// Reports whether the main pointer is a finger.
+pub(crate) fn is_touch() -> bool {
+    window()
+        .match_media("(pointer: coarse)")
+        .ok()
+        .flatten()
+        .is_some_and(|query| query.matches())
+}

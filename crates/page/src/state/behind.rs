@@ -23,9 +23,7 @@ pub fn behind(cluster: &Cluster) -> Option<LaggingNode> {
     let leader = cluster.leader()?;
     let lacks = |node: &Node| leader.last_index().0.saturating_sub(node.last_index().0);
     // Under load, a working follower is always slightly late. It catches up soon.
-    let follows = |node: &Node| {
-        node.is_up() && !node.paused && !cluster.is_isolated(node.id) && node.last_index() >= leader.snapshot_index
-    };
+    let follows = |node: &Node| is_reached(cluster, leader, node) && node.last_index() >= leader.snapshot_index;
     let last = cluster
         .nodes()
         .filter(|node| !follows(node))
@@ -35,6 +33,11 @@ pub fn behind(cluster: &Cluster) -> Option<LaggingNode> {
         lacks: lacks(last),
         needs_snapshot: last.last_index() < leader.snapshot_index,
     })
+}
+
+/// Reports whether a node can take entries from the leader.
+pub fn is_reached(cluster: &Cluster, leader: &Node, node: &Node) -> bool {
+    node.is_up() && !node.paused && !cluster.is_isolated(node.id) && cluster.are_linked(leader.id, node.id)
 }
 
 /// Notices when a node that needed a snapshot has received one.

@@ -5,6 +5,8 @@ mod tests;
 
 use std::ops::Range;
 
+use super::legend::TIMELINE;
+
 /// All words and marks of the page in one language, in the order of their file.
 #[derive(Debug, Default)]
 pub struct Glossary {
@@ -71,12 +73,19 @@ impl Glossary {
         self.words.iter().find(|word| word.key == key)
     }
 
-    /// Returns the words that are named like `query`, and then those whose explanation contains it.
+    /// Returns the words that are named like `query`, and then those whose explanation contains it. A name of the
+    /// timeline also finds all its marks.
     pub fn search(&self, query: &str) -> Vec<&Word> {
         let query = query.trim().to_lowercase();
         let has = |text: &String| text.to_lowercase().contains(&query);
         let is_named = |word: &&Word| has(&word.title) || word.forms.iter().any(has);
-        let mention = self.words.iter().filter(|word| !is_named(word) && has(&word.meaning));
+        let names_timeline = self.word("timeline").is_some_and(|word| is_named(&word));
+        let is_mark =
+            |word: &Word| names_timeline && TIMELINE.iter().any(|(_, keys)| keys.contains(&word.key.as_str()));
+        let mention = self
+            .words
+            .iter()
+            .filter(|word| !is_named(word) && (has(&word.meaning) || is_mark(word)));
         self.words.iter().filter(is_named).chain(mention).collect()
     }
 

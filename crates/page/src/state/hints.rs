@@ -60,7 +60,7 @@ pub const TASKS: [(Task, &str, &str); 11] = [
     (Task::Compare, "compare", "Drop a vote in the past. What changes?"),
     (Task::Share, "share", "Send this moment to somebody. What do they get?"),
     (Task::Latency, "latency", "What do lost messages cost?"),
-    (Task::Snapshot, "snapshot", "How does a node catch up from far behind?"),
+    (Task::Snapshot, "snapshot", "When does a node need a snapshot?"),
 ];
 
 /// The result of a finished load.
@@ -92,6 +92,8 @@ pub struct Seen<'a> {
     pub load_label: Label,
     /// Whether a load runs.
     pub is_loading: bool,
+    /// Whether that load is the fast one of *Fill the log*.
+    pub is_filling: bool,
     /// Finished loads, the last one first.
     pub loads: Vec<Measured>,
 }

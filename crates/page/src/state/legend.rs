@@ -1,6 +1,7 @@
 //! The drawings of the marks that the glossary explains.
 
 const CIRCLE: &str = "M15 1a7 7 0 1 0 .1 0Z";
+const TRIANGLE: &str = "M10 2l12 6l-12 6Z";
 const BOX: &str = "M3 2h24v12h-24Z";
 
 /// For each mark: its key in the glossary, an SVG path in a box of 30 by 16, and the classes of the path.
@@ -37,11 +38,65 @@ pub const DRAWINGS: &[(&str, &str, &str)] = &[
     ("commit-mark", "M15 2l5 6l-5 6l-5-6Z", "full ok"),
     ("operation", "M3 3h24v10h-24ZM22 9v4", "line accent"),
     ("heartbeat-row", "M6 14v-4M10 14v-10M14 14v-4M18 14v-10", "line"),
-    ("election-mark", "M10 2l12 6l-12 6Z", "full ink"),
+    ("election-mark", TRIANGLE, "full ink faded"),
+    ("election", TRIANGLE, "full ink"),
+    ("deposed", TRIANGLE, "full ink faded"),
+    ("truncated", "M10 4h10l-5 8Z", "full ink faded"),
+    ("crash-mark", "M10 3l10 10M20 3l-10 10", "wide ink"),
+    ("fault", "M1 3h28v10h-28Z", "pale fault"),
+    ("timeline", "M15 0v16M12 0h6", "line accent"),
     ("start", "M15 2v12", "line ink"),
     ("appended", "M15 5v6", "line ink"),
     ("flush", "M12 11h6", "line ink"),
     ("term-row", "M2 5h26M14 12h14", "line"),
     ("guarantee", "M2 8h26", "ok"),
     ("more", "M15 4v8M11 8h8", "line ink"),
+];
+
+/// The legend of the timeline: each heading with its keys in the glossary.
+pub const TIMELINE: [(&str, &[&str]); 3] = [
+    (
+        "Rows",
+        &[
+            "timeline",
+            "overview",
+            "term-row",
+            "operation",
+            "lane",
+            "heartbeat-row",
+            "fault",
+            "more",
+            "guarantee",
+            "branch",
+        ],
+    ),
+    (
+        "Marks on a node's row",
+        &[
+            "election-mark",
+            "election",
+            "deposed",
+            "commit-mark",
+            "crash-mark",
+            "start",
+            "appended",
+            "flush",
+            "truncated",
+        ],
+    ),
+    (
+        "Arrows and their labels",
+        &[
+            "message",
+            "lost",
+            "stopped",
+            "heartbeat",
+            "request-vote",
+            "append",
+            "has",
+            "refused",
+            "stale-term",
+            "install-snapshot",
+        ],
+    ),
 ];

@@ -35,6 +35,18 @@ pub fn can_switch_off(rule: Rule) -> bool {
     rule != Rule::BelieveOnlyPlausibleCounts
 }
 
+/// Returns the name of the gallery's file that best shows a cluster without this rule.
+pub fn lesson_without(rule: Rule) -> Option<&'static str> {
+    Some(match rule {
+        Rule::PersistVote => "forgotten-vote",
+        Rule::NoOpOnElection => "who-may-lead",
+        Rule::DeduplicateInMachine => "push-once-get-two",
+        Rule::CompareLogsBeforeVoting => "elect-the-wrong-node",
+        Rule::WaitForFsync => "lose-an-acknowledged-push",
+        _ => return None,
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -65,6 +77,25 @@ mod tests {
             let mut part = parse(&GERMAN[..end]);
             part.pop();
             assert!(whole.starts_with(&part), "cut at {end}");
+        }
+    }
+
+    #[test]
+    fn each_rule_that_the_gallery_switches_off_leads_to_such_a_file() {
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/texts/en/lessons");
+        for Described { rule, .. } in parse(ENGLISH) {
+            let is_off = |line: &str| line.starts_with("without:") && line.contains(rule.name());
+            let mut files = std::fs::read_dir(folder)
+                .unwrap()
+                .map(|file| file.unwrap().path())
+                .filter(|path| std::fs::read_to_string(path).unwrap().lines().any(is_off));
+            match lesson_without(rule) {
+                Some(name) => assert!(
+                    files.any(|path| path.to_string_lossy().ends_with(&format!("-{name}.txt"))),
+                    "{name}"
+                ),
+                None => assert_eq!(files.next(), None),
+            }
         }
     }
 }

@@ -45,6 +45,9 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<LogIndex>) -> Optio
         return Some(leaderless(cluster));
     };
     let status = leader.status.as_ref()?;
+    if let Some(conflict) = cluster.nodes().find_map(|node| conflict(leader, node)) {
+        return Some(conflict);
+    }
     // An entry that the leader does not have will never be committed at this place.
     let selected = selected.filter(|index| *index <= status.last_index);
     // A new leader may not know yet which entries others know to be committed.
@@ -89,7 +92,7 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<LogIndex>) -> Optio
         let now = availability(cluster);
         let text = if now.is_available {
             format!(
-                "Each is on the disks of a majority, and the last one is from {}, the term of the leader, {}. Click an entry to see which nodes have it.",
+                "Each is on the disks of a majority, and the last one is from {}, the term of the leader, {}. Select an entry to see which nodes have it.",
                 status.term, leader.id
             )
         } else {
@@ -133,6 +136,49 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<LogIndex>) -> Optio
         },
         copies: copies(cluster, leader, status, index),
     })
+}
+
+/// Explains that a node and the leader have committed different entries at one place, if they have.
+fn conflict(leader: &Node, node: &Node) -> Option<CommitExplanation> {
+    /// How many of the last entries are compared. This happens for each frame.
+    const COMPARED_MAX: u64 = 256;
+    let both = leader
+        .status
+        .as_ref()?
+        .commit_index
+        .min(node.status.as_ref()?.commit_index);
+    let differs = |index: &LogIndex| {
+        node.entry(*index)
+            .zip(leader.entry(*index))
+            .is_some_and(|(own, leaders)| own != leaders)
+    };
+    let index = (both.0.saturating_sub(COMPARED_MAX) + 1..=both.0)
+        .map(LogIndex)
+        .find(differs)?;
+    Some(CommitExplanation {
+        held: true,
+        term: leader.term(),
+        title: "Committed entries differ between nodes.".to_owned(),
+        text: format!(
+            "{} and {} each count a different entry {index} as committed. With all rules and intact disks, this never happens.",
+            leader.id, node.id
+        ),
+        paper: "Raft §5.4.1, §5.4.3",
+        copies: Vec::new(),
+    })
+}
+
+impl CommitExplanation {
+    /// Takes back the assurance that entries are safe. Use this from the instant of a violation on.
+    #[must_use]
+    pub fn after_violation(mut self) -> CommitExplanation {
+        if !self.held {
+            "Committed no longer means safe.".clone_into(&mut self.title);
+            "This run has violated a guarantee, so committed entries may be lost or differ between nodes."
+                .clone_into(&mut self.text);
+        }
+        self
+    }
 }
 
 /// Explains why a committed entry is never lost.
@@ -330,5 +376,18 @@ mod tests {
     #[test]
     fn a_place_that_the_leader_does_not_have_is_not_asked_about() {
         assert_eq!(explain(9), why(&three(), Instant(0), None).unwrap());
+    }
+
+    #[test]
+    fn different_committed_entries_are_not_called_committed() {
+        let mut cluster = three();
+        let title = |cluster: &Cluster| why(cluster, Instant(0), None).unwrap().title;
+        let commit = |node: &mut Node| node.status.as_mut().unwrap().commit_index = LogIndex(3);
+        cluster.set(NodeId(1), commit);
+        cluster.set(TWO, |node| node.log[2].term = Term(1));
+        assert_eq!(title(&cluster), "All 3 entries are committed.");
+        cluster.set(TWO, commit);
+        assert_eq!(title(&cluster), "Committed entries differ between nodes.");
+        assert!(!explain(1).after_violation().text.contains("never lost"));
     }
 }

@@ -137,6 +137,7 @@ pub(crate) fn Console() -> impl IntoView {
     };
     let hint = text(move |_| match line.with(|line| command_line::operation(line)) {
         Some(help) => format!("{} — {}", help.usage, help.help),
+        None if browser::is_touch() => "Tap an operation above, and then Run".to_owned(),
         None => "Tab completes, ↑ shows earlier lines".to_owned(),
     });
     view! {

@@ -9,6 +9,8 @@ use crate::control::browser;
 pub(crate) const SETTINGS: &str = "settings-dialog";
 /// The marks and keys.
 pub(crate) const KEYS: &str = "help-dialog";
+/// The marks of the timeline.
+pub(crate) const LEGEND: &str = "legend-dialog";
 /// The list of guarantees.
 pub(crate) const PROMISES: &str = "promises-dialog";
 /// The question before a disk is wiped.

@@ -12,10 +12,11 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
+use super::dialog;
 use super::widgets::{self, act};
 use crate::control::{browser, site_files};
 use crate::state::glossary::{Glossary, Word};
-use crate::state::legend::DRAWINGS;
+use crate::state::legend::{DRAWINGS, TIMELINE};
 pub(crate) use popover::{WordPopover, look_again};
 pub(crate) use spots::{Spot, explain_picture};
 
@@ -75,10 +76,8 @@ fn definition(word: &Word) -> AnyView {
 pub(crate) fn WordList() -> impl IntoView {
     let query = RwSignal::new(String::new());
     let list = move || {
-        if let Err(why) = GLOSSARY.with(|signal| signal.get()) {
-            return vec![
-                view! { <p role="status">{why}" "<button on:click=act(fetch)>"Try again"</button></p> }.into_any(),
-            ];
+        if let Some(failure) = failure() {
+            return vec![failure];
         }
         let (glossary, query) = (glossary(), query.get());
         let mut list = Vec::new();
@@ -102,5 +101,34 @@ pub(crate) fn WordList() -> impl IntoView {
             <span class="hint" role="status">{count}</span>
         </div>
         <div class="word-list" tabindex="0" role="group" aria-label="Glossary">{list}</div>
+    }
+}
+
+/// Says why there is no glossary, if it has failed to load.
+fn failure() -> Option<AnyView> {
+    let why = GLOSSARY.with(|signal| signal.get()).err()?;
+    Some(view! { <p role="status">{why}" "<button on:click=act(fetch)>"Try again"</button></p> }.into_any())
+}
+
+/// The dialog with all marks of the timeline, closed.
+#[component]
+pub(crate) fn Legend() -> impl IntoView {
+    let group = |(heading, keys): (&'static str, &'static [&'static str])| {
+        let marks = move || {
+            keys.iter()
+                .filter_map(|key| glossary().word(key).map(definition))
+                .collect::<Vec<AnyView>>()
+        };
+        view! { <h3>{heading}</h3>{marks} }
+    };
+    view! {
+        <dialog id=dialog::LEGEND aria-labelledby="legend-title">
+            <div class="legend-head">
+                <h2 id="legend-title">"Legend of the timeline"</h2>
+                <button on:click=act(|| dialog::close(dialog::LEGEND))>"Close"</button>
+            </div>
+            {failure}
+            <div class="legend-marks">{TIMELINE.map(group).collect_view()}</div>
+        </dialog>
     }
 }

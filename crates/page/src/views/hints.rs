@@ -3,10 +3,11 @@
 use std::cell::{Cell, RefCell};
 
 use leptos::prelude::*;
+use raft_core::Rule;
 use trace::protocol::LIVE;
 
 use super::widgets::{act, flag, text};
-use super::{dialog, load};
+use super::{dialog, load, rules};
 use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::control::load::{LABEL, toggle};
@@ -174,6 +175,8 @@ pub(crate) fn HintList() -> impl IntoView {
             <h2 id="hints-title" tabindex="-1" autofocus>"Things to try"<span>{text(|_| progress())}</span></h2>
             <p class="hint">"Try them in any order. Your own cluster answers each question."</p>
             <ol>{TASKS.into_iter().map(row).collect_view()}</ol>
+            <p class="hint-lesson"><strong id="hint-lesson">"What goes wrong when a node forgets its vote?"</strong>
+                {rules::show_me(Rule::PersistVote, DIALOG, "hint-lesson".to_owned())}</p>
             <div class="dialog-buttons">
                 <button on:click=act(|| change(Hints::reset))>"Reset the ticks"</button>
                 <button on:click=act(|| dialog::close(DIALOG))>"Close"</button>
@@ -262,15 +265,19 @@ fn with_seen<T>(app: &App, then: impl FnOnce(&Seen) -> T) -> T {
         popped,
         load_label: LABEL,
         is_loading: load::panel().is_some_and(|panel| panel.running.get_untracked()),
+        is_filling: RATE_BEFORE.get().is_some(),
         loads: loads.unwrap_or_default(),
     })
 }
 
-/// Starts a fast load, and opens its panel, where a person can stop it.
+/// Starts a fast load in place of any other, and opens its panel, where a person can stop it.
 fn fill_log() {
-    let Some(panel) = load::panel().filter(|panel| !panel.running.get_untracked()) else {
+    let Some(panel) = load::panel().filter(|_| RATE_BEFORE.get().is_none()) else {
         return;
     };
+    if panel.running.get_untracked() {
+        toggle(panel);
+    }
     RATE_BEFORE.set(Some(panel.rate.get_untracked()));
     panel.rate.set(FILL_RATE);
     toggle(panel);

@@ -158,6 +158,7 @@ fn durable(status: &Status, node: &Node) -> Pairs {
         "being written",
         match behind {
             0 => "nothing".to_owned(),
+            1 => "1 entry".to_owned(),
             behind => format!("{behind} entries"),
         },
     ));
@@ -235,6 +236,7 @@ fn body(shown: Shown) -> impl IntoView {
     };
     view! {
         {shown.failure.map(|why| view! { <p class="bad">{why}</p> })}
+        {(!shown.losers.is_empty()).then(|| losers(shown.losers))}
         {shown.halves.map(|(durable, volatile)| view! {
             <div class="halves">
                 {half("Durable", "survives a crash (figure 2)", "durable", durable)}
@@ -242,7 +244,6 @@ fn body(shown: Shown) -> impl IntoView {
             </div>
         })}
         {(!shown.votes.is_empty()).then(|| election(shown.votes))}
-        {(!shown.losers.is_empty()).then(|| losers(shown.losers))}
         {(!shown.followers.is_empty()).then(|| view! {
             <h3>"Followers " <small>"as the leader knows them (figure 2)"</small></h3>
             <table>
@@ -267,7 +268,7 @@ fn election(votes: Vec<Vote>) -> impl IntoView {
     view! {
         <h3>"Election " <small>{format!("{count} of {} votes, {needed} needed (§5.2, §5.4.1)", votes.len())}</small></h3>
         <table>
-            <tr><th>"node"</th><th>"vote"</th><th>"last entry"</th><th>"why"</th></tr>
+            <tr><th>"node"</th><th>"vote"</th><th>"last entry now"</th><th>"why"</th></tr>
             {votes.into_iter().map(|vote| view! {
                 <tr>
                     <th>{vote.voter.0.to_string()}</th><td>{if vote.is_for { "✓" } else { "–" }}</td>

@@ -105,11 +105,14 @@ fn Messages() -> impl IntoView {
                 messages.map(|(to, arriving)| message(*to, *arriving)).collect()
             })}
             <span class="now" hidden=panel_flag(move |panel| counted(panel).is_empty())>{panel_text(counted)}</span>
-            {panel_list(|panel| {
-                held_operations(panel).map(|(surgery, name, label)| item(name.to_owned(), move || view! {
-                    <RequestButton name=name.to_owned() label=label does=Request::AlterMessage(surgery) />
-                })).collect()
-            })}
+            <div class="message-acts" hidden=panel_flag(|panel| grabbed(panel).is_none())>
+                <span>"With the selected message:"</span>
+                {panel_list(|panel| {
+                    held_operations(panel).map(|(surgery, name, label)| item(name.to_owned(), move || view! {
+                        <RequestButton name=name.to_owned() label=label does=Request::AlterMessage(surgery) />
+                    })).collect()
+                })}
+            </div>
             <select data-say="fire" aria-label="Fire a timer" prop:value="" on:change=fire>
                 <option value="">"fire the timer of…"</option>
                 {panel_list(|panel| panel.timeline.members.iter().copied().map(widgets::node_option).collect())}

@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 
 use super::dialog::{KEYS as DIALOG, close};
-use super::glossary::{WordList, WordPopover};
+use super::glossary::{Legend, WordList, WordPopover};
 use super::hints::{HintList, HintListButton};
 use super::widgets::act;
 
@@ -103,6 +103,7 @@ pub(crate) fn KeyHelp() -> impl IntoView {
             <div class="dialog-buttons"><button on:click=act(|| close(DIALOG))>"Close"</button></div>
         </dialog>
         <HintList />
+        <Legend />
         <WordPopover />
     }
 }

@@ -66,6 +66,7 @@ pub(crate) fn Load() -> impl IntoView {
                 </button>
                 <button title="Repeat the load while every link loses 10 % of its messages" on:click=act(move || load::start_with_loss(panel))>"Again, 10 % loss"</button>
             </div>
+            <p class="hint">"Each load gets a row of results when it stops."</p>
             <table class="outcomes" hidden=flag(move |_| outcomes.with(Vec::is_empty))>
                 <tr><th data-word="lost">"loss"</th><th>"delay"</th><th>"ops/s"</th><th>"p50"</th><th>"p95"</th><th title="Terms that began during the load">"elections"</th></tr>
                 <For each=move || outcomes.get() key=|outcome| outcome.number let:outcome>

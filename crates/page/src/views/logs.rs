@@ -114,6 +114,12 @@ pub(crate) fn Logs() -> impl IntoView {
 fn summary(app: &App) -> String {
     let model = app.shown();
     let texts = model.nodes().map(|node| match &node.status {
+        Some(status) if status.last_index.0 == 1 => format!(
+            "{}: 1 entry, {} committed, {} applied.",
+            node.label(),
+            status.commit_index,
+            status.last_applied
+        ),
         Some(status) => format!(
             "{}: {} entries, {} committed, {} applied.",
             node.label(),

@@ -46,6 +46,7 @@ pub(crate) mod questions;
 pub(crate) mod queues;
 pub(crate) mod ring;
 pub(crate) mod ring_canvas;
+mod ring_notes;
 pub(crate) mod rules;
 mod run_calls;
 mod runs;

@@ -18,6 +18,7 @@ use super::promises::Promises;
 use super::questions::Questions;
 use super::queues::Queues;
 use super::ring::{Ring, RingFoot, StartAll};
+use super::ring_notes::RingNotes;
 use super::rules::{RulesButton, RulesDialog};
 use super::runs::Runs;
 use super::settings::Settings;
@@ -39,12 +40,13 @@ pub(crate) fn mount() {
     if let Some(starting) = browser::document().get_element_by_id("starting") {
         starting.remove();
     }
-    let places: [Place; 13] = [
+    let places: [Place; 14] = [
         (".top", || view! { <Header /><WholePage /> }.into_any()),
         (".cluster h2", || {
             view! { <Partitions /><StartAll /><RulesButton /> }.into_any()
         }),
         (".ring-stage", || view! { <Lasso /><Ring /> }.into_any()),
+        (".ring-space", || view! { <RingNotes /> }.into_any()),
         (".ring-foot", || view! { <RingFoot /> }.into_any()),
         (".middle", || view! { <Logs /><Queues /> }.into_any()),
         (".side", || view! { <Side /> }.into_any()),

@@ -184,7 +184,7 @@ fn stepper(chosen: Chosen) -> impl IntoView {
         <div class="paper-stepper">
             <button aria-label="Previous use" title="Previous use" disabled=has_none() on:click=act(move || visit(chosen, false))>"‹"</button>
             <div>
-                <p hidden=flag(move |_| chosen.with(Option::is_some))>"Click a line to go through every instant that used it."</p>
+                <p hidden=flag(move |_| chosen.with(Option::is_some))>"Choose a line to go through every instant that used it."</p>
                 <b>{tally}</b>
                 <p data-own-text="" aria-live="polite">{words}</p>
                 <span class="sr-only" aria-live="polite">{spoken}</span>

@@ -95,3 +95,15 @@ pub(crate) fn Promises() -> impl IntoView {
         </dialog>
     }
 }
+
+/// Says in plain words what the violation of the shown run means.
+pub(super) fn what_happened(panel: &Panel) -> String {
+    let violation = panel.verdict.violation.as_ref();
+    match violation.and_then(|(_, text)| PROMISES.iter().find(|(name, ..)| text.starts_with(name))) {
+        Some(("Recovered Whole", ..)) => {
+            "A node restarted and had forgotten something that it must keep: its vote, its term or entries.".to_owned()
+        }
+        Some((_, means, _)) => format!("This promise was broken: {means}"),
+        None => String::new(),
+    }
+}

@@ -61,7 +61,7 @@ pub(crate) fn Queues() -> impl IntoView {
             <h2>
                 "Queues" <span>{text(move |app| of(app, chosen.get()))}</span>
                 <span class="grow"></span>
-                <span class="copies key"><i class="same" data-word="same">"1"</i>"same " <i class="other" data-word="differs">"≠1"</i>"differs " <i class="down" data-word="down">"1"</i>"down"</span>
+                <span class="copies key"><i class="same" data-word="same">"1"</i>"same " <i class="other" data-word="differs">"≠1"</i>"behind or different " <i class="down" data-word="down">"1"</i>"down"</span>
                 <select aria-label="Whose queues" on:change=choose>
                     <option value="">"leader"</option>
                     {move || (1..=members.get() as u8).map(|id| view! { <option value=id>{NodeId(id).to_string()}</option> }).collect_view()}

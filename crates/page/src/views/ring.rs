@@ -88,14 +88,16 @@ pub(crate) fn RingFoot() -> impl IntoView {
             Instant(at.0.saturating_sub((GAP_MAX.0 as f64 * rate) as u64))
         };
         let lagging = || lagging_or_helped(&cluster);
+        // An old leader that has fallen far behind is no news any more, but its way to a snapshot is.
         deposed_leader(&cluster)
+            .filter(|_| behind(&cluster).is_none())
             .or_else(lagging)
             .unwrap_or_else(|| cluster.flights.counted(since, at))
     };
     view! {
         <span class=text(|app| {
             let cluster = app.shown();
-            let class = if deposed_leader(&cluster).is_some() { "warn" } else if behind(&cluster).is_some() { "lags" } else { "" };
+            let class = if behind(&cluster).is_some() { "lags" } else if deposed_leader(&cluster).is_some() { "warn" } else { "" };
             class.to_owned()
         })>{text(sentence)}</span>
         <span class="legend" data-word="message">"● request ○ reply"</span>

@@ -1,13 +1,13 @@
 //! The dialog that switches rules of Raft off, and the label and the notice of a run without them.
 
 use leptos::prelude::*;
-use raft_core::Rules;
+use raft_core::{Rule, Rules};
 use trace::UserAction;
 use trace::protocol::{LIVE, Request};
 
-use super::dialog;
 use super::places::{self, PanelTab};
 use super::widgets::{self, act, flag, panel_flag, panel_text, text};
+use super::{dialog, promises};
 use crate::control::app::{App, app};
 use crate::control::{browser, site_files};
 use crate::state::panel::Panel;
@@ -114,7 +114,9 @@ pub(crate) fn MissingRule() -> impl IntoView {
         let notice = |finding: String| {
             widgets::item(finding.clone(), || {
                 view! {
-                    <div class="notice missing-rule"><span>{finding}</span><WithAndWithout /></div>
+                    <div class="notice missing-rule">
+                        <span><span>{panel_text(promises::what_happened)}</span>" "<span>{finding}</span></span><WithAndWithout />
+                    </div>
                 }
             })
         };
@@ -177,11 +179,25 @@ fn row(Described { rule, title, sentence }: Described) -> impl IntoView {
             .ticked
             .update(|rules| *rules = rules.with(rule, event_target_checked(&event)))
     });
+    let id = ["rule-", rule.name()].concat();
     view! {
-        <label>
-            <input type="checkbox" name=rule.name() prop:checked=is_on on:change=switch
-                disabled=flag(move |app| is_locked(app) || !rules::can_switch_off(rule)) />
-            <b data-own-text="">{title}</b><small>{rule.paper()}</small><span data-own-text="">{sentence}</span>
-        </label>
+        <div class="rule-row">
+            <label>
+                <input type="checkbox" name=rule.name() prop:checked=is_on on:change=switch
+                    disabled=flag(move |app| is_locked(app) || !rules::can_switch_off(rule)) />
+                <b id=id.clone() data-own-text="">{title}</b><small>{rule.paper()}</small><span data-own-text="">{sentence}</span>
+            </label>
+            {show_me(rule, DIALOG, id.clone())}
+        </div>
     }
+}
+
+/// The button that leaves a dialog for the lesson without this rule, if there is one. `about` is the id of its description.
+pub(super) fn show_me(rule: Rule, from: &'static str, about: String) -> Option<AnyView> {
+    let name = rules::lesson_without(rule)?;
+    let show = act(move || {
+        dialog::close(from);
+        app().open_named_lesson(name.to_owned());
+    });
+    Some(view! { <button aria-describedby=about on:click=show>"Show me"</button> }.into_any())
 }

@@ -4,6 +4,7 @@ use leptos::prelude::*;
 use raft_core::Instant;
 use trace::protocol::{ConfirmableAction, LIVE, Request, RunSummary};
 
+use super::dialog;
 use super::rules::WithAndWithout;
 use super::widgets::{self, RequestButton, act, flag, item, panel_flag, panel_list, panel_text, pressed, request};
 use crate::control::app::{App, app};
@@ -32,6 +33,7 @@ fn Row() -> impl IntoView {
             title="How much of this run is stored, and how much memory this takes. When the memory is full, the oldest part is dropped. Branches, notes and opened runs are also saved in this browser, up to 16 MB, so a reload keeps them.">
             {panel_text(|panel| panel.retained.to_string())}
         </span>
+        <button data-do="legend" on:click=act(|| dialog::open(dialog::LEGEND))>"Legend"</button>
     }
 }
 

@@ -77,7 +77,7 @@ fn ClusterSettings() -> impl IntoView {
             </select>
             <button disabled=flag(move |_| chosen.get() == here) on:click=act(move || app().change_members(chosen.get_untracked()))>"Change"</button>
         </label>
-        <p class="hint">"Each number of nodes has a cluster of its own. This cluster keeps its logs, and the page reloads."</p>
+        <p class="hint">"A running cluster cannot grow or shrink. Each number of nodes has a cluster of its own. This cluster keeps its logs, and the page reloads."</p>
         <label class="row"><span>"When the page opens"</span>
             <select aria-label="When the page opens" on:change=widgets::on(|event| {
                 let all = event_target_value(&event) == "all";

@@ -34,7 +34,17 @@ pub(crate) fn WhyNot() -> impl IntoView {
             }
         });
         let is_settled = wall_ms() - since.get_value().1 >= HELD_MS_MIN;
-        why(&cluster, app.shown_at(), selected).filter(|why| is_settled || !why.held || selected.is_some())
+        let now = app.shown_at();
+        let is_violated = app
+            .panel
+            .borrow()
+            .verdict
+            .violation
+            .as_ref()
+            .is_some_and(|(at, _)| *at <= now);
+        why(&cluster, now, selected)
+            .map(|why| if is_violated { why.after_violation() } else { why })
+            .filter(|why| is_settled || !why.held || selected.is_some())
     });
     let says = move |say: fn(CommitExplanation) -> String, else_say: &'static str| -> Text {
         Box::new(move || shown.get().map_or(else_say.to_owned(), say))

@@ -5,6 +5,7 @@
 
 use cluster::host::{MessageAction, ToNode};
 use raft_core::{Instant, NodeId};
+use timeline::{FlightEnd, Subject};
 use trace::UserAction;
 use trace::protocol::{FromRecorder, LIVE, RunId};
 
@@ -20,6 +21,24 @@ impl Recorder {
             self.view.panel_is_stale = true;
         } else {
             self.watch_for_violation(|recorder| recorder.act(&act));
+        }
+    }
+
+    /// Acts on the selected message, and explains its new fate.
+    pub(super) fn alter_message(&mut self, surgery: MessageAction) {
+        let Some((to, message)) = self.view.grabbed else { return };
+        let act = UserAction::AlterMessage { to, message, surgery };
+        self.act_on_node(to, ToNode::AlterMessage { message, surgery }, act);
+        let Some(Subject::Flight(chosen)) = self.timeline.scene.chosen else {
+            return;
+        };
+        let mut flight = self.run_shown().record.flight(chosen.id, chosen.sent).unwrap_or(chosen);
+        // The live run records the fate only after time has passed.
+        if self.view.run == LIVE && self.view.at.is_none() && surgery == MessageAction::Drop {
+            flight.end = FlightEnd::Lost;
+        }
+        if flight != chosen {
+            self.choose(Some(Subject::Flight(flight)));
         }
     }
 

@@ -157,8 +157,14 @@ fn a_vote_that_is_dropped_elects_nobody() {
     let (us, to, message) = granted.expect("somebody is elected");
     assert_eq!(leader(&page.look(us + 20_000)), Some(to));
     page.look(us);
+    page.wants(Request::View(ViewRequest::Light(LogIndex(1))));
     page.wants(Request::Grab(to, message));
-    let other = shown(&page.wants(Request::AlterMessage(MessageAction::Drop))).unwrap();
+    let said = page.wants(Request::AlterMessage(MessageAction::Drop));
+    assert!(
+        said.iter()
+            .any(|said| matches!(said, FromRecorder::Chosen(Some((_, lines))) if lines[0].contains("lost")))
+    );
+    let other = shown(&said).unwrap();
     assert_ne!(other.run, branch.run);
     let after = page.look(us + 20_000);
     assert_eq!(leader(&after), None, "it lacks that vote: {after:?}");

@@ -114,7 +114,7 @@ impl App {
         announcer::announce(&text);
         if let Some((_, remedy)) = &failure {
             let advice = match remedy {
-                Remedy::Restart => "Click it to start it again.",
+                Remedy::Restart => "Press it to start it again.",
                 Remedy::Wipe => "It cannot take part until its disk is wiped. Its menu has this command.",
                 Remedy::Reload => "Reload the page.",
             };

@@ -281,17 +281,23 @@ pub(crate) fn copy_link(link: String) {
                 link.len()
             ));
         }
-        app.notify(text);
+        app.notify(text.clone());
+        let notices = app.signals.notices;
+        browser::after(COPIED_MS, move || {
+            notices.update(|notices| notices.retain(|kept| *kept != text))
+        });
     });
 }
 
+/// How long the page says that a link was copied, in wall milliseconds.
+const COPIED_MS: i32 = 20_000;
 /// Some programs cut off longer links.
 const LONG_LINK: usize = 8_000;
 /// The text before a run in an address.
 const LINK: &str = "run=";
 
 /// Returns the run in the page's address, if there is one.
-fn link() -> Option<String> {
+pub(crate) fn link() -> Option<String> {
     run_in(&browser::window().location().hash().ok()?)
 }
 

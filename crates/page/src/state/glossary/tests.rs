@@ -151,3 +151,14 @@ fn random_files_never_panic_and_pieces_keep_the_text() {
     }
     assert!(marked > 50, "{marked}");
 }
+
+#[test]
+fn each_name_of_the_timeline_finds_all_its_marks() {
+    for (language, query) in [("en", "diagram"), ("en", "timeline"), ("de", "Diagramm")] {
+        let glossary = shipped(language);
+        let found = glossary.search(query);
+        for key in TIMELINE.iter().flat_map(|(_, keys)| *keys) {
+            assert!(found.iter().any(|word| word.key == *key), "{query} misses {key}");
+        }
+    }
+}

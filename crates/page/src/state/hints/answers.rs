@@ -167,7 +167,7 @@ fn uncommitted(cluster: &Cluster) -> Option<Vec<String>> {
         && supporters(cluster, leader).iter().all(|id| holders.contains(id));
     is_stuck.then(|| {
         vec![format!(
-            "Entry {index} is on {copies} of the {needed} disks that a majority needs, and the leader hears from no other node. So it stays dashed in the logs."
+            "Entry {index} is on {copies} of the {needed} disks that a majority needs, and the leader cannot reach the nodes that lack it. So it stays dashed in the logs."
         )]
     })
 }

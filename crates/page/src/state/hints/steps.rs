@@ -1,8 +1,10 @@
 //! Says what to do next for a task, from whatever state the cluster is in.
 
+use cluster::host::QueueSummary;
+
 use super::{Seen, Task};
 use crate::state::availability::availability;
-use crate::state::behind::behind;
+use crate::state::behind::{behind, is_reached};
 use crate::state::cluster::{Cluster, Node};
 
 /// The next thing to do for a task.
@@ -32,22 +34,26 @@ pub fn step(task: Task, seen: &Seen) -> Step {
     let text = match task {
         Task::Share => "Choose Share ▸ Copy link in the top line.",
         Task::Compare => compare(seen),
-        _ if seen.shows_past => "First click Back to live in the top line.",
+        _ if seen.shows_past => "First press Back to live in the top line.",
         Task::Uncommitted | Task::TwoLeaders | Task::Snapshot if live.nodes().count() < 3 => {
             "This needs at least three nodes. Choose more in Settings."
         }
         Task::Uncommitted if has_leader && !is_available => {
             return format!(
                 "Enter push {} 45 in the console, and watch the logs.",
-                own_queue(seen).map_or("1".to_owned(), |(qid, _)| qid)
+                own_queue(seen).map_or("1".to_owned(), |queue| queue.qid.to_string())
             )
             .into();
         }
         Task::Uncommitted if !has_leader && !all_run => {
-            "Without a leader, a push makes no entry. Click Start all, and then crash only followers."
+            "Without a leader, a push makes no entry. Press Start all, and then crash only followers."
         }
-        Task::Restart | Task::TwoLeaders | Task::Latency if !all_run => "Click Start all above the ring.",
-        _ if !is_available && !all_run => "Click Start all above the ring.",
+        Task::Restart | Task::TwoLeaders | Task::Latency if !all_run => "Press Start all above the ring.",
+        _ if !is_available && !all_run => "Press Start all above the ring.",
+        // A repair would close the gap that this task needs.
+        Task::Snapshot if is_available && !has_leader => "Let time run until a leader is elected.",
+        Task::Snapshot if wants_entries(live) => return fill(seen),
+        Task::Snapshot if is_available && behind(live).is_some() => return bring_back(live),
         _ if live.nodes().any(|node| node.paused) => "First resume the paused nodes, in their menus (⋯).",
         Task::TwoLeaders if is_available && live.leader().is_some_and(|leader| live.is_isolated(leader.id)) => {
             "Let time run until a leader is elected."
@@ -58,35 +64,46 @@ pub fn step(task: Task, seen: &Seen) -> Step {
         _ if !has_leader => "Let time run until a leader is elected.",
         Task::Queue => match own_queue(seen) {
             None => "Enter create_queue 7 in the console.",
-            Some((qid, 0)) => return format!("Enter push {qid} 42 43 44 in the console to add three items.").into(),
-            Some((qid, _)) => return format!("Enter pop {qid} in the console to take one item.").into(),
+            Some(QueueSummary {
+                label, qid, size: 0, ..
+            }) => {
+                return format!(
+                    "The queue with label {label} got the id {qid}. Enter push {qid} 42 43 44 to add three items."
+                )
+                .into();
+            }
+            Some(QueueSummary { qid, .. }) => {
+                return format!("Enter pop {qid} in the console to take one item.").into();
+            }
         },
-        Task::Crash => "Click the filled node with the ★ on the ring.",
+        Task::Crash => "Press the filled node with the ★ on the ring.",
         Task::Election => "Open the leader's menu (⋯) on the ring, and choose Inspect.",
         Task::Unavailable | Task::Uncommitted => {
-            "Click followers to crash them, until the top line says unavailable. Leave the leader (★) running."
+            "Press followers to crash them, until the top line says unavailable. Leave the leader (★) running."
         }
-        Task::Restart => "Click a follower to crash it, and then click it again to start it.",
+        Task::Restart => "Press a follower to crash it, and then press it again to start it.",
         Task::TwoLeaders => "Choose Links ▸ Leader alone above the ring.",
-        Task::Latency if seen.is_loading => "Wait a few seconds, and then click Stop load.",
+        Task::Latency if seen.is_loading => "Wait a few seconds, and then press Stop load.",
         Task::Latency if seen.loads.first().is_some_and(|load| load.loss_percent == 0.0) => {
-            "Now click “Again, 10 % loss” under Load in the console."
+            "Now press “Again, 10 % loss” under Load in the console."
         }
-        Task::Latency => "Open Load in the console, and click Start load.",
-        Task::Snapshot => return snapshot(seen),
+        Task::Latency => "Open Load in the console, and press Start load.",
+        Task::Snapshot => "Press a follower to crash it.",
     };
     text.into()
 }
 
-/// Reports whether further entries bring a crashed node closer to needing a snapshot.
+/// Reports whether further entries bring a node that is down, paused or cut off closer to needing a snapshot.
 pub fn wants_entries(live: &Cluster) -> bool {
-    !live.nodes().all(Node::runs)
+    // An election under load only interrupts the entries.
+    live.leader()
+        .is_none_or(|leader| !live.nodes().all(|node| is_reached(live, leader, node)))
         && availability(live).is_available
         && !behind(live).is_some_and(|behind| behind.needs_snapshot)
 }
 
-/// Returns the id and the size of the fullest queue that a person has created.
-fn own_queue(seen: &Seen) -> Option<(String, u64)> {
+/// Returns the fullest queue that a person has created.
+fn own_queue<'a>(seen: &Seen<'a>) -> Option<&'a QueueSummary> {
     let own = seen
         .live
         .leader()?
@@ -95,34 +112,44 @@ fn own_queue(seen: &Seen) -> Option<(String, u64)> {
         .iter()
         .filter(|queue| queue.label != seen.load_label);
     own.max_by_key(|queue| queue.size)
-        .map(|queue| (queue.qid.to_string(), queue.size))
 }
 
 fn compare(seen: &Seen) -> &'static str {
     if seen.panel.shown().is_some_and(|run| run.branched_from.is_some()) {
-        "This is a branch: what would have happened. Click Compare above the timeline."
+        "This is a branch: what would have happened. Press Compare above the timeline."
     } else if seen.shows_past && seen.panel.on_the_way.as_ref().is_some_and(|all| all.grabbed.is_some()) {
-        "The message is on its way. Click Drop it in the inspector."
+        "The message is on its way. Press Drop it in the inspector."
     } else {
         "Type “granted” into the search above the timeline, and press Enter. This finds a vote."
     }
 }
 
-fn snapshot(seen: &Seen) -> Step {
-    match behind(seen.live) {
-        Some(behind) if behind.needs_snapshot => format!(
-            "The leader has deleted entries that {} lacks. Click that node to start it.",
-            behind.node
+fn fill(seen: &Seen) -> Step {
+    if seen.is_filling {
+        return "Wait until the leader deletes old entries. The line below the ring counts what the node lacks.".into();
+    }
+    Step {
+        text: "Press Fill the log. It runs a fast load until the leader deletes old entries.".to_owned(),
+        offers_load: true,
+    }
+}
+
+/// Says how a node that needs a snapshot gets it.
+fn bring_back(live: &Cluster) -> Step {
+    match behind(live)
+        .and_then(|behind| live.node(behind.node))
+        .zip(live.leader())
+    {
+        Some((node, _)) if !node.runs() => format!(
+            "The leader has deleted entries that {} lacks. Press that node to start it.",
+            node.id
         )
         .into(),
-        _ if seen.live.nodes().all(Node::runs) => "Click a follower to crash it.".into(),
-        _ if seen.is_loading => {
-            "Wait until the leader deletes old entries. The line below the ring counts what the crashed node lacks."
+        Some((node, _)) if node.paused => "First resume the paused nodes, in their menus (⋯).".into(),
+        Some((&Node { id, .. }, leader)) if !live.are_linked(leader.id, id) => {
+            format!("The leader has deleted entries that {id} lacks. Now choose Links ▸ All reach all above the ring.")
                 .into()
         }
-        _ => Step {
-            text: "Click Fill the log. It runs a fast load until the leader deletes old entries.".to_owned(),
-            offers_load: true,
-        },
+        _ => "Let time run until the snapshot has arrived.".into(),
     }
 }

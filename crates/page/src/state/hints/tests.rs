@@ -22,6 +22,7 @@ fn seen<'a>(live: &'a Cluster, panel: &'a Panel) -> Seen<'a> {
         popped: None,
         load_label: Label(1_000_000),
         is_loading: false,
+        is_filling: false,
         loads: Vec::new(),
     }
 }
@@ -225,4 +226,19 @@ fn ticks_are_stored_and_old_deeds_do_not_return_after_a_reset() {
     visit.hints.reset();
     visit.look(deeds);
     assert_eq!(visit.hints.stored(), "");
+}
+
+#[test]
+fn a_cut_off_leader_keeps_its_gap_until_it_needs_a_snapshot() {
+    let mut visit = Visit::new();
+    visit
+        .live
+        .set(NodeId(1), |node| node.cut = [3, 4, 5].map(NodeId).into());
+    visit.lead(&[3, 2, 4, 5], 99, &[43, 44]);
+    assert_eq!(crate::state::behind::behind(&visit.live).unwrap().node, NodeId(1));
+    let mut under_load = seen(&visit.live, &visit.panel);
+    under_load.is_loading = true;
+    assert!(step(Task::Snapshot, &under_load).offers_load);
+    visit.live.set(NodeId(3), |node| node.snapshot_index = LogIndex(50));
+    visit.says(Task::Snapshot, "Node 1 lacks. Now choose Links");
 }

@@ -70,7 +70,7 @@ fn choices(
     view! {
         <div class={if asks_for_node { "answers nodes" } else { "answers" }} role="group" aria-label="Your prediction">
             {(0..).zip(choices).map(choice).collect_view()}
-            <p class="how" hidden={is_answered || !asks_for_node}>"You can also click the node on the ring."</p>
+            <p class="how" hidden={is_answered || !asks_for_node}>"You can also press the node on the ring."</p>
         </div>
     }
 }
@@ -89,7 +89,7 @@ fn instant((first, last): (Instant, Instant)) -> impl IntoView {
     let is_elsewhere = || lesson_flag(|view| view.is_elsewhere);
     view! {
         <div class="answers" role="group" aria-label="Your prediction" aria-live="off">
-            <p class="how">"Click that instant on the timeline, or move this slider."</p>
+            <p class="how">"Choose that instant on the timeline, or move this slider."</p>
             <input type="range" max=POSITIONS prop:value=position aria-label="Instant of your answer" disabled=is_elsewhere()
                 aria-valuetext=text(|app| clock(app.shown_at())) on:input=slide />
             <button disabled=is_elsewhere() on:click=send(LearnRequest::Answer(0))>

@@ -82,7 +82,7 @@ fn score(
             <p class="how allowed" hidden=is_solved>
                 "You may:" {allowed.into_iter().map(|kind| view! { " "<span>{kind}</span> }).collect_view()}
             </p>
-            <p class="how" hidden=is_solved>"Time stands still. To act later, click on the timeline or press ▶."</p>
+            <p class="how" hidden=is_solved>"Time stands still. To act later, choose an instant on the timeline or press ▶."</p>
         </div>
     }
 }

@@ -1,0 +1,29 @@
+//! Short texts on and beside the ring that tell a newcomer what it is.
+
+use leptos::prelude::*;
+
+use super::widgets::flag;
+use crate::control::app::{app, link};
+use crate::control::browser;
+
+/// All texts. The style sheet shows the first two only in a narrow window.
+#[component]
+pub(crate) fn RingNotes() -> impl IntoView {
+    if let Some(advice) = browser::find(".cluster h2 > span").filter(|_| browser::is_touch()) {
+        advice.set_text_content(Some("tap a node to crash it"));
+    }
+    // Until the run of the address is open, the ring shows this tab's own cluster.
+    let awaits_link = Memo::new(|before: Option<&bool>| {
+        before.copied().unwrap_or_else(|| link().is_some()) && {
+            let app = app();
+            app.signals.version.track();
+            let panel = app.panel.borrow();
+            app.may_ask_recorder().is_ok() && (panel.runs.is_empty() || panel.opening.is_some())
+        }
+    });
+    view! {
+        <p class="ring-intro">"A real Raft cluster in this tab: its nodes keep the same queues, even when you crash some."</p>
+        <p class="ring-enlarge">"tap to enlarge"</p>
+        <p class="ring-awaits" role="status" hidden=flag(move |_| !awaits_link.get())>"Opening the shared run…"</p>
+    }
+}
