@@ -176,6 +176,7 @@ fn a_situation_goes_on_in_workers_with_its_roles_cuts_and_rules() {
     drive("?nodes=3&learn=forgotten-vote", |page| {
         says(page, ".ring-foot", "both lead term 2");
         says(page, ".run-calls", "pop 1 → 5");
+        page.leader_within(20.0);
         page.click("[data-do=lesson-live]");
         page.click("[data-do='go-live now']");
         eventually(30.0, "the second cluster", || {

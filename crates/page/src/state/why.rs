@@ -279,7 +279,8 @@ fn lacking(node: &Node, leader: &Status, index: LogIndex, now: Instant) -> Strin
     match (leader.progress.iter().find(behind), &node.refusal) {
         (None, _) => String::new(),
         (Some(_), Some((at, reason, _))) if now.since(*at).0 < REFUSAL_US_MAX => format!(" {id}: {reason}."),
-        (Some(known), _) if known.match_index == LogIndex::ZERO => format!(" {id} has confirmed nothing yet."),
+        // A new leader knows nothing of any follower, and the meter shows that.
+        (Some(known), _) if known.match_index == LogIndex::ZERO => String::new(),
         (Some(known), _) => format!(
             " The leader knows of {id}'s log only up to entry {}.",
             known.match_index

@@ -203,7 +203,10 @@ impl Recorder {
             (until + margin).max(Instant(SHOWN_MIN.0)),
         );
         self.timeline.scene.viewport.span(first, last, Instant::NEVER);
-        self.timeline.scene.chosen = None;
+        if self.timeline.scene.chosen.is_some() {
+            self.choose(None);
+        }
+        self.out.push(FromRecorder::Tip(None));
     }
 
     /// Sends the open lesson to the page if it has changed.

@@ -175,7 +175,7 @@ impl Recorder {
         self.view.panel_is_stale = true;
         let (run, at) = self.shown();
         let (id, name, is_own) = (run.id, run.name.clone(), run.is_own);
-        if let Err(why) = self.check_ready() {
+        if let Err(why) = self.check_ready(is_own) {
             return self.notify(why);
         }
         let to = if is_own {
@@ -233,11 +233,11 @@ impl Recorder {
         nodes.zip(resumed).collect()
     }
 
-    /// Checks that a rollback or an undo can start, or returns a notice.
-    fn check_ready(&self) -> Result<(), String> {
+    /// Checks that a rollback or an undo can start, or returns a notice. A separate cluster needs no epoch of this one.
+    fn check_ready(&self, is_own: bool) -> Result<(), String> {
         if self.rollback.transition.is_some() {
             Err("A rollback is already in progress. Wait until it is complete.".to_owned())
-        } else if !self.rollback.is_known {
+        } else if !self.rollback.is_known && (is_own || self.rollback.home.is_none()) {
             Err("The page has not read the epoch of your cluster yet. Try again in a moment.".to_owned())
         } else if self.room() == 0 {
             Err(format!(
@@ -472,7 +472,7 @@ impl Recorder {
         let Some(to) = self.rollback.epochs.after_undo() else {
             return;
         };
-        if let Err(why) = self.check_ready() {
+        if let Err(why) = self.check_ready(true) {
             return self.notify(why);
         }
         let mut nodes = self.rollback.state_before.clone();
