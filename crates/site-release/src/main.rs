@@ -6,8 +6,8 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Result, bail};
-use site_release::split;
 use site_release::weight::{BUDGET_KB, Weight};
+use site_release::{imports, split};
 
 fn main() -> Result<ExitCode> {
     let arguments: Vec<String> = env::args().skip(1).collect();
@@ -16,7 +16,10 @@ fn main() -> Result<ExitCode> {
         ["split", module, first, out, name] => {
             split::split(Path::new(module), Path::new(first), Path::new(out), name)?;
         }
-        ["strip", folder] => split::strip_all(Path::new(folder))?,
+        ["strip", folder] => {
+            split::strip_all(Path::new(folder))?;
+            imports::renumber_all(Path::new(folder))?;
+        }
         ["weigh", folder] => {
             let weight = Weight::of(Path::new(folder))?;
             println!("{weight}");
