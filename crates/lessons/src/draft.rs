@@ -103,12 +103,12 @@ pub fn file_of(draft: &Draft) -> String {
             file.extend([after(draft.start), line("mark", "here")]);
         }
         file.extend(step.asks_for.map(|_| caption("ask", &step.question)));
-        file.extend([
-            after(step.anchor.0),
-            line("check", &step.condition),
-            answers(step),
-            lights(step),
-        ]);
+        if step.asks_for == Some(AnswerKind::Instant) {
+            file += &line("wait", &step.condition);
+        } else {
+            file.extend([after(step.anchor.0), line("check", &step.condition)]);
+        }
+        file.extend([answers(step), lights(step)]);
         let paragraphs = step.caption.split(['\n', '\r']).filter(|text| !text.trim().is_empty());
         file.extend(paragraphs.map(|text| caption("say", text)));
     }

@@ -231,12 +231,14 @@ impl<'a> Player<'a> {
             return Err(LessonError::at(choice.text.line, why));
         }
         let because = choice.because.as_ref().map(|text| self.fill(text)).transpose()?;
+        let is_unexplained = !is_right && because.is_none();
+        let fact = is_unexplained.then(|| format!("That would have needed “{}”.", choice.condition.text));
         Ok((
             self.fill(&choice.text)?,
             Reply {
                 is_right,
                 because,
-                facts: Vec::new(),
+                facts: Vec::from_iter(fact),
             },
         ))
     }

@@ -64,6 +64,7 @@ impl Recorder {
         if self.act_in_challenge(act) {
             return;
         }
+        self.leave_step_instant();
         let (run, at) = self.shown();
         let id = run.id;
         let goes_on = run.branch.is_some() && at >= run.end() && !self.is_lesson_run(id);

@@ -24,6 +24,8 @@ pub(super) struct Learning {
     pub(super) open: Option<OpenLesson>,
     /// When the task on the live cluster was last judged, in wall milliseconds.
     pub(super) judged_ms: f64,
+    /// The instant of the step that a teacher has last added or shown.
+    pub(super) step_instant: Option<Instant>,
     /// What the page has of the open lesson.
     sent: Option<LessonView>,
     /// The lessons whose cards have no picture yet, with their names.

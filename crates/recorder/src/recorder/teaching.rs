@@ -2,7 +2,7 @@
 //!
 //! The recorder keeps no draft. It recognizes the run of one by the hashes of the nodes at the instants of its steps.
 
-use lessons::{Condition, Lesson, Names, Stage};
+use lessons::{Condition, Lesson, Names, PlayedStep, Stage};
 use raft_core::{Duration, Instant, Term};
 use trace::protocol::{
     Anchor, AnswerKind, Bookmark, Draft, DraftStep, Findings, FromRecorder, LIVE, LessonFile, PREVIEW, Sentence,
@@ -31,6 +31,7 @@ const LOST_RUN: &str =
     "The run of this step is gone. Show an instant in the run of the lesson, and move the step there.";
 const SPLIT_RUN: &str =
     "These steps cannot be saved together: a rollback or a dropped part of the run lies between them.";
+const NO_INSTANT: &str = "The learner must find the instant at which the condition becomes true. Choose one that is still false at the step before.";
 const TOO_LONG: &str =
     "The run is too long for a lesson. Keep the steps closer together, or use a branch, which takes almost no room.";
 
@@ -66,7 +67,21 @@ impl Recorder {
         }
     }
 
+    /// Moves a microsecond on if the instant of a step is shown. An action at that very instant would change the step.
+    pub(super) fn leave_step_instant(&mut self) {
+        let Some(at) = self.view.at.filter(|at| self.learning.step_instant == Some(*at)) else {
+            return;
+        };
+        if let Some(run) = self.runs.get_mut(&self.view.run).filter(|run| run.end() == at) {
+            run.extend(at + Duration(1));
+        }
+        self.look(Some(at + Duration(1)));
+    }
+
     fn tell_editor(&mut self, report: TeachReport) {
+        if let TeachReport::Findings(findings) = &report {
+            self.learning.step_instant = Some(findings.anchor.0);
+        }
         self.out.push(FromRecorder::Teach(report));
     }
 
@@ -271,7 +286,13 @@ async fn rehearse(draft: &Draft, yielder: &Yielder) -> Result<(), String> {
     }
     let refusal = |why: String| format!("The lesson would not play: {why}.");
     let lesson = Lesson::read(&text, None).map_err(|error| refusal(error.why))?;
-    let (opened, _) = play_recorded(&lesson, yielder).await.map_err(refusal)?;
+    let (opened, played) = play_recorded(&lesson, yielder).await.map_err(refusal)?;
+    let is_answered_at_once = |(step, played): (&DraftStep, &PlayedStep)| {
+        step.asks_for == Some(AnswerKind::Instant) && played.asked.as_ref().is_some_and(|asked| asked.at == played.at)
+    };
+    if draft.steps.iter().zip(&played.steps).any(is_answered_at_once) {
+        return Err(NO_INSTANT.to_owned());
+    }
     let lineage = lineage_of(&opened);
     let is_there = |(at, hash): Anchor| {
         let run = lineage.iter().find(|(run, _)| run.left() <= at);

@@ -246,3 +246,42 @@ fn a_link_survives_a_chat_and_any_damage_is_noticed() {
         }
     }
 }
+
+#[test]
+fn an_action_at_a_step_continues_the_story_and_the_run_decides_the_instant() {
+    let mut page = Page::after(3);
+    let (first, found) = step_at(&mut page, 800_000);
+    let old: u8 = found.nodes[0].1.parse().unwrap();
+    page.act(UserAction::Crash(NodeId(old)));
+    let (later, found) = step_at(&mut page, 2_500_000);
+    let steps = |condition: String| {
+        let asks_for = Some(AnswerKind::Instant);
+        vec![
+            first.clone(),
+            DraftStep {
+                condition,
+                asks_for,
+                ..later.clone()
+            },
+        ]
+    };
+    let always = Draft {
+        steps: steps("a node leads".to_owned()),
+        ..Draft::default()
+    };
+    let refused = teach(&mut page, TeachRequest::Check(always));
+    assert!(
+        matches!(&refused, TeachReport::Refused(why) if why.contains("still false")),
+        "{refused:?}"
+    );
+
+    let (mut page, _) = learner(&checked(&mut page, steps(format!("node {} leads", found.nodes[0].1))));
+    learn(&mut page, LearnRequest::Go(1));
+    page.look(2_500_000);
+    let reply = learn(&mut page, LearnRequest::Answer(0))
+        .question
+        .unwrap()
+        .reply
+        .unwrap();
+    assert!(reply.facts[0].contains("earlier than you chose"), "{reply:?}");
+}

@@ -23,6 +23,10 @@ impl App {
 
     /// Shows the editor in place of the gallery and the open lesson.
     pub(crate) fn write_lesson(&self) {
+        if learning::open_name().is_some() && self.shows_past() {
+            // Closing the lesson would take away the run that the teacher is looking at.
+            return self.add_step();
+        }
         self.learn(LearnRequest::Close);
         learning().shows_gallery.set(false);
         editor().set_open(true);
