@@ -427,6 +427,19 @@ impl Page {
             .expect("keys can be pressed");
     }
 
+    /// Presses keys where the focus is, while Shift is held.
+    #[track_caller]
+    pub fn press_with_shift(&self, keys: &str) {
+        const SHIFT: char = '\u{e008}';
+        let pressed = self
+            .browser
+            .action_chain()
+            .key_down(SHIFT)
+            .send_keys(keys)
+            .key_up(SHIFT);
+        self.runtime.block_on(pressed.perform()).expect("keys can be pressed");
+    }
+
     /// Returns the visible text of an element.
     #[track_caller]
     pub fn text(&self, selector: &str) -> String {

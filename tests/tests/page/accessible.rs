@@ -61,6 +61,10 @@ fn nothing_serious_is_found_in_any_mode() {
             }
             page.click_text(".top button", "Settings");
             well("the settings");
+            // Once in each theme and layout is enough for Learn: each check takes seconds.
+            if ![("?theme=dark", 1440), ("?theme=light", 380)].contains(&(query, width)) {
+                return;
+            }
             page.eval("document.querySelector('dialog[open]').close(); document.querySelector('.learn').click()");
             says(page, "#gallery", "When the leader fails");
             page.type_into("#gallery input[type=search]", "leader fails");

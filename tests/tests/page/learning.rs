@@ -36,12 +36,20 @@ fn reads(page: &Page, text: &str) {
     });
 }
 
-/// Presses Tab until an element has the focus, and then a key.
+/// Presses Tab or Shift+Tab until an element has the focus, and then a key. Beyond the end of the page, Firefox would
+/// move the focus to its own controls.
 #[track_caller]
 fn press_on(page: &Page, selector: &str, key: &str) {
+    let is_before = page.eval(&format!(
+        "return !!(document.activeElement.compareDocumentPosition(document.querySelector({selector:?})) & Node.DOCUMENT_POSITION_PRECEDING)"
+    )) == true;
     let found = (0..150).any(|_| {
         let is_there = has_focus(page, selector);
-        page.press(if is_there { key } else { TAB });
+        match (is_there, is_before) {
+            (true, _) => page.press(key),
+            (false, true) => page.press_with_shift(TAB),
+            (false, false) => page.press(TAB),
+        }
         is_there
     });
     assert!(found, "Tab never reaches {selector}");
