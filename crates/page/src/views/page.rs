@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use super::editor::LessonEditor;
 use super::embedding::{self, EmbedDialog, WholePage};
-use super::gallery::{self, Gallery};
+use super::gallery::{self, Gallery, LearnButton};
 use super::header::Header;
 use super::key_help::KeyHelp;
 use super::lasso::Lasso;
@@ -54,7 +54,7 @@ pub(crate) fn mount() {
         (".time-panel", || view! { <Runs /> }.into_any()),
         (".timeline-body", || view! { <Timeline /> }.into_any()),
         (".sheet", || view! { <Sheet /> }.into_any()),
-        (".places", || view! { <Places /> }.into_any()),
+        (".places", || view! { <Places /><LearnButton /> }.into_any()),
         ("main", || {
             view! { <LessonPanel /><LessonEditor /><Gallery /><Splitters /> }.into_any()
         }),

@@ -2,7 +2,6 @@
 
 use leptos::prelude::*;
 
-use super::gallery::LearnButton;
 use super::widgets::{act, text};
 use crate::control::app::app;
 use crate::control::browser;
@@ -64,5 +63,5 @@ pub(crate) fn Places() -> impl IntoView {
             <button aria-current=text(move |_| place.is_shown().to_string()) on:click=choose>{place.name()}</button>
         }
     };
-    view! { {PanelTab::ALL.map(button).collect_view()}<LearnButton /> }
+    PanelTab::ALL.map(button).collect_view()
 }
