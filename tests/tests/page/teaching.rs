@@ -2,6 +2,9 @@
 
 use tests::{Page, drive, eventually};
 
+use crate::opening::recorder_is_there;
+use crate::time::{look, now_us};
+
 fn wait_for(page: &Page, selector: &str, text: &str) {
     let script = format!("return document.querySelector({selector:?})?.innerText.includes({text:?}) ?? false");
     eventually(30.0, text, || (page.eval(&script) == true).then_some(()));
@@ -14,7 +17,9 @@ fn a_written_lesson_survives_a_reload_and_its_link_is_answered_elsewhere() {
         crashed = page.leader_within(5.0);
         page.crash(crashed);
         page.other_leader_within(10.0, crashed);
-        page.eval("await ftqueue.trace()");
+        // This waits until the crash is recorded.
+        recorder_is_there(page);
+        look(page, now_us(page));
         page.click("#files summary");
         page.click("#files [data-do=add-step]");
         wait_for(page, ".editor", "Step at");

@@ -26,12 +26,8 @@ pub(crate) fn VerdictPills() -> impl IntoView {
                     }
                     .into_any()
                 }),
-                VerdictBadge::Well { text, title } => item(format!("{place} {text} {title}"), move || {
-                    badge("verdict ok", text, title).into_any()
-                }),
-                VerdictBadge::Open { text, title } => item(format!("{place} {text} {title}"), move || {
-                    badge("verdict", text, title).into_any()
-                }),
+                VerdictBadge::Well { .. } => item(format!("{place}+"), move || badge("verdict ok", place)),
+                VerdictBadge::Open { .. } => item(place.to_string(), move || badge("verdict", place)),
             })
             .collect()
     })
@@ -48,10 +44,22 @@ pub(crate) fn ViolationNotice() -> impl IntoView {
 }
 
 /// A badge that opens the list of guarantees. The part after `·` is hidden in narrow windows.
-fn badge(class: &'static str, text: String, title: String) -> impl IntoView {
-    let (first, more) = match text.split_once(" · ") {
-        Some((first, more)) => (first.to_owned(), format!(" · {more}")),
-        None => (text, String::new()),
+///
+/// Its element stays while its numbers change, so it keeps the focus.
+fn badge(class: &'static str, place: usize) -> impl IntoView {
+    let part = move |pick: fn([&str; 3]) -> &str| {
+        panel_text(move |panel| match pills(&panel.verdict).get(place) {
+            Some(VerdictBadge::Well { text, title } | VerdictBadge::Open { text, title }) => {
+                let (first, more) = text.split_at(text.find(" · ").unwrap_or(text.len()));
+                pick([first, more, title]).to_owned()
+            }
+            _ => String::new(),
+        })
     };
+    let (first, more, title) = (
+        part(|[first, ..]| first),
+        part(|[_, more, _]| more),
+        part(|[.., title]| title),
+    );
     view! { <button class=class data-word="verdict linearizable" title=title on:click=act(|| dialog::open(dialog::PROMISES))>{first}<span>{more}</span></button> }
 }
