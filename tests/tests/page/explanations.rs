@@ -38,8 +38,13 @@ fn words_and_marks_explain_themselves_on_hover_tap_and_focus() {
 
         point(page, "mouse", &["pointermove"], ".logs-view canvas", (120, 30));
         shows(page, POPOVER, "changes nothing");
-        point(page, "mouse", &["pointermove"], ".timeline-view canvas", (30, -55));
+        point(page, "mouse", &["pointermove"], ".timeline-view canvas", (1_000, -55));
         shows(page, POPOVER, "I am still here");
+        let covers_inspector = page.eval(
+            "const box = (selector) => document.querySelector(selector).getBoundingClientRect();
+             return box('#word-popover').right > box('.panel.side').left",
+        );
+        assert_eq!(covers_inspector, false);
         point(page, "touch", &["pointerdown", "pointerup"], ".cluster h2", (25, 16));
         shows(page, POPOVER, "Several computers");
         page.press(ESCAPE);

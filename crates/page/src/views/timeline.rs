@@ -105,7 +105,9 @@ pub(crate) fn Timeline() -> impl IntoView {
 fn explain_marks() {
     /// The free space above and below the pointer, in pixels.
     const CLEAR_PX: f64 = 14.0;
-    glossary::explain_picture(".timeline-view", |_, x, y| {
+    /// Half the width of an explanation, in pixels. Beside the timeline, it would cover the inspector's actions on the mark.
+    const HALF_WIDTH_PX: f64 = 165.0;
+    glossary::explain_picture(".timeline-view", |area, x, y| {
         let app = app();
         let panel = app.panel.borrow();
         Some(Spot {
@@ -115,7 +117,7 @@ fn explain_marks() {
                 .iter()
                 .flat_map(|tip| [tip.title.clone(), tip.when.clone()])
                 .collect(),
-            x,
+            x: x.min(area.right() - HALF_WIDTH_PX),
             clear: (y - CLEAR_PX, y + CLEAR_PX),
         })
     });
