@@ -9,8 +9,7 @@ use lessons::{Member, Moment, Past, Stage};
 use raft_core::{Duration, Instant, NodeId};
 use trace::{RunEvent, RunEventKind, UserAction};
 
-use crate::event_stream::{EventStream, Section};
-use crate::run::Run;
+use crate::run::{Run, events_since};
 use crate::task::Yielder;
 
 /// The longest time between two instants at which a waiting script looks at the run.
@@ -39,20 +38,6 @@ impl<'a> RecordedStage<'a> {
     /// Collects the events from an instant on, in small steps, and returns the stage at that instant.
     pub(crate) async fn new(lineage: Vec<(&'a Run, Instant)>, from: Instant, yielder: &Yielder) -> RecordedStage<'a> {
         let mut end = lineage.first().map_or(from, |(_, until)| *until);
-        let sections = lineage
-            .iter()
-            .rev()
-            .filter(|(_, until)| *until >= from)
-            .map(|&(run, until)| {
-                // A replay starts from the states after an instant.
-                let from = Instant(from.max(run.left()).0.saturating_sub(1));
-                Section {
-                    from,
-                    until,
-                    ends: until,
-                    of: run.tape_replay(from, until),
-                }
-            });
         let mut events: Vec<RunEvent> = lineage
             .iter()
             .filter_map(|(run, until)| violation(run, *until))
@@ -66,7 +51,9 @@ impl<'a> RecordedStage<'a> {
             Ok(())
         };
         // The only error is the limit, which has moved the end.
-        let _ = EventStream::of(sections.collect()).replay(yielder, collect).await;
+        let _ = events_since(lineage.iter().copied(), from)
+            .replay(yielder, collect)
+            .await;
         events.sort_by_key(|event| event.at);
         let mut stage = RecordedStage {
             lineage,

@@ -516,6 +516,24 @@ impl Run {
     }
 }
 
+/// Returns the events of a history from an instant on. `lineage` has its runs, latest first, each with its last instant.
+pub(crate) fn events_since<'a>(lineage: impl Iterator<Item = (&'a Run, Instant)>, from: Instant) -> EventStream {
+    let runs = lineage.filter(|(_, until)| *until >= from);
+    let sections = runs.map(|(run, until)| {
+        // A replay starts from the states after an instant.
+        let from = Instant(from.max(run.left()).0.saturating_sub(1));
+        Section {
+            from,
+            until,
+            ends: until,
+            of: run.tape_replay(from, until),
+        }
+    });
+    let mut sections: Vec<Section> = sections.collect();
+    sections.reverse();
+    EventStream::of(sections)
+}
+
 /// Selects the dropped events that later ones still depend on: calls that have not returned and faults that have not ended. Violated guarantees
 /// stay, too.
 fn lasting(gone: Vec<(Instant, ExternalEvent)>) -> Vec<(Instant, ExternalEvent)> {

@@ -175,7 +175,7 @@ fn stepper(chosen: Chosen) -> impl IntoView {
             .map(|line| if is_unused { line.advice } else { line.sentence })
             .unwrap_or_default()
     });
-    // The count grows while the cluster runs, so screen readers are told only the place.
+    // Screen readers announce only the number of this use, because the total keeps growing.
     let spoken = panel_text(move |panel| {
         let place = uses(panel).and_then(|line| line.place);
         place.map(|place| format!("Use number {place}")).unwrap_or_default()

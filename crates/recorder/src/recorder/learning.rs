@@ -147,7 +147,7 @@ impl Recorder {
         else {
             return;
         };
-        // A learner who has looked at the past continues the task.
+        // A return to the same step keeps the reached goals.
         if open.bookmark.step == step && open.has_live_task() && open.judge.is_some() {
             return self.show_live();
         }

@@ -7,8 +7,8 @@ use trace::protocol::LIVE;
 use trace::tape::DiskState;
 
 use super::Recorder;
-use crate::event_stream::{EventStream, Section};
-use crate::run::Run;
+use crate::event_stream::EventStream;
+use crate::run::{Run, events_since};
 
 impl Recorder {
     pub(super) fn live(&self) -> &Run {
@@ -55,22 +55,7 @@ impl Recorder {
 
     /// Returns the events of the shown history between two instants. The nodes that run already appear as started just before `from`.
     pub(super) fn shown_events(&self, from: Instant, until: Instant) -> EventStream {
-        let runs = self
-            .lineage(self.run_shown(), until)
-            .filter(|(_, until)| *until >= from);
-        let sections = runs.map(|(run, until)| {
-            // A replay starts from the states after an instant.
-            let from = Instant(from.max(run.left()).0.saturating_sub(1));
-            Section {
-                from,
-                until,
-                ends: until,
-                of: run.tape_replay(from, until),
-            }
-        });
-        let mut sections: Vec<Section> = sections.collect();
-        sections.reverse();
-        EventStream::of(sections)
+        events_since(self.lineage(self.run_shown(), until), from)
     }
 
     /// Returns the last instant of the live run's history that also leads to an instant of `run`. A rollback to that instant undoes

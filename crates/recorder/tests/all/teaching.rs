@@ -96,7 +96,7 @@ fn runs(page: &Page) -> usize {
     page.panel_text().matches("RunSummary").count()
 }
 
-/// Crashes the leader in a branch, and asks before that who leads next. Returns the draft and the old leader.
+/// Crashes the leader in a branch, and drafts a question about the next leader. Returns the draft and the old leader.
 fn failover(page: &mut Page) -> (Draft, u8) {
     let (first, found) = step_at(page, 800_000);
     let old = found.nodes[0].1.parse().unwrap();

@@ -3,13 +3,11 @@
 use leptos::prelude::*;
 use trace::protocol::{Draft, LearnRequest, LinkUse, TeachReport, TeachRequest, ToRecorder};
 
+use super::recording::LONG_LINK;
 use super::{App, app};
 use crate::control::browser;
 use crate::control::learning::{self, learning};
 use crate::control::teaching::editor;
-
-/// Some programs cut off longer links.
-const LONG_LINK: usize = 8_000;
 
 impl App {
     /// Sends a request of the editor to the recorder, or says why there is none.

@@ -292,7 +292,7 @@ pub(crate) fn copy_link(link: String) {
 /// How long the page says that a link was copied, in wall milliseconds.
 const COPIED_MS: i32 = 20_000;
 /// Some programs cut off longer links.
-const LONG_LINK: usize = 8_000;
+pub(super) const LONG_LINK: usize = 8_000;
 /// The text before a run in an address.
 const LINK: &str = "run=";
 
