@@ -206,6 +206,7 @@ fn frames() -> Vec<Vec<u8>> {
             };
             Node::boot(
                 NodeConfig {
+                    options: raft_core::Options::BASIC,
                     raft,
                     boot: 1,
                     epoch: Epoch(0),

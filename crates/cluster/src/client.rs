@@ -147,7 +147,6 @@ impl Client {
     /// nonces of the sessions and the first request id are derived from it. After a rollback, the cluster therefore never mistakes a new
     /// client for an old one.
     pub fn new(number: u16, seed: u64, members: Vec<NodeId>) -> Client {
-        let first = mixed(seed) % (1 << REQUEST_NUMBER_BITS);
         Client {
             seed,
             key: None,
@@ -158,7 +157,7 @@ impl Client {
             leader_term: Term(0),
             session: None,
             last_asked: None,
-            next_request: RequestId(u64::from(number) << REQUEST_NUMBER_BITS | first),
+            next_request: first_id(number, seed),
             work: None,
             requests: Vec::new(),
             result: None,
@@ -247,8 +246,18 @@ impl Client {
             }
             Reply::Busy => self.back_off(now),
             // No node sends these. The request times out.
-            Reply::SessionOpened(_) | Reply::Answered(_) | Reply::SessionExpired | Reply::OutOfSequence { .. } => {}
+            Reply::SessionOpened(_)
+            | Reply::Answered(_)
+            | Reply::SessionExpired
+            | Reply::OutOfSequence { .. }
+            | Reply::Admin(_) => {}
         }
+    }
+
+    /// Replaces the nodes that the client asks, in ascending order. Call [`Client::node_up`] for each new one that runs.
+    pub fn set_members(&mut self, members: Vec<NodeId>) {
+        self.leader = self.leader.filter(|leader| members.contains(leader));
+        self.members = members;
     }
 
     /// Handles the crash of a node: the client sends an open request of this node to another.
@@ -527,8 +536,13 @@ pub fn number_of(request: RequestId) -> u16 {
     (request.0 >> REQUEST_NUMBER_BITS) as u16
 }
 
+/// Returns the first request id of a client.
+pub(crate) fn first_id(number: u16, seed: u64) -> RequestId {
+    RequestId(u64::from(number) << REQUEST_NUMBER_BITS | (mixed(seed) % (1 << REQUEST_NUMBER_BITS)))
+}
+
 /// Returns the next request id of the same client.
-fn id_after(request: RequestId) -> RequestId {
+pub(crate) fn id_after(request: RequestId) -> RequestId {
     let numbers = (1 << REQUEST_NUMBER_BITS) - 1;
     RequestId(request.0 & !numbers | request.0.wrapping_add(1) & numbers)
 }
@@ -541,7 +555,7 @@ fn mixed(word: u64) -> u64 {
     word ^ (word >> 31)
 }
 
-fn doubled(span: Duration, max: Duration) -> Duration {
+pub(crate) fn doubled(span: Duration, max: Duration) -> Duration {
     Duration(span.0.saturating_mul(2)).min(max)
 }
 

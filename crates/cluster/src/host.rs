@@ -7,7 +7,7 @@ mod status;
 
 use ftqueue::{Answer, QueueError, Read, Sequence, SessionId, Write};
 use netem::LinkSettings;
-use raft_core::{HardState, Instant, LogIndex, NodeId, Rules, Term, Timing};
+use raft_core::{Change, HardState, Instant, LogIndex, NodeId, Options, Refusal, Rules, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
@@ -20,7 +20,7 @@ pub use status::*;
 pub const PROTOCOL_VERSION: u8 = 3;
 
 /// The largest number of nodes in one browser or in a simulation. Clusters of processes can have more, and the page shows them too.
-pub const WORKERS_MAX: usize = 9;
+pub const WORKERS_MAX: usize = 15;
 
 /// A message from the page to a node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -78,6 +78,8 @@ pub enum ToNode {
     PageDetached,
     /// Follow these rules of Raft from now on. Processes ignore this: they keep real data.
     SetRules(Rules),
+    /// Use these features and priorities from now on. Processes ignore this: they have their `cluster.toml`.
+    SetOptions(Box<Options>),
 }
 
 /// A message from a node to the page.
@@ -157,7 +159,7 @@ pub const REPORT_INTERVAL_MS: u32 = 16;
 pub struct Boot {
     /// The id of the node.
     pub id: NodeId,
-    /// All members, in rising order.
+    /// The founders of the cluster, in rising order. A node that joins later is not among them.
     pub members: Vec<NodeId>,
     /// The durations of the timers.
     pub timing: Timing,
@@ -183,6 +185,8 @@ pub struct Boot {
     pub links: Vec<(NodeId, LinkSettings)>,
     /// The state to continue from. `None`: the node boots from its directory.
     pub resume: Option<Resume>,
+    /// The extensions of Raft that the node uses, and the priorities.
+    pub options: Options,
 }
 
 /// A past state from which a node continues, instead of the contents of its directory.
@@ -284,6 +288,17 @@ pub enum Request {
         /// The time since the previous request of this kind. A client sends 0, and the leader's host fills it in.
         elapsed_ms: u32,
     },
+    /// Change the members or the leader.
+    Admin(Box<AdminRequest>),
+}
+
+/// A request about the cluster itself. [`crate::admin::Admin`] sends it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum AdminRequest {
+    /// Change the members. The reply comes when the plan is committed. The change has ended when a committed configuration has the goals.
+    ChangeMembers(Change),
+    /// Make this node leader, or with `None` any other. The reply comes when it leads.
+    TransferLeadership(Option<NodeId>),
 }
 
 /// A reply from a node to a client.
@@ -314,6 +329,8 @@ pub enum Reply {
     Busy,
     /// The key of the session belongs to another write. The node did nothing.
     KeyReused,
+    /// The final result of an [`AdminRequest`].
+    Admin(Result<(), Refusal>),
 }
 
 /// What happened in a node since its last report.

@@ -9,12 +9,13 @@
 //! | a node: inputs, outputs, state | [`node`], [`host`] |
 //! | a node in real time | [`pump`], [`pending_flush`], [`clock`], [`batch`] |
 //! | the disk of a node | [`storage`], [`disk`], [`wal`] |
-//! | clients | [`client`], [`command_line`] |
+//! | clients | [`client`], [`admin`], [`command_line`] |
 //! | bytes from outside | [`codec`], [`metered`] |
 //! | recording and rollback | [`record`], [`epoch_record`] |
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
+pub mod admin;
 pub mod batch;
 pub mod client;
 pub mod clock;

@@ -16,29 +16,30 @@ pub(crate) struct Links {
 const SEED_STRIDE: u64 = 0x9E37_79B9_7F4A_7C15;
 
 impl Links {
-    /// Creates a link from `id` to every other member. A link without settings is perfect.
+    /// Creates a link from `id` to every other founder. A link without settings is perfect.
     pub(crate) fn new(id: NodeId, members: &[NodeId], settings: &[(NodeId, LinkSettings)], seed: u64) -> Links {
         let peers = members.iter().copied().filter(|member| *member != id);
-        let link = |peer: NodeId| {
-            let settings = settings
-                .iter()
-                .rfind(|(to, _)| *to == peer)
-                .map_or(LinkSettings::PERFECT, |(_, settings)| *settings);
-            Link::new(
-                settings,
-                seed.wrapping_add(SEED_STRIDE.wrapping_mul(u64::from(peer.0) + 1)),
-            )
-        };
-        Links {
-            links: peers.map(|peer| (peer, link(peer))).collect(),
+        let mut links = Links { links: BTreeMap::new() };
+        for peer in peers {
+            let listed = settings.iter().rfind(|(to, _)| *to == peer);
+            links.to(
+                peer,
+                listed.map_or(LinkSettings::PERFECT, |(_, settings)| *settings),
+                seed,
+            );
         }
+        links
+    }
+
+    /// Returns the link to a peer. If there is none yet, creates it with these settings.
+    fn to(&mut self, peer: NodeId, settings: LinkSettings, seed: u64) -> &mut Link {
+        let seed = seed.wrapping_add(SEED_STRIDE.wrapping_mul(u64::from(peer.0) + 1));
+        self.links.entry(peer).or_insert_with(|| Link::new(settings, seed))
     }
 
     /// Changes the settings of the link to a peer.
-    pub(crate) fn set(&mut self, peer: NodeId, settings: LinkSettings) {
-        if let Some(link) = self.links.get_mut(&peer) {
-            link.set(settings);
-        }
+    pub(crate) fn set(&mut self, peer: NodeId, settings: LinkSettings, seed: u64) {
+        self.to(peer, settings, seed).set(settings);
     }
 
     /// Returns the peers with the settings of their links.
@@ -46,8 +47,8 @@ impl Links {
         self.links.iter().map(|(peer, link)| (*peer, link.settings()))
     }
 
-    /// Decides whether and when a message that is sent now arrives. There is no link to a node that is not a member.
-    pub(crate) fn send(&mut self, to: NodeId, now: Instant) -> Fate {
-        self.links.get_mut(&to).map_or(Fate::Cut, |link| link.send(now.0))
+    /// Decides whether and when a message that is sent now arrives.
+    pub(crate) fn send(&mut self, to: NodeId, now: Instant, seed: u64) -> Fate {
+        self.to(to, LinkSettings::PERFECT, seed).send(now.0)
     }
 }

@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 use ftqueue::{Command, FtQueue, Output};
 use netem::LinkSettings;
 use raft_core::{
-    Config, Duration, HardState, Input, Instant, LogIndex, NodeId, PersistId, Raft, Revision, Rules, View,
+    Config, Duration, HardState, Input, Instant, LogIndex, NodeId, Options, PersistId, Raft, Revision, Rules, View,
 };
 use serde::{Deserialize, Serialize};
 
@@ -108,7 +108,8 @@ impl Node {
             raft: config,
             boot,
             epoch,
-            links,
+            links: link_settings,
+            options,
         } = config;
         let (id, members) = (config.id, config.members.clone());
         let identity = Identity::new(id, &members, epoch);
@@ -150,10 +151,10 @@ impl Node {
             snapshot: found.snapshot,
             log: found.log,
         };
-        let links = Links::new(id, &members, &links, config.seed);
+        let links = Links::new(id, &members, &link_settings, config.seed);
         let mut core_outbox = CoreOutbox::default();
-        let raft =
-            Raft::boot(config, recovered, Replica::new(&rules), now, &mut core_outbox).map_err(BootError::Core)?;
+        let raft = Raft::boot_with(config, options, recovered, Replica::new(&rules), now, &mut core_outbox)
+            .map_err(BootError::Core)?;
         let mut node = Node {
             id,
             members,
@@ -177,6 +178,11 @@ impl Node {
             step_log: StepLog::default(),
             report_builder: ReportBuilder::after_boot(recovery.last_index),
         };
+        for (peer, settings) in link_settings {
+            if !node.members.contains(&peer) {
+                node.set_link(peer, settings);
+            }
+        }
         if open_disk.keep > 0 {
             // A boot that crashed may have written this data only to a cache of the operating system.
             node.request_sync(None, out);
@@ -213,7 +219,7 @@ impl Node {
             NodeInput::Tick if self.paused => {}
             NodeInput::Tick => self.tick(out),
             NodeInput::Arrive { from, bytes } => self.receive_frame(from, &bytes, out),
-            NodeInput::SetLink { peer, settings } => self.links.set(peer, settings),
+            NodeInput::SetLink { peer, settings } => self.set_link(peer, settings),
             NodeInput::SetInbound { peer, cut } => self.inbound.set_cut(peer, cut),
             NodeInput::AlterMessage { message, surgery } => self.alter_message(message, surgery),
             NodeInput::FireTimer if self.paused => {}
@@ -223,6 +229,10 @@ impl Node {
                 self.raft.set_rules(rules);
                 self.splits_hard_state = !rules.hard_state_in_one_record;
                 self.accepts_any_epoch = !rules.refuse_other_epoch;
+            }
+            NodeInput::SetOptions(options) => {
+                self.raft.set_options(*options);
+                self.report_builder.mark_changed();
             }
             NodeInput::SetPaused(paused) => self.set_paused(paused, out),
             NodeInput::Synced { write, wall_us } if self.paused => {
@@ -365,7 +375,7 @@ impl Node {
         self.report_builder = ReportBuilder::default();
     }
 
-    /// Returns the members of the cluster, in rising order.
+    /// Returns the founders of the cluster, in rising order. [`Node::view`] has the present members.
     pub fn members(&self) -> &[NodeId] {
         &self.members
     }
@@ -382,7 +392,7 @@ impl Node {
     /// [`NodeInput::Synced`] as usual.
     pub fn move_to_new_disk(&mut self) -> Vec<u8> {
         let view = self.raft.view();
-        let (hard_state, last_index) = (hard_state_of(&view), view.last_index());
+        let (hard_state, last_index) = (self.raft.recorded_hard_state(), view.last_index());
         self.write_new_file(hard_state, last_index, hard_state).0
     }
 
@@ -391,10 +401,7 @@ impl Node {
     pub fn copy_disk(&mut self) -> (Vec<u8>, usize) {
         let view = self.raft.view();
         let (hard_state, durable_index) = (view.durable_hard_state, view.durable_index);
-        let mut latest = hard_state_of(&view);
-        // The copy must not remember a vote that the node never stores.
-        latest.voted_for = latest.voted_for.filter(|_| self.rules().persist_vote);
-        self.write_new_file(hard_state, durable_index, latest)
+        self.write_new_file(hard_state, durable_index, self.raft.recorded_hard_state())
     }
 
     /// Returns the node as it would start after a crash at this moment: only with the data that it knows to be flushed.
@@ -457,6 +464,11 @@ impl Node {
         self.raft.config().rules
     }
 
+    /// Returns the features and priorities that the node uses.
+    pub fn options(&self) -> &Options {
+        self.raft.options()
+    }
+
     /// Reports whether the node is paused.
     pub fn is_paused(&self) -> bool {
         self.paused
@@ -497,6 +509,7 @@ impl Node {
             boot,
             epoch: self.epoch(),
             links: self.links.settings().collect(),
+            options: self.options().clone(),
         }
     }
 
@@ -523,13 +536,6 @@ impl Node {
     /// Returns the messages in flight to this node: received by the host, and not yet due.
     pub fn arriving(&self) -> impl Iterator<Item = Arriving> {
         self.inbound.waiting()
-    }
-}
-
-fn hard_state_of(view: &View<'_, Replica>) -> HardState {
-    HardState {
-        term: view.term,
-        voted_for: view.voted_for,
     }
 }
 

@@ -269,6 +269,7 @@ impl<P: Platform> Pump<P> {
                 ToNode::FireTimer => NodeInput::FireTimer,
                 ToNode::SetTiming(timing) => NodeInput::SetTiming(timing),
                 ToNode::SetRules(rules) => NodeInput::SetRules(rules),
+                ToNode::SetOptions(options) => NodeInput::SetOptions(options),
                 ToNode::SetPaused(paused) => NodeInput::SetPaused(paused),
                 ToNode::Request { request, body } => NodeInput::Request { request, body },
             },

@@ -61,7 +61,7 @@ pub enum Origin {
     /// The node booted from its disk.
     Disk {
         /// Its configuration.
-        config: NodeConfig,
+        config: Box<NodeConfig>,
         /// The contents of its disk: both log files.
         files: [Vec<u8>; 2],
         /// Whether the data of earlier boots still exists.

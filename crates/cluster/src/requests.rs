@@ -39,9 +39,11 @@ impl Requests {
         let reply = match (outcome, body) {
             (Outcome::Applied { output, .. }, _) => output.into(),
             (Outcome::ReadReady { .. }, Request::Read(read)) => Reply::Answered(queues.read(&read)),
+            (Outcome::Done, _) | (Outcome::ReadReady { .. }, Request::Admin(_)) => Reply::Admin(Ok(())),
+            (Outcome::Refused(refusal), _) => Reply::Admin(Err(refusal)),
             (Outcome::NotLeader { leader }, _) => Reply::NotLeader { leader },
             (Outcome::Lost { leader }, _) => Reply::Lost { leader },
-            // Only `Busy` occurs: the core reports `ReadReady` for reads only, and `Accepted` has returned above.
+            // Only `Busy` occurs: the core reports `ReadReady` for no write, and `Accepted` has returned above.
             (Outcome::Busy | Outcome::ReadReady { .. } | Outcome::Accepted { .. }, _) => Reply::Busy,
         };
         Some((request, reply))
@@ -49,7 +51,7 @@ impl Requests {
 }
 
 impl Request {
-    /// Returns the command for the log. A read has none.
+    /// Returns the command for the log. A read and an admin request have none.
     pub fn command(self) -> Option<Command> {
         match self {
             Request::OpenSession { nonce } => Some(Command::OpenSession { nonce }),
@@ -65,7 +67,7 @@ impl Request {
             Request::OpenKeyedSession { nonce, key, elapsed_ms } => {
                 Some(Command::OpenKeyedSession { nonce, key, elapsed_ms })
             }
-            Request::Read(_) => None,
+            Request::Read(_) | Request::Admin(_) => None,
         }
     }
 
@@ -81,7 +83,7 @@ impl Request {
     /// Returns the operation that a person called. A client opens sessions by itself, so they have none.
     pub fn operation(&self) -> Option<Operation> {
         match self {
-            Request::OpenSession { .. } | Request::OpenKeyedSession { .. } => None,
+            Request::OpenSession { .. } | Request::OpenKeyedSession { .. } | Request::Admin(_) => None,
             Request::Write { write, .. } => Some(Operation::Write(write.clone())),
             Request::Read(read) => Some(Operation::Read(*read)),
         }

@@ -1,7 +1,7 @@
 //! Converts the state of a node to the forms that the page shows and saves.
 
 use ftqueue::{Command, FtQueue, QueueView};
-use raft_core::{Entry, Instant, LogIndex, Payload, View};
+use raft_core::{Entry, HardState, Instant, LogIndex, NodeId, Payload, View};
 
 use crate::host::{
     DescribedEntry, Description, DurableState, ITEMS_SHOWN_MAX, LogPatch, QUEUES_SHOWN_MAX, QueueSummary,
@@ -19,7 +19,10 @@ pub(crate) fn status(view: &View<'_, Replica>, paused: bool, disk_bytes: u64, ba
         snapshot_index: view.snapshot_index(),
         last_index: view.last_index(),
         durable_index: view.durable_index,
-        durable_hard_state: view.durable_hard_state,
+        durable_hard_state: HardState {
+            voted_for: durable_vote(view),
+            ..view.durable_hard_state
+        },
         commit_index: view.commit_index,
         last_applied: view.last_applied,
         deadline: view.deadline,
@@ -30,6 +33,11 @@ pub(crate) fn status(view: &View<'_, Replica>, paused: bool, disk_bytes: u64, ba
         sessions: sessions(view),
         disk_bytes,
         bad_frames,
+        configuration: view.configuration.clone(),
+        configuration_index: view.configuration_index,
+        is_rejoining: view.is_rejoining,
+        stretch_tenths: view.stretch_tenths,
+        transfer_to: view.transfer_to,
     }
 }
 
@@ -62,6 +70,9 @@ pub(crate) fn describe(view: &View<'_, Replica>, now: Instant, disk_bytes: u64) 
     Description {
         node: view.id,
         at_us: now,
+        configuration: view.configuration.clone(),
+        configuration_index: view.configuration_index,
+        is_rejoining: view.is_rejoining,
         role: view.role,
         term: view.term,
         voted_for: view.voted_for,
@@ -70,7 +81,7 @@ pub(crate) fn describe(view: &View<'_, Replica>, now: Instant, disk_bytes: u64) 
         last_applied: view.last_applied,
         durable: DurableState {
             term: view.durable_hard_state.term,
-            voted_for: view.durable_hard_state.voted_for,
+            voted_for: durable_vote(view),
             last_index: view.durable_index,
             disk_bytes,
         },
@@ -89,6 +100,11 @@ pub(crate) fn describe(view: &View<'_, Replica>, now: Instant, disk_bytes: u64) 
     }
 }
 
+/// Returns the vote on the disk. The mark of a node that rejoins is no vote.
+fn durable_vote(view: &View<'_, Replica>) -> Option<NodeId> {
+    view.durable_hard_state.voted_for.filter(|vote| *vote != NodeId::NOBODY)
+}
+
 fn sessions(view: &View<'_, Replica>) -> u32 {
     u32::try_from(view.machine.queues().session_count()).unwrap_or(u32::MAX)
 }
@@ -105,6 +121,7 @@ fn queue_summary(queue: QueueView<'_>, items_max: usize) -> QueueSummary {
 fn describe_entry(index: LogIndex, entry: &Entry<Command>, commit_index: LogIndex) -> DescribedEntry {
     let (command, session, sequence) = match &entry.payload {
         Payload::NoOp => ("no-op".to_owned(), None, None),
+        Payload::Configuration(configuration) => (configuration.to_string(), None, None),
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. }) => {
             ("open_session".to_owned(), None, None)
         }

@@ -6,7 +6,7 @@ use ftqueue::Command;
 use netem::Fate;
 use raft_core::{AppendOutcome, InstallOutcome, Instant, LogIndex, Message, NodeId};
 
-use crate::host::{DropReason, Fact, MessageAction, MessageId, MessageSummary, Reply, RequestId};
+use crate::host::{AdminRequest, DropReason, Fact, MessageAction, MessageId, MessageSummary, Reply, RequestId};
 
 /// One line of a node's activity log.
 #[derive(Clone, Copy, Debug)]
@@ -28,7 +28,22 @@ impl fmt::Display for ActivityLine<'_> {
 impl From<&Message<Command>> for MessageSummary {
     fn from(message: &Message<Command>) -> MessageSummary {
         match message {
-            Message::RequestVote(request) => MessageSummary::RequestVote {
+            Message::PreVote(request) => MessageSummary::PreVote {
+                term: request.term,
+                last_log_index: request.last_log_index,
+                last_log_term: request.last_log_term,
+            },
+            Message::PreVoteReply(reply) => MessageSummary::PreVoteAnswer {
+                term: reply.term,
+                granted: reply.granted,
+            },
+            Message::TimeoutNow { term } => MessageSummary::TimeoutNow { term: *term },
+            Message::Rejoin(request) => MessageSummary::Rejoin { term: request.term },
+            Message::RejoinReply(reply) => MessageSummary::RejoinAnswer {
+                term: reply.term,
+                admitted_at: reply.admitted_at,
+            },
+            Message::RequestVote(request) | Message::RequestVoteNow(request) => MessageSummary::RequestVote {
                 term: request.term,
                 last_log_index: request.last_log_index,
                 last_log_term: request.last_log_term,
@@ -101,6 +116,23 @@ impl fmt::Display for MessageSummary {
             }
             MessageSummary::Vote { term, granted: true } => write!(f, "vote granted for {term}"),
             MessageSummary::Vote { term, granted: false } => write!(f, "vote refused in {term}"),
+            MessageSummary::PreVote {
+                term,
+                last_log_index,
+                last_log_term,
+            } => write!(
+                f,
+                "PreVote in {term}, log up to index {last_log_index} of {last_log_term}"
+            ),
+            MessageSummary::PreVoteAnswer { term, granted: true } => write!(f, "pre-vote granted in {term}"),
+            MessageSummary::PreVoteAnswer { term, granted: false } => write!(f, "pre-vote refused in {term}"),
+            MessageSummary::TimeoutNow { term } => write!(f, "TimeoutNow of {term}: start an election"),
+            MessageSummary::Rejoin { term } => write!(f, "Rejoin in {term}: the sender may have lost its disk"),
+            MessageSummary::RejoinAnswer {
+                term,
+                admitted_at: Some(index),
+            } => write!(f, "answer to Rejoin in {term}: catch up to index {index}"),
+            MessageSummary::RejoinAnswer { term, .. } => write!(f, "answer to Rejoin in {term}: the sender's state"),
             MessageSummary::Heartbeat {
                 term,
                 prev_log_index,
@@ -231,6 +263,7 @@ impl fmt::Display for Fact {
                 request,
                 operation: None,
             } => write!(f, "Received {request}: open a session"),
+            Fact::AdminRequested { request, body } => write!(f, "Received {request}: {body}"),
             Fact::Replied { request, reply } => write!(f, "Answered {request}: {reply}"),
             Fact::Altered { message, surgery } => write!(f, "A person {} {message}", past_tense(*surgery)),
             Fact::Synced { bytes, wall_us: 0 } => write!(f, "Flushed {bytes} bytes to disk"),
@@ -296,6 +329,18 @@ impl fmt::Display for Reply {
             Reply::Lost { leader: None } => write!(f, "no longer the leader; no leader is known"),
             Reply::KeyReused => write!(f, "the key belongs to another write"),
             Reply::Busy => write!(f, "too many requests are in progress"),
+            Reply::Admin(Ok(())) => write!(f, "done"),
+            Reply::Admin(Err(refusal)) => write!(f, "{refusal}"),
+        }
+    }
+}
+
+impl fmt::Display for AdminRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            AdminRequest::ChangeMembers(change) => change.fmt(f),
+            AdminRequest::TransferLeadership(Some(node)) => write!(f, "make {node} the leader"),
+            AdminRequest::TransferLeadership(None) => f.write_str("transfer the leadership"),
         }
     }
 }

@@ -322,6 +322,7 @@ fn split_for_record(append: &[Entry<Command>]) -> (&[Entry<Command>], &[Entry<Co
     let fit = append.iter().take(RECORD_ENTRIES_MAX).take_while(|entry| {
         bytes += match &entry.payload {
             Payload::Command(command) => Replica::wire_bytes(command) + ENTRY_BYTES_MAX,
+            Payload::Configuration(configuration) => configuration.wire_bytes() + 2 * ENTRY_BYTES_MAX,
             Payload::NoOp => ENTRY_BYTES_MAX,
         };
         bytes <= RECORD_ENTRY_BYTES_MAX

@@ -262,6 +262,7 @@ fn text_of(state: &StoredState, entries: usize) -> String {
     }
     for (index, entry) in state.entries().skip(skipped) {
         let what = match &entry.payload {
+            Payload::Configuration(configuration) => format!("members: {configuration}"),
             Payload::NoOp => "no-op: a leader starts its term".to_owned(),
             Payload::Command(command) => command.to_string(),
         };

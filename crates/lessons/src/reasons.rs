@@ -28,6 +28,8 @@ pub(crate) fn why_not(moment: &Moment, member: &Member, right: &[NodeId]) -> Vec
         VoteRefusal::LogBehind { .. } => format!("{voter} refused, because its own log is more up to date."),
         VoteRefusal::AlreadyVoted { voted_for } => format!("{voter} refused, because it had voted for {voted_for}."),
         VoteRefusal::StaleTerm { .. } => format!("{voter} refused, because it was in a later term."),
+        VoteRefusal::HearsLeader { .. } => format!("{voter} refused, because the leader was alive."),
+        VoteRefusal::Rejoining => format!("{voter} refused, because it had lost its disk."),
         VoteRefusal::Leading => format!("{voter} refused, because it was the leader already."),
     });
     [format!("{id} would have needed {needed} votes and got {votes}.")]

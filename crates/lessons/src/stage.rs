@@ -72,6 +72,7 @@ impl Setup {
             };
             let peers = self.members().into_iter().filter(|peer| *peer != id);
             let config = NodeConfig {
+                options: raft_core::Options::BASIC,
                 raft,
                 boot: 0,
                 epoch: Epoch::default(),

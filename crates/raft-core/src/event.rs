@@ -1,8 +1,14 @@
 //! The events of a step, each with its reason. Everything that a page or a log file explains about Raft comes from them.
 
+mod leadership;
+mod membership;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{Duration, LogIndex, NodeId, ReadRound, Term};
+
+pub use leadership::*;
+pub use membership::*;
 
 /// A decision of the core, with its reason.
 ///
@@ -222,6 +228,15 @@ pub enum Event {
         /// The reason.
         reason: IgnoreReason,
     },
+    /// The node asks whether it could win an election.
+    BecamePreCandidate {
+        /// The node's term, which stays as it is.
+        term: Term,
+    },
+    /// A pre-vote, a stretched timeout, or a step of a transfer.
+    Leadership(LeadershipEvent),
+    /// A step of a change of the members, or of a node that rejoins.
+    Membership(MembershipEvent),
 }
 
 /// The reason why a node became a follower.
@@ -236,6 +251,17 @@ pub enum FollowReason {
     },
     /// The node received the first message from the leader of its term.
     LeaderAppeared,
+    /// The node was leader, and no majority answered it.
+    NoMajority {
+        /// For how long.
+        silence: Duration,
+    },
+    /// The node was leader, and committed a configuration in which it is not a voter.
+    Removed,
+    /// The node was pre-candidate, and voted for another node.
+    Voted,
+    /// The node has lost its disk, and moved past all terms in which it may have voted.
+    SkippedTerm,
 }
 
 /// The reason why a node refused its vote.
@@ -264,6 +290,13 @@ pub enum VoteRefusal {
         /// The index of the candidate's last entry.
         their_last_index: LogIndex,
     },
+    /// The node is the leader, or has heard it within the shortest election timeout.
+    HearsLeader {
+        /// The leader.
+        leader: NodeId,
+    },
+    /// The node may have lost its disk, and has not caught up.
+    Rejoining,
 }
 
 /// The reason why a follower refused an append.
@@ -372,4 +405,6 @@ pub enum Malformed {
     Term,
     /// [`crate::Timing::check`] refuses the timing.
     Timing,
+    /// The members of a configuration are not in ascending order, or exceed a limit.
+    Configuration,
 }

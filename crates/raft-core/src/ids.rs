@@ -25,6 +25,11 @@ pub struct Instant(pub u64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Duration(pub u64);
 
+impl NodeId {
+    /// The vote on the disk of a node that has lost its data and may not vote yet.
+    pub const NOBODY: NodeId = NodeId(0);
+}
+
 impl Term {
     /// Returns the next term. The highest term stays the same.
     pub fn next(self) -> Term {

@@ -1,10 +1,8 @@
 //! The interface between the core and its host: the inputs of a step, and the outbox with everything that the host must do.
 
-use std::fmt;
-
 use serde::{Deserialize, Serialize};
 
-use crate::{Entry, Event, LogIndex, Message, NodeId, Term, Timing};
+use crate::{Change, Entry, Event, LogIndex, Message, NodeId, Refusal, Snapshot, Term, Timing};
 
 /// An input of a node, for [`crate::Raft::step`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,6 +35,21 @@ pub enum Input<C> {
     /// The running timer ends now, because a person wants to see the effect. Timers decide when a node acts, never what is true, so
     /// this cannot break a guarantee.
     Expire,
+    /// A client wants to change the members. [`Outcome::Done`] says that the plan is committed; from then on, any leader carries it out.
+    /// [`Outcome::ReadReady`] says that the members already had these goals.
+    ChangeMembers {
+        /// The host's number for the request.
+        ticket: Ticket,
+        /// The change.
+        change: Box<Change>,
+    },
+    /// A client wants another leader. [`Outcome::Done`] says that the successor leads, [`Outcome::ReadReady`] that `to` already led.
+    TransferLeadership {
+        /// The host's number for the request.
+        ticket: Ticket,
+        /// The successor; `None` lets the leader choose.
+        to: Option<NodeId>,
+    },
 }
 
 /// The host's number for a request. The core returns it with each outcome, and never sends it to another node.
@@ -73,25 +86,6 @@ pub struct PersistId {
     pub last_index: LogIndex,
     /// The term of that entry.
     pub last_term: Term,
-}
-
-/// The state of a machine after an entry. It replaces the log up to this entry (§7).
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Snapshot {
-    /// The index of the last entry that it replaces.
-    pub last_included_index: LogIndex,
-    /// The term of that entry.
-    pub last_included_term: Term,
-    /// The state, as [`crate::Machine::snapshot`] returned it.
-    pub data: Vec<u8>,
-}
-
-impl fmt::Debug for Snapshot {
-    /// Shows the number of bytes instead of the bytes, which nobody can read.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (index, term) = (self.last_included_index, self.last_included_term);
-        write!(f, "Snapshot up to {index} of {term}, {} bytes", self.data.len())
-    }
 }
 
 /// One atomic write: the host makes all of it durable, or none of it. Its parts take effect in the order of the fields.
@@ -152,8 +146,13 @@ pub enum Outcome<O> {
         /// The new leader, if this node knows it.
         leader: Option<NodeId>,
     },
-    /// The node has too many requests in progress, and did nothing. The client should try again later.
+    /// The node has too many requests in progress, or a change that this one must wait for, and did nothing.
+    /// The client should try again later.
     Busy,
+    /// The plan of a change of the members is committed, or the leadership is transferred.
+    Done,
+    /// The members stay as they are, or the leadership was not transferred.
+    Refused(Refusal),
 }
 
 impl<C, O> Default for Outbox<C, O> {

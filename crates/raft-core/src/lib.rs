@@ -41,6 +41,20 @@
 //! host reports the write as durable. A leader sends entries before they are durable on its own disk, but does not count its
 //! own copy until then.
 //!
+//! # Extensions
+//!
+//! [`Raft::boot_with`] takes [`Options`] beside the [`Config`]. By default, they switch on all [`Features`]. [`Raft::boot`] uses none of
+//! them. Most come from Ongaro's dissertation, *Consensus: Bridging Theory and Practice*.
+//!
+//! **Leaders that stay (9.6, 6.2, 4.2.3).** Before a node starts a term, it asks whether a majority would vote for it. Nodes that hear a
+//! leader refuse. So a node that was cut off deposes nobody. In return, a leader that hears no majority steps down. Election timeouts grow
+//! with the delays that a node measures.
+//!
+//! **Transfer (3.10).** [`Input::TransferLeadership`] makes another node leader without a timeout.
+//!
+//! **Members that change (chapter 4).** [`Input::ChangeMembers`] adds and removes any nodes at once; see [`Configuration`]. Boot a new
+//! node with an empty disk and the same founders as the others.
+//!
 //! # How to drive it
 //!
 //! 1. [`Raft::boot`] creates a node from the contents of its disk.
@@ -122,44 +136,44 @@
 //!
 //! # Caveats
 //!
-//! - The set of members is fixed.
-//! - There is no pre-vote. A node that receives nothing from a leader becomes candidate in a higher term, and the leader
-//!   steps down when it sees this term. A node that comes back from isolation does this until it receives a message from
-//!   the leader of its term. A *deaf* follower, which can send but not receive, does it at every election timeout, as long
-//!   as it is deaf. Leaders then change all the time, and the cluster commits only between elections. A follower that
-//!   receives messages from all nodes except the leader has the same effect.
-//! - There is no check-quorum. A leader that receives nothing from a majority still considers itself the leader, although
-//!   it can neither commit an entry nor answer a read. If its messages do not arrive either, the other nodes elect another
-//!   leader. If they do arrive, its heartbeats prevent an election, and nothing is committed until it receives messages from
-//!   a majority again, or crashes. Clients must time out and ask another node.
-//! - Pre-vote and check-quorum are planned. Their absence costs availability, never safety: committed entries stay
-//!   committed.
+//! - Without pre-vote, a node that receives nothing from the leader deposes it at every election timeout. Without check-quorum, a leader
+//!   that receives nothing prevents every election. Both cost availability, never safety.
+//! - Even with both, a cluster has no leader if every node that reaches a majority has a log that is out of date.
 //! - A command may still be committed after its leader has crashed. If the client sends the command again, it may be applied
 //!   twice, unless the machine recognizes it.
 //! - The core trusts the other nodes to follow the protocol. It refuses malformed messages, but does not detect lies. It
-//!   also trusts its disk: a disk that loses acknowledged writes breaks all guarantees above.
+//!   also trusts its disk: a disk that loses acknowledged writes breaks all guarantees above, unless the host empties it and
+//!   says so with [`EmptyDisk`].
 //! - [`Rules`] can switch off parts of the protocol, to show what they are for. Then no guarantee holds, except that the core
 //!   does not panic.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
 mod config;
+mod configuration;
 mod event;
 mod ids;
 mod io;
 mod machine;
 mod message;
+mod options;
 mod raft;
+mod rules;
+mod snapshot;
 mod text;
 mod timing;
 mod view;
 
 pub use config::*;
+pub use configuration::*;
 pub use event::*;
 pub use ids::*;
 pub use io::*;
 pub use machine::*;
 pub use message::*;
+pub use options::*;
 pub use raft::*;
+pub use rules::*;
+pub use snapshot::*;
 pub use timing::*;
 pub use view::*;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{LogIndex, Term};
+use crate::{Configuration, Instant, LogIndex, Term};
 
 /// An entry of the log (§5.3).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +20,8 @@ pub enum Payload<C> {
     NoOp,
     /// A command for the state machine.
     Command(C),
+    /// The members of the cluster from this entry on (§6).
+    Configuration(Box<Configuration>),
 }
 
 /// The number of a round in which a leader asks its followers whether it is still the leader (ReadIndex, §8).
@@ -45,6 +47,21 @@ pub enum Message<C> {
     InstallSnapshot(InstallSnapshot),
     /// The reply to [`Message::InstallSnapshot`].
     InstallSnapshotReply(InstallSnapshotReply),
+    /// A node asks whether it would get a vote (dissertation 9.6).
+    PreVote(PreVote),
+    /// The reply to [`Message::PreVote`].
+    PreVoteReply(PreVoteReply),
+    /// A leader asks its successor to start an election at once (dissertation 3.10).
+    TimeoutNow {
+        /// The leader's term.
+        term: Term,
+    },
+    /// This successor asks for a vote, also of nodes that hear the leader (dissertation 4.2.3).
+    RequestVoteNow(RequestVote),
+    /// A node that may have lost its disk asks for the state of another.
+    Rejoin(Rejoin),
+    /// The reply to [`Message::Rejoin`].
+    RejoinReply(Box<RejoinReply>),
 }
 
 /// A candidate's request for a vote (§5.2, §5.4.1).
@@ -167,6 +184,70 @@ pub enum InstallOutcome {
     StaleTerm,
 }
 
+/// The question whether the sender would get a vote in its next term.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PreVote {
+    /// The sender's current term. The receiver does not adopt it.
+    pub term: Term,
+    /// The index of the sender's last entry.
+    pub last_log_index: LogIndex,
+    /// The term of the sender's last entry.
+    pub last_log_term: Term,
+    /// The sender's time. The receiver only returns it.
+    pub asked_at: Instant,
+}
+
+/// The reply to a pre-vote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PreVoteReply {
+    /// The term of the question, or the voter's if that is higher.
+    pub term: Term,
+    /// Whether the voter would give its vote.
+    pub granted: bool,
+    /// The `asked_at` of the question.
+    pub asked_at: Instant,
+}
+
+/// The question of a node that may have lost its disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rejoin {
+    /// The sender's term. The receiver does not adopt it.
+    pub term: Term,
+    /// A random number of this boot, by which the sender recognizes answers from after the loss.
+    pub nonce: u64,
+    /// Whether the leader of `term` must stop counting the sender until it has caught up.
+    pub needs_admission: bool,
+}
+
+/// The state of a node, for one that may have lost its disk.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RejoinReply {
+    /// The sender's term.
+    pub term: Term,
+    /// The nonce of the question.
+    pub nonce: u64,
+    /// The index of the sender's last entry.
+    pub last_log_index: LogIndex,
+    /// The term of the sender's last entry.
+    pub last_log_term: Term,
+    /// Whether the sender rejoins, too.
+    pub is_rejoining: bool,
+    /// The sender's configuration.
+    pub configuration: Configuration,
+    /// From a leader: the entry that must be committed and on the receiver's disk before the receiver votes.
+    pub admitted_at: Option<LogIndex>,
+}
+
+impl<C> Entry<C> {
+    /// Returns the configuration in this entry, if it has one.
+    pub fn configuration(&self) -> Option<&Configuration> {
+        match &self.payload {
+            Payload::Configuration(configuration) => Some(configuration),
+            _ => None,
+        }
+    }
+}
+
 impl AppendOutcome {
     /// Reports whether the follower accepted the sender as the leader of its term. It also does so when its log conflicts.
     pub fn accepts_leader(&self) -> bool {
@@ -185,7 +266,12 @@ impl<C> Message<C> {
     /// Returns the sender's term.
     pub fn term(&self) -> Term {
         match self {
-            Message::RequestVote(m) => m.term,
+            Message::RequestVote(m) | Message::RequestVoteNow(m) => m.term,
+            Message::PreVote(m) => m.term,
+            Message::PreVoteReply(m) => m.term,
+            Message::TimeoutNow { term } => *term,
+            Message::Rejoin(m) => m.term,
+            Message::RejoinReply(m) => m.term,
             Message::RequestVoteReply(m) => m.term,
             Message::AppendEntries(m) => m.term,
             Message::AppendEntriesReply(m) => m.term,

@@ -4,17 +4,25 @@
 //! consequences in `settle`: votes, commits, applied entries, answered reads. [`Raft::flush`] does the work that several inputs can
 //! share: snapshots, the write, and the messages.
 
+mod changes;
+mod contact;
 mod election;
 mod follower;
+mod handover;
 mod leader;
 mod log;
 mod malformed;
+mod members;
 mod persistence;
+mod pre_vote;
 mod proposals;
+mod quorum;
 mod reads;
+mod rejoin;
 mod replication;
-mod rng_state;
+mod saved;
 mod snapshots;
+mod timeouts;
 mod transfer;
 mod validate;
 
@@ -25,16 +33,23 @@ use rand::rngs::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    AppendEntries, Config, Duration, Entry, Event, FollowReason, HardState, IgnoreReason, Input, InstallSnapshot,
-    Instant, LogIndex, MEMBERS_MAX, Machine, Message, NodeId, Outbox, Revision, Role, Rules, Snapshot, Term, Timing,
-    TimingError, View,
+    AppendEntries, Config, Configuration, Delay, Duration, Entry, Event, FollowReason, HardState, IgnoreReason, Input,
+    InstallSnapshot, Instant, LogIndex, MEMBERS_MAX, Machine, Message, NodeId, Options, Outbox, Revision, Role, Rules,
+    Snapshot, Term, Timing, TimingError, View,
 };
 use election::{Candidate, Timer};
+use handover::Handover;
 use leader::Leader;
 use log::Log;
+use members::Members;
 use persistence::{Disk, Withheld};
+use pre_vote::PreCandidate;
 use proposals::Proposal;
+use rejoin::Rejoining;
 use snapshots::Incoming;
+use timeouts::Delays;
+
+pub use timeouts::{STRETCH_TENTHS_MAX, STRETCH_TENTHS_MIN};
 
 /// The highest term of a node, so that the next term is still a number.
 const TERM_MAX: Term = Term(u64::MAX - 1);
@@ -55,17 +70,13 @@ const SNAPSHOT_INDEX_MAX: LogIndex = LogIndex(u64::MAX / 2);
 ///
 /// A node can be serialized with its whole state. After it is deserialized, it continues exactly as the original would have, down
 /// to the next random number. Deserializing checks nothing (see [`Raft::is_sound`]), and does not replace a recovery from the disk.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(bound(
-    serialize = "M: Serialize, M::Command: Serialize",
-    deserialize = "M: Deserialize<'de>, M::Command: Deserialize<'de>"
-))]
+#[derive(Debug)]
 pub struct Raft<M: Machine> {
     config: Config,
+    options: Options,
     machine: M,
     /// The latest instant that the host has given.
     now: Instant,
-    #[serde(with = "rng_state")]
     rng: ChaCha8Rng,
     hard_state: HardState,
     log: Log<M::Command>,
@@ -75,21 +86,25 @@ pub struct Raft<M: Machine> {
     next_snapshot: Option<Snapshot>,
     /// A snapshot that a leader is sending.
     incoming: Option<Incoming>,
+    members: Members,
     role: RoleState,
     /// The leader of the current term, if this node knows it.
     leader: Option<NodeId>,
     timer: Timer,
+    delays: Delays,
+    handover: Handover,
+    /// Present while the node may have lost its disk, and has not caught up.
+    rejoining: Option<Box<Rejoining>>,
     commit_index: LogIndex,
     last_applied: LogIndex,
     disk: Disk,
     /// Messages that depend on unfinished writes.
     withheld: Vec<Withheld<M::Command>>,
-    /// Messages that the next flush sends, because their writes are durable.
+    /// Messages that the next flush sends, because they depend on no unfinished write.
     released: Vec<(NodeId, Message<M::Command>)>,
     /// Proposals of this node's clients, in the order of the log.
     proposals: VecDeque<Proposal>,
     /// Not serialized, so that the bytes of a state do not depend on it.
-    #[serde(skip)]
     revision: Revision,
 }
 
@@ -99,6 +114,7 @@ enum RoleState {
     Follower,
     Candidate(Candidate),
     Leader(Leader),
+    PreCandidate(PreCandidate),
 }
 
 /// The outbox for a machine.
@@ -129,7 +145,7 @@ pub enum BootError {
 }
 
 impl<M: Machine> Raft<M> {
-    /// Boots a node from the contents of its disk and a new machine.
+    /// Boots a node from the contents of its disk and a new machine. It runs the paper's Raft, without any of the [`crate::Features`].
     ///
     /// The commit index starts at the snapshot, or at 0 without one. The node learns the current commit index from the leader.
     ///
@@ -142,9 +158,24 @@ impl<M: Machine> Raft<M> {
         now: Instant,
         out: &mut Outbox<M::Command, M::Output>,
     ) -> Result<Raft<M>, BootError> {
+        Raft::boot_with(config, Options::BASIC, recovered, machine, now, out)
+    }
+
+    /// Boots a node like [`Raft::boot`], with options. If members can change, the node need not be a founder.
+    ///
+    /// # Errors
+    /// Returns what is wrong with the configuration, the snapshot or the log.
+    pub fn boot_with(
+        config: Config,
+        options: Options,
+        recovered: Recovered<M::Command>,
+        machine: M,
+        now: Instant,
+        out: &mut Outbox<M::Command, M::Output>,
+    ) -> Result<Raft<M>, BootError> {
         let members = &config.members;
         let rising = members.windows(2).all(|pair| pair[0] < pair[1]);
-        if members.is_empty() || members.len() > MEMBERS_MAX || !rising || !members.contains(&config.id) {
+        if members.is_empty() || members.len() > MEMBERS_MAX || !rising {
             return Err(BootError::Members);
         }
         config.timing.check().map_err(BootError::Timing)?;
@@ -152,11 +183,19 @@ impl<M: Machine> Raft<M> {
         if config.rules.ablated().is_empty() && !log_is_sound(&recovered) {
             return Err(BootError::Log);
         }
+        let mut configurations = recovered.log.iter().filter_map(Entry::configuration).peekable();
+        let has_changed = configurations.peek().is_some();
+        if !configurations.all(Configuration::is_sound) {
+            return Err(BootError::Log);
+        }
         let (base, base_term) = recovered.base();
-        let machine = match &recovered.snapshot {
-            Some(snapshot) => machine.restored(&snapshot.data).ok_or(BootError::Snapshot)?,
-            None => machine,
+        let (included, machine) = match &recovered.snapshot {
+            Some(snapshot) => snapshots::unpack(snapshot, &machine).ok_or(BootError::Snapshot)?,
+            None => (None, machine),
         };
+        if !(members.contains(&config.id) || options.features.change_members || has_changed || included.is_some()) {
+            return Err(BootError::Members);
+        }
         let log = Log::new(base, base_term, recovered.log);
         let mut raft = Raft {
             machine,
@@ -176,6 +215,11 @@ impl<M: Machine> Raft<M> {
             released: Vec::new(),
             proposals: VecDeque::new(),
             revision: Revision::default(),
+            members: Members::founded_by(members),
+            delays: Delays::default(),
+            handover: Handover::default(),
+            rejoining: None,
+            options,
             log,
             config,
         };
@@ -185,6 +229,8 @@ impl<M: Machine> Raft<M> {
             leader: None,
             reason: FollowReason::Booted,
         });
+        raft.follow_snapshot(included, out);
+        raft.rejoin_if_needed(out);
         raft.start_election_timer(out);
         Ok(raft)
     }
@@ -205,6 +251,20 @@ impl<M: Machine> Raft<M> {
     pub fn set_rules(&mut self, rules: Rules) {
         self.config.rules = rules;
         self.machine.set_rules(&rules);
+        self.assign_seats();
+    }
+
+    /// Returns the options of the node.
+    pub fn options(&self) -> &Options {
+        &self.options
+    }
+
+    /// Makes the node use other options from the next step on.
+    pub fn set_options(&mut self, options: Options) {
+        if !options.features.stretch_timeouts {
+            self.delays.tenths = STRETCH_TENTHS_MIN;
+        }
+        self.options = options;
     }
 
     /// Processes one input at `now`, and adds to `out` what the host must do. Equal to [`Raft::take`] and [`Raft::flush`].
@@ -224,16 +284,15 @@ impl<M: Machine> Raft<M> {
     pub fn take(&mut self, now: Instant, input: Input<M::Command>, out: &mut Outbox<M::Command, M::Output>) {
         self.now = self.now.max(now);
         match input {
-            Input::Tick => self.tick(out),
-            Input::Expire => {
-                self.timer.deadline = self.timer.deadline.min(self.now);
-                self.tick(out);
-            }
+            Input::Tick if self.now < self.timer.deadline => {}
+            Input::Tick | Input::Expire => self.timer_ended(out),
             Input::Receive { from, message } => self.receive(from, message, out),
             Input::Persisted(id) => self.persisted(id, out),
             Input::Propose { ticket, command } => self.propose(ticket, command, out),
             Input::Read { ticket } => self.read(ticket, out),
             Input::SetTiming(timing) => self.set_timing(timing, out),
+            Input::ChangeMembers { ticket, change } => self.change_members(ticket, &change, out),
+            Input::TransferLeadership { ticket, to } => self.transfer_leadership(ticket, to, out),
         }
         self.settle(out);
     }
@@ -244,8 +303,15 @@ impl<M: Machine> Raft<M> {
         self.compact(out);
         self.take_snapshot(out);
         self.request_write(out);
-        self.send_appends(out);
-        self.explain_hold(out);
+        if let RoleState::Leader(leader) = &self.role {
+            if leader.is_leaving {
+                self.leave_when_removed(out);
+            } else if self.handover.is_running() {
+                self.prompt_successor();
+            }
+            self.send_appends(out);
+            self.explain_hold(out);
+        }
         self.release_withheld(out);
     }
 
@@ -255,7 +321,7 @@ impl<M: Machine> Raft<M> {
         if self.last_applied < self.commit_index {
             self.now
         } else {
-            self.timer.deadline
+            self.timer.deadline.min(self.handover.deadline())
         }
     }
 
@@ -281,11 +347,12 @@ impl<M: Machine> Raft<M> {
             deadline: self.timer.deadline,
             timeout: self.timer.timeout,
             last_write_took: self.disk.last_took,
-            votes: match &self.role {
-                RoleState::Follower => &[],
-                RoleState::Candidate(candidate) => &candidate.votes,
-                RoleState::Leader(leader) => &leader.votes,
-            },
+            votes: self.votes(),
+            configuration: &self.members.in_force,
+            configuration_index: self.members.index,
+            is_rejoining: self.rejoining.is_some(),
+            stretch_tenths: self.delays.tenths,
+            transfer_to: self.handover.successor(),
             progress: match &self.role {
                 RoleState::Leader(leader) => &leader.progress,
                 _ => &[],
@@ -307,33 +374,31 @@ impl<M: Machine> Raft<M> {
             RoleState::Follower => Role::Follower,
             RoleState::Candidate(_) => Role::Candidate,
             RoleState::Leader(_) => Role::Leader,
+            RoleState::PreCandidate(_) => Role::PreCandidate,
         }
     }
 
-    /// Returns the number of members that form a majority under the current rules.
-    fn majority(&self) -> usize {
-        if self.config.rules.full_majority {
-            self.config.majority()
-        } else {
-            (self.config.members.len() / 2).max(1)
+    fn votes(&self) -> &[NodeId] {
+        match &self.role {
+            RoleState::Follower => &[],
+            RoleState::PreCandidate(asking) => &asking.votes,
+            RoleState::Candidate(candidate) => &candidate.votes,
+            RoleState::Leader(leader) => &leader.votes,
         }
     }
 
-    fn tick(&mut self, out: &mut Out<M>) {
-        if self.now < self.timer.deadline {
-            return;
-        }
-        match &mut self.role {
-            RoleState::Leader(leader) => {
-                leader.heartbeat_due = true;
-                self.start_heartbeat_timer();
-            }
-            _ => self.election_timed_out(out),
+    fn timer_ended(&mut self, out: &mut Out<M>) {
+        let (early, late) = (self.timer.deadline.since(self.now), self.now.since(self.timer.deadline));
+        self.measured(Delay::LateTimer, late, out);
+        if matches!(self.role, RoleState::Leader(_)) {
+            self.heartbeat_timed_out(Duration(self.timer.timeout.0.saturating_sub(early.0)), out);
+        } else if !self.waits_after_waking(late, out) {
+            self.election_timed_out(out);
         }
     }
 
     fn receive(&mut self, from: NodeId, message: Message<M::Command>, out: &mut Out<M>) {
-        if from == self.config.id || !self.config.members.contains(&from) {
+        if !self.accepts_sender(from) {
             return self.ignore(from, IgnoreReason::NotAMember, out);
         }
         if let Err(what) = self.check(from, &message) {
@@ -348,15 +413,29 @@ impl<M: Machine> Raft<M> {
             return self.ignore(from, IgnoreReason::ContradictsCommitted { index }, out);
         }
         if message.term() > self.hard_state.term {
-            self.adopt_term(message.term(), from, out);
+            let is_removed = self.members.in_force.member(from).is_none();
+            match message {
+                Message::PreVote(_) | Message::Rejoin(_) => {}
+                Message::RequestVote(_) if self.protected_leader().is_some() => {}
+                // A leader only informs a removed node, and does not step down for its answer.
+                Message::AppendEntriesReply(_) | Message::InstallSnapshotReply(_) if is_removed => {
+                    return self.ignore(from, IgnoreReason::NotAMember, out);
+                }
+                _ => self.adopt_term(message.term(), from, out),
+            }
         }
         match message {
-            Message::RequestVote(request) => self.request_vote(from, &request, out),
+            Message::RequestVote(request) | Message::RequestVoteNow(request) => self.request_vote(from, &request, out),
             Message::RequestVoteReply(reply) => self.request_vote_reply(from, &reply, out),
             Message::AppendEntries(append) => self.append_entries(from, append, out),
             Message::AppendEntriesReply(reply) => self.append_entries_reply(from, &reply, out),
             Message::InstallSnapshot(part) => self.install_snapshot(from, part, out),
             Message::InstallSnapshotReply(reply) => self.install_snapshot_reply(from, &reply, out),
+            Message::PreVote(request) => self.pre_vote(from, request, out),
+            Message::PreVoteReply(reply) => self.pre_vote_reply(from, reply, out),
+            Message::TimeoutNow { term } => self.timeout_now(from, term, out),
+            Message::Rejoin(request) => self.rejoin(from, request, out),
+            Message::RejoinReply(reply) => self.rejoin_reply(from, *reply, out),
         }
     }
 
@@ -405,8 +484,26 @@ impl<M: Machine> Raft<M> {
     fn settle(&mut self, out: &mut Out<M>) {
         self.count_own_vote(out);
         self.advance_commit(out);
-        self.apply(out);
-        self.serve_reads(out);
+        if self.last_applied < self.commit_index {
+            self.apply(out);
+        }
+        if let RoleState::Leader(leader) = &self.role {
+            let has_reads = !leader.reads.is_empty();
+            if leader.awaits_rejoin {
+                self.count_rejoined();
+            }
+            if has_reads {
+                self.serve_reads(out);
+            }
+        } else if self.rejoining.is_some() {
+            self.settle_rejoin(out);
+        }
+        if !self.handover.is_idle() {
+            self.settle_handover(out);
+        }
+        if !self.members.in_log.is_empty() {
+            self.advance_change(out);
+        }
         debug_assert!(self.last_applied <= self.commit_index && self.commit_index <= self.log.last_index());
         debug_assert!(self.disk.durable_index <= self.log.last_index());
     }

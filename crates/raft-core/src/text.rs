@@ -1,5 +1,9 @@
 //! The texts of events, messages and errors: one line of English each, for the page, log files and golden scripts.
 
+mod leadership;
+mod membership;
+mod sources;
+
 use std::fmt::{self, Display, Formatter};
 
 use crate::{
@@ -68,6 +72,7 @@ impl Display for Role {
             Role::Follower => "follower",
             Role::Candidate => "candidate",
             Role::Leader => "leader",
+            Role::PreCandidate => "pre-candidate",
         })
     }
 }
@@ -89,6 +94,7 @@ impl<C: Display> Display for Entry<C> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match &self.payload {
             Payload::NoOp => f.write_str("no-op"),
+            Payload::Configuration(configuration) => write!(f, "{configuration}"),
             Payload::Command(command) => write!(f, "{command}"),
         }
     }
@@ -97,7 +103,30 @@ impl<C: Display> Display for Entry<C> {
 impl<C> Display for Message<C> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
-            Message::RequestVote(m) => {
+            Message::PreVote(m) => write!(
+                f,
+                "PreVote {}, log ends at {}",
+                m.term,
+                Place(m.last_log_index, m.last_log_term)
+            ),
+            Message::PreVoteReply(m) => write!(
+                f,
+                "PreVote reply {}: {}",
+                m.term,
+                if m.granted { "granted" } else { "refused" }
+            ),
+            Message::TimeoutNow { term } => write!(f, "TimeoutNow {term}"),
+            Message::Rejoin(m) => write!(f, "Rejoin {}", m.term),
+            Message::RejoinReply(m) => match m.admitted_at {
+                Some(index) => write!(f, "Rejoin reply {}: catch up to entry {index}", m.term),
+                None => write!(
+                    f,
+                    "Rejoin reply {}: log ends at {}",
+                    m.term,
+                    Place(m.last_log_index, m.last_log_term)
+                ),
+            },
+            Message::RequestVote(m) | Message::RequestVoteNow(m) => {
                 write!(
                     f,
                     "RequestVote {}, log ends at {}",
@@ -198,6 +227,8 @@ impl<O: Display> Display for Outcome<O> {
             Outcome::Lost { leader: Some(leader) } => write!(f, "lost, {leader} is the leader now"),
             Outcome::Lost { leader: None } => f.write_str("lost, no leader is known"),
             Outcome::Busy => f.write_str("busy"),
+            Outcome::Done => f.write_str("done"),
+            Outcome::Refused(reason) => write!(f, "refused: {reason}"),
         }
     }
 }
@@ -251,6 +282,9 @@ impl Display for Event {
                 None => write!(f, "Became follower in {term}: {reason}"),
             },
             Event::BecameCandidate { term } => write!(f, "Became candidate in {term}"),
+            Event::BecamePreCandidate { term } => write!(f, "Became pre-candidate, and stays in {term}"),
+            Event::Leadership(event) => event.fmt(f),
+            Event::Membership(event) => event.fmt(f),
             Event::BecameLeader { term, votes } => {
                 write!(f, "Became leader of {term} with the votes of {}", Nodes(votes))
             }
@@ -398,6 +432,10 @@ impl Display for FollowReason {
             FollowReason::Booted => f.write_str("the node started"),
             FollowReason::NewerTerm { from } => write!(f, "received this higher term from {from}"),
             FollowReason::LeaderAppeared => f.write_str("received a message from the leader"),
+            FollowReason::NoMajority { silence } => write!(f, "no majority has answered it for {silence}"),
+            FollowReason::Removed => f.write_str("it is not a voter of the new configuration"),
+            FollowReason::Voted => f.write_str("it votes for another node"),
+            FollowReason::SkippedTerm => f.write_str("it may have voted in all earlier terms"),
         }
     }
 }
@@ -408,6 +446,8 @@ impl Display for VoteRefusal {
             VoteRefusal::StaleTerm { ours } => write!(f, "this node is in {ours} already"),
             VoteRefusal::AlreadyVoted { voted_for } => write!(f, "this node has voted for {voted_for}"),
             VoteRefusal::Leading => f.write_str("this node is the leader of the term"),
+            VoteRefusal::HearsLeader { leader } => write!(f, "the leader, {leader}, is alive"),
+            VoteRefusal::Rejoining => f.write_str("this node has lost its disk, and has not caught up"),
             VoteRefusal::LogBehind {
                 our_last_term,
                 our_last_index,
@@ -504,55 +544,7 @@ impl Display for Malformed {
             Malformed::NeverAsked => "malformed, it answers a request that was never sent",
             Malformed::Term => "malformed, its term is 0 or too large",
             Malformed::Timing => "these timers cannot work",
+            Malformed::Configuration => "malformed, its members are out of order or exceed a limit",
         })
-    }
-}
-
-impl Event {
-    /// Returns the section or figure that explains the event, in the paper by Ongaro and Ousterhout, *In Search of an
-    /// Understandable Consensus Algorithm* (extended version).
-    pub fn paper(&self) -> &'static str {
-        match self {
-            Event::ElectionTimerSet { .. } | Event::ElectionTimedOut { .. } => "§5.2",
-            Event::ElectionPutOff { .. } | Event::WriteOutlastedTimeout { .. } => "§5.6",
-            Event::BecameFollower {
-                reason: FollowReason::NewerTerm { .. },
-                ..
-            } => "§5.1",
-            Event::BecameFollower { .. } | Event::BecameCandidate { .. } | Event::BecameLeader { .. } => {
-                "§5.2, figure 4"
-            }
-            Event::VoteGranted { .. } => "§5.2, §5.4.1",
-            Event::VoteRefused {
-                reason: VoteRefusal::LogBehind { .. },
-                ..
-            } => "§5.4.1",
-            Event::VoteRefused {
-                reason: VoteRefusal::StaleTerm { .. },
-                ..
-            } => "§5.1",
-            Event::VoteRefused { .. } | Event::VoteCounted { .. } => "§5.2",
-            Event::AppendRefused {
-                reason: AppendRefusal::StaleTerm { .. },
-                ..
-            } => "§5.1",
-            Event::Appended { .. } | Event::Matched { .. } => "§5.3",
-            Event::Truncated { .. } | Event::AppendRefused { .. } | Event::Backtracked { .. } => "§5.3, figure 7",
-            Event::CommitHeld {
-                reason: CommitHold::OlderTerm { .. },
-                ..
-            } => "§5.4.2, figure 8",
-            Event::CommitAdvanced { .. } | Event::CommitHeld { .. } => "§5.3, §5.4.2",
-            Event::Applied { .. } => "§5.3, figure 2",
-            Event::SnapshotTaken { .. } | Event::Compacted { .. } => "§7, figure 12",
-            Event::SnapshotNeeded { .. } | Event::SnapshotInstalled { .. } => "§7, figure 13",
-            Event::PersistRequested { .. } | Event::PersistCompleted { .. } | Event::PersistStale { .. } => "figure 2",
-            Event::ReadStarted { .. } | Event::ReadConfirmed { .. } => "§8",
-            Event::Ignored {
-                reason: IgnoreReason::StaleTerm { .. },
-                ..
-            } => "§5.1",
-            Event::Ignored { .. } => "figure 2",
-        }
     }
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Duration, Entry, HardState, Instant, LogIndex, NodeId, Snapshot, Term};
+use crate::{Configuration, Duration, Entry, HardState, Instant, LogIndex, NodeId, Snapshot, Term};
 
 /// The role of a node (§5.1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -13,6 +13,8 @@ pub enum Role {
     Candidate,
     /// The node is the leader of its term.
     Leader,
+    /// The node asks the others whether they would vote for it (dissertation 9.6).
+    PreCandidate,
 }
 
 /// A node's state, read-only. It borrows everything, because checkers read it after every event.
@@ -47,10 +49,20 @@ pub struct View<'a, M: crate::Machine> {
     /// The duration of the last write, from the request until the host reported it as durable; 0 before the first. If it reaches
     /// `election_min` on a majority of the members, the cluster may be unable to elect a leader (§5.6).
     pub last_write_took: Duration,
-    /// The nodes that voted for this candidate or leader in this term, in ascending order.
+    /// The nodes that voted for this candidate or leader in this term, or would vote for this pre-candidate, in ascending order.
     pub votes: &'a [NodeId],
-    /// The leader's knowledge of each other member; empty in other roles.
+    /// The leader's knowledge of each other member, and of removed nodes that it still informs, in ascending order; empty in other roles.
     pub progress: &'a [Progress],
+    /// The configuration in force.
+    pub configuration: &'a Configuration,
+    /// The index of its entry; 0 for the founders.
+    pub configuration_index: LogIndex,
+    /// Whether the node may have lost its disk, and acts as a learner. It stores [`NodeId::NOBODY`] as its vote meanwhile.
+    pub is_rejoining: bool,
+    /// The factor of the node's election timeouts, in tenths: 10 to 100.
+    pub stretch_tenths: u8,
+    /// The node to which this one transfers its leadership.
+    pub transfer_to: Option<NodeId>,
     /// The machine.
     pub machine: &'a M,
 }
@@ -81,7 +93,7 @@ pub struct Progress {
     pub id: NodeId,
     /// The index of the next entry that the leader sends to it.
     pub next_index: LogIndex,
-    /// The index up to which its log agrees with the leader's, and is durable. It never decreases.
+    /// The index up to which its log agrees with the leader's, and is durable. It decreases only if the follower has lost its disk.
     pub match_index: LogIndex,
     /// The number of bytes of commands that the leader has sent to it and that it has not acknowledged.
     pub inflight_bytes: usize,

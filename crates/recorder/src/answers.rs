@@ -76,6 +76,7 @@ fn kind(fact: &Fact) -> &'static str {
         Fact::Replied { .. } => "replied",
         Fact::Altered { .. } => "altered",
         Fact::Synced { .. } => "synced",
+        Fact::AdminRequested { .. } => "admin_requested",
         Fact::Omitted { .. } => "omitted",
     }
 }

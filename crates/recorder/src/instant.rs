@@ -167,6 +167,7 @@ fn entry(node: &ShownNode, index: LogIndex) -> String {
     match at(node, index) {
         None => "missing".to_owned(),
         Some(entry) => match &entry.payload {
+            Payload::Configuration(configuration) => format!("{configuration} ({})", entry.term),
             Payload::NoOp => format!("no-op ({})", entry.term),
             Payload::Command(ftqueue::Command::OpenSession { .. } | ftqueue::Command::OpenKeyedSession { .. }) => {
                 format!("new session ({})", entry.term)

@@ -342,7 +342,7 @@ fn for_file(piece: TapeSegment) -> Vec<TapeSegment> {
         return vec![piece];
     };
     // The tape has booted the same node.
-    let Ok((node, _)) = Node::boot(config, [&files[0], &files[1]], at, &mut NodeOutbox::default()) else {
+    let Ok((node, _)) = Node::boot(*config, [&files[0], &files[1]], at, &mut NodeOutbox::default()) else {
         return Vec::new();
     };
     // A state does not say that the data of earlier boots is lost.

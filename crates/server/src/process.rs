@@ -241,6 +241,7 @@ fn start_network(
 /// Returns the boot configuration of a node without a page: the settings of `cluster.toml`.
 fn default_boot(config: &ClusterConfig, id: NodeId, boot: u32) -> Result<Boot, String> {
     Ok(Boot {
+        options: raft_core::Options::BASIC,
         id,
         members: config.members(),
         timing: config.timing,
@@ -391,7 +392,7 @@ impl Process<'_> {
                         }
                         ToNode::PageDetached => self.detach_page(&mut pump),
                         // A process keeps real data, so it always follows all rules.
-                        ToNode::SetRules(_) => {}
+                        ToNode::SetRules(_) | ToNode::SetOptions(_) => {}
                         message => waiting.push(Arrival::Message(Box::new(message), port)),
                     },
                     Arrival::Frame(peer, frame) if !self.is_in_epoch(&mut epoch, peer, &frame) => {}

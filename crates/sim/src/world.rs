@@ -408,6 +408,7 @@ impl NodeSlot {
             flush_takes: None,
             boot: 0,
             config: NodeConfig {
+                options: raft_core::Options::BASIC,
                 raft,
                 boot: 0,
                 epoch: Epoch::default(),

@@ -383,6 +383,7 @@ impl<'a, S: Surface> Painter<'a, S> {
                 drawn_to = end;
                 let (height, alpha) = match span.role {
                     Role::Leader => (11.0, 0.95),
+                    Role::PreCandidate => (5.0, 0.6),
                     Role::Candidate => (7.0, 0.75),
                     Role::Follower => (3.0, 0.55),
                 };

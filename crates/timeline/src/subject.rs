@@ -178,6 +178,9 @@ fn role_meaning(role: Role) -> &'static str {
         Role::Follower => {
             "A follower answers leaders and candidates. It starts an election if it receives nothing from them (Raft §5.1)"
         }
+        Role::PreCandidate => {
+            "A pre-candidate asks whether it would win, before it starts a new term (dissertation 9.6)"
+        }
         Role::Candidate => {
             "A candidate asks the other nodes for their votes. A majority makes it the leader (Raft §5.2)"
         }
@@ -187,6 +190,12 @@ fn role_meaning(role: Role) -> &'static str {
 
 fn meaning(summary: &MessageSummary) -> &'static str {
     match summary {
+        MessageSummary::PreVote { .. } => "The node asks whether it would get a vote. No term changes",
+        MessageSummary::PreVoteAnswer { granted: true, .. } => "The node would give its vote. It promises nothing",
+        MessageSummary::PreVoteAnswer { granted: false, .. } => "The node would refuse its vote",
+        MessageSummary::TimeoutNow { .. } => "The leader asks its successor to start an election at once",
+        MessageSummary::Rejoin { .. } => "The node may have lost its disk, and asks what it needs before it votes",
+        MessageSummary::RejoinAnswer { .. } => "The node tells how far the receiver has to catch up",
         MessageSummary::RequestVote { .. } => "A candidate asks for a vote",
         MessageSummary::Vote { granted: true, .. } => {
             "The node votes for the candidate. The vote was on disk before this message left"
@@ -207,6 +216,9 @@ fn meaning(summary: &MessageSummary) -> &'static str {
 fn paper(summary: &MessageSummary) -> &'static str {
     match summary {
         MessageSummary::RequestVote { .. } | MessageSummary::Vote { .. } => "§5.2, §5.4.1",
+        MessageSummary::PreVote { .. } | MessageSummary::PreVoteAnswer { .. } => "dissertation 9.6",
+        MessageSummary::TimeoutNow { .. } => "dissertation 3.10",
+        MessageSummary::Rejoin { .. } | MessageSummary::RejoinAnswer { .. } => "dissertation 3.8",
         MessageSummary::Heartbeat { .. } => "§5.2",
         MessageSummary::Append { .. } | MessageSummary::Matched { .. } | MessageSummary::Refused { .. } => "§5.3",
         MessageSummary::StaleTerm { .. } => "§5.1",

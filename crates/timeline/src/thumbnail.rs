@@ -29,7 +29,7 @@ pub fn thumbnail(record: &EventIndex, from: Instant, until: Instant) -> Vec<Stro
         for span in record.spans(id, from, until) {
             let (layer, class) = match span.role {
                 Role::Follower => (1, "follows"),
-                Role::Candidate => (3, "stands"),
+                Role::PreCandidate | Role::Candidate => (3, "stands"),
                 Role::Leader => (4, "leads"),
             };
             let end = format!("H{:.1}", x(span.until.unwrap_or(until)));

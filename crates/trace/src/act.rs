@@ -3,10 +3,10 @@
 
 use std::fmt;
 
-use cluster::host::{MessageAction, MessageId};
+use cluster::host::{AdminRequest, MessageAction, MessageId};
 use ftqueue::Operation;
 use netem::LinkSettings;
-use raft_core::{Duration, NodeId, Rules, Timing};
+use raft_core::{Duration, Features, NodeId, Rules, Timing};
 use serde::{Deserialize, Serialize};
 
 /// The delay from which the description of a link names it, in microseconds.
@@ -51,6 +51,13 @@ pub enum UserAction {
     Simulate(SimulatedFault),
     /// Replaces the rules of Raft that all nodes follow, also after a restart.
     SetRules(Rules),
+    /// Asks the leader to change the members or to transfer its leadership, until it answers. Each node that a change makes a voter or a
+    /// learner is started first if it has never run. A new node has the next number, and an empty disk.
+    Admin(AdminRequest),
+    /// Replaces the extensions of Raft that all nodes use, also after a restart.
+    SetFeatures(Features),
+    /// Sets the priority of a node, on all nodes and also after a restart.
+    SetPriority(NodeId, u8),
 }
 
 /// A fault of a disk or a client in a branch. The scripts of lessons cause them.
@@ -115,6 +122,9 @@ impl fmt::Display for UserAction {
             UserAction::Submit(operation) => f.write_str(&operation.short()),
             UserAction::Simulate(fault) => fault.fmt(f),
             UserAction::SetRules(rules) => f.write_str(&crate::rules::describe(rules)),
+            UserAction::Admin(request) => request.fmt(f),
+            UserAction::SetFeatures(features) => f.write_str(&crate::rules::describe_features(*features)),
+            UserAction::SetPriority(node, priority) => write!(f, "give {node} the priority {priority}"),
         }
     }
 }

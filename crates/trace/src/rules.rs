@@ -1,6 +1,6 @@
 //! The rules of Raft in plain words, for runs in which some of them are switched off.
 
-use raft_core::{Rule, Rules};
+use raft_core::{Feature, Features, Rule, Rules};
 
 /// The subject of the fault that lasts while a person has rules switched off.
 pub const FAULT: &str = "rules";
@@ -43,6 +43,22 @@ pub fn title(rule: Rule) -> &'static str {
         Rule::BelieveOnlyPlausibleCounts => "check how much the disk wrote",
         Rule::RefuseOtherEpoch => "refuse another epoch",
         Rule::RefuseDamagedLog => "refuse a damaged log",
+        Rule::PreVoteKeepsTerm => "keep the term in a pre-vote",
+        Rule::NoVoteWhileLed => "give no vote while a leader is heard",
+        Rule::TransferHasDeadline => "give up a transfer at its deadline",
+        Rule::CommitByBothMajorities => "commit by the old and the new majority",
+        Rule::ElectByBothMajorities => "elect by the old and the new majority",
+        Rule::OneChangeAtATime => "make one change at a time",
+        Rule::CommitBeforeChange => "commit before the first change",
+        Rule::LearnersDoNotCount => "count no learner",
+        Rule::CatchUpBeforeVoting => "let a new member catch up first",
+        Rule::ConfigurationAtAppend => "use a configuration when it is appended",
+        Rule::ConfigurationFollowsTruncation => "drop a configuration with its entry",
+        Rule::ConfigurationInSnapshot => "keep the configuration in snapshots",
+        Rule::RemovedNodesDoNotCount => "count no vote of a removed node",
+        Rule::RemovedLeaderStepsDown => "step down when removed",
+        Rule::KeepLastVoter => "keep the last voter",
+        Rule::CatchUpAfterWipe => "catch up after a lost disk",
     }
 }
 
@@ -62,5 +78,28 @@ pub(crate) fn describe(rules: &Rules) -> String {
     match rules.ablated().as_slice() {
         [] => "follow all rules".to_owned(),
         off => format!("run without {}", titles(off)),
+    }
+}
+
+/// Returns the name of a feature for people.
+pub fn feature_title(feature: Feature) -> &'static str {
+    match feature {
+        Feature::PreVote => "pre-vote",
+        Feature::CheckQuorum => "check-quorum",
+        Feature::StretchTimeouts => "stretch timeouts",
+        Feature::LeaveStalledDisk => "leave a stalled disk",
+        Feature::ChangeMembers => "change members",
+        Feature::RejoinAsLearner => "rejoin as a learner",
+    }
+}
+
+/// Describes a change to these features.
+pub(crate) fn describe_features(features: Features) -> String {
+    let off = Feature::ALL.iter().filter(|feature| !features.has(**feature));
+    let off: Vec<String> = off.map(|feature| format!("“{}”", feature_title(*feature))).collect();
+    if off.is_empty() {
+        "use all extensions".to_owned()
+    } else {
+        format!("run without {}", off.join(", "))
     }
 }

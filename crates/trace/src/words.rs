@@ -8,6 +8,9 @@ pub fn message(summary: &MessageSummary) -> &'static str {
     match summary {
         MessageSummary::RequestVote { .. } => "request-vote",
         MessageSummary::Vote { .. } => "vote",
+        MessageSummary::PreVote { .. } | MessageSummary::PreVoteAnswer { .. } => "pre-vote",
+        MessageSummary::TimeoutNow { .. } => "transfer",
+        MessageSummary::Rejoin { .. } | MessageSummary::RejoinAnswer { .. } => "rejoin",
         MessageSummary::Heartbeat { .. } => "heartbeat",
         MessageSummary::Append { .. } => "append",
         MessageSummary::Matched { .. } => "has",
@@ -22,6 +25,7 @@ pub fn role(role: Option<Role>) -> &'static str {
     match role {
         Some(Role::Leader) => "leader",
         Some(Role::Candidate) => "candidate",
+        Some(Role::PreCandidate) => "pre-vote",
         Some(Role::Follower) => "follower",
         None => "crash",
     }

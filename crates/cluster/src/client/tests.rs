@@ -528,6 +528,7 @@ impl Cluster {
             return self.replies.push((node, id, Reply::Busy));
         }
         match body {
+            Request::Admin(_) => unreachable!("a client of the queues sends no admin request"),
             Request::OpenSession { nonce } => self.taken.push((node, id, Command::OpenSession { nonce })),
             Request::Write {
                 session,

@@ -5,7 +5,7 @@ use netem::Fate;
 use raft_core::{Event, Instant, LogIndex, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
-use super::{Reply, RequestId};
+use super::{AdminRequest, Reply, RequestId};
 
 impl Fact {
     /// Reports whether this event is routine. Activity logs omit such events.
@@ -87,6 +87,13 @@ pub enum Fact {
     Omitted {
         /// The number of events that are missing.
         count: u64,
+    },
+    /// A request about the members or the leader arrived.
+    AdminRequested {
+        /// The id of the request.
+        request: RequestId,
+        /// The request.
+        body: Box<AdminRequest>,
     },
 }
 
@@ -220,6 +227,39 @@ pub enum MessageSummary {
         /// The number of bytes that have arrived.
         bytes: u64,
     },
+    /// A node asks whether it would get a vote in its next term.
+    PreVote {
+        /// Its current term.
+        term: Term,
+        /// The last entry of its log.
+        last_log_index: LogIndex,
+        /// The term of that entry.
+        last_log_term: Term,
+    },
+    /// The answer to a pre-vote.
+    PreVoteAnswer {
+        /// The term of the question, or the voter's if that is higher.
+        term: Term,
+        /// Whether the node would get the vote.
+        granted: bool,
+    },
+    /// A leader asks its successor to start an election.
+    TimeoutNow {
+        /// The leader's term.
+        term: Term,
+    },
+    /// A node that may have lost its disk asks for the state of another.
+    Rejoin {
+        /// Its term.
+        term: Term,
+    },
+    /// The answer to such a node.
+    RejoinAnswer {
+        /// The sender's term.
+        term: Term,
+        /// From a leader: the entry that the node needs before it votes.
+        admitted_at: Option<LogIndex>,
+    },
 }
 
 impl MessageSummary {
@@ -233,6 +273,11 @@ impl MessageSummary {
             | MessageSummary::Matched { term, .. }
             | MessageSummary::Refused { term, .. }
             | MessageSummary::StaleTerm { term }
+            | MessageSummary::PreVote { term, .. }
+            | MessageSummary::PreVoteAnswer { term, .. }
+            | MessageSummary::TimeoutNow { term }
+            | MessageSummary::Rejoin { term }
+            | MessageSummary::RejoinAnswer { term, .. }
             | MessageSummary::Snapshot { term, .. }
             | MessageSummary::SnapshotReceived { term, .. } => term,
         }
@@ -250,6 +295,11 @@ impl MessageSummary {
             }
             MessageSummary::Snapshot { .. } => "install_snapshot",
             MessageSummary::SnapshotReceived { .. } => "install_snapshot_answer",
+            MessageSummary::PreVote { .. } => "pre_vote",
+            MessageSummary::PreVoteAnswer { .. } => "pre_vote_answer",
+            MessageSummary::TimeoutNow { .. } => "timeout_now",
+            MessageSummary::Rejoin { .. } => "rejoin",
+            MessageSummary::RejoinAnswer { .. } => "rejoin_answer",
         }
     }
 
@@ -269,6 +319,16 @@ impl MessageSummary {
             } => "snapshot?".into(),
             MessageSummary::Snapshot { bytes, .. } => format!("snapshot, {bytes} B"),
             MessageSummary::SnapshotReceived { bytes, .. } => format!("{bytes} B of snapshot"),
+            MessageSummary::PreVote { .. } => "PreVote".into(),
+            MessageSummary::PreVoteAnswer { granted: true, .. } => "would vote".into(),
+            MessageSummary::PreVoteAnswer { granted: false, .. } => "would not".into(),
+            MessageSummary::TimeoutNow { .. } => "TimeoutNow".into(),
+            MessageSummary::Rejoin { .. } => "Rejoin".into(),
+            MessageSummary::RejoinAnswer {
+                admitted_at: Some(index),
+                ..
+            } => format!("catch up to {index}"),
+            MessageSummary::RejoinAnswer { .. } => "its state".into(),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The state of a node for observers: a short form that is sent often, and the complete form that a person can save.
 
 use ftqueue::{Command, Label, QueueId, Sequence};
-use raft_core::{Duration, Entry, HardState, Instant, LogIndex, NodeId, Progress, Role, Term};
+use raft_core::{Configuration, Duration, Entry, HardState, Instant, LogIndex, NodeId, Progress, Role, Term};
 use serde::{Deserialize, Serialize};
 
 /// A change of the log: `entries` replace everything from `from` on. Entries up to `snapshot_index` of the status are gone.
@@ -16,7 +16,7 @@ pub struct LogPatch {
 /// The state of a node, small enough to send often.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
-    /// Its role: follower, candidate or leader.
+    /// Its role: follower, pre-candidate, candidate or leader.
     pub role: Role,
     /// Its term.
     pub term: Term,
@@ -52,6 +52,16 @@ pub struct Status {
     pub disk_bytes: u64,
     /// The number of frames since the boot that could not be decoded.
     pub bad_frames: u64,
+    /// The configuration in force on this node.
+    pub configuration: Configuration,
+    /// The index of its entry; 0 for the founders.
+    pub configuration_index: LogIndex,
+    /// Whether the node may have lost its disk, and acts as a learner.
+    pub is_rejoining: bool,
+    /// The factor of its election timeouts, in tenths: 10 to 100.
+    pub stretch_tenths: u8,
+    /// The node to which it transfers its leadership.
+    pub transfer_to: Option<NodeId>,
 }
 
 /// The queues, shortened for display.
@@ -89,7 +99,7 @@ pub struct Description {
     pub node: NodeId,
     /// The virtual time, in microseconds.
     pub at_us: Instant,
-    /// Its role: follower, candidate or leader.
+    /// Its role: follower, pre-candidate, candidate or leader.
     pub role: Role,
     /// Its term.
     pub term: Term,
@@ -113,6 +123,12 @@ pub struct Description {
     pub snapshot_index: LogIndex,
     /// All entries after the snapshot.
     pub log: Vec<DescribedEntry>,
+    /// The configuration in force on this node.
+    pub configuration: Configuration,
+    /// The index of its entry; 0 for the founders.
+    pub configuration_index: LogIndex,
+    /// Whether the node may have lost its disk, and acts as a learner.
+    pub is_rejoining: bool,
 }
 
 /// The state that a node would still have after a crash at this moment.

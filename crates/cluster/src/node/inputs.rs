@@ -1,12 +1,19 @@
 //! How a node processes each input.
 
+use netem::LinkSettings;
 use raft_core::{Input, NodeId, PENDING_REQUESTS_MAX};
 
 use super::{Node, NodeInput, NodeOutbox, WriteId};
 use crate::codec;
-use crate::host::{DropReason, Fact, MessageAction, MessageId, Reply, Request, RequestId};
+use crate::host::{AdminRequest, DropReason, Fact, MessageAction, MessageId, Reply, Request, RequestId};
 
 impl Node {
+    pub(super) fn set_link(&mut self, peer: NodeId, settings: LinkSettings) {
+        if self.raft.accepts_sender(peer) {
+            self.links.set(peer, settings, self.raft.config().seed);
+        }
+    }
+
     pub(super) fn alter_message(&mut self, message: MessageId, surgery: MessageAction) {
         if !self.inbound.alter(self.now, message, surgery) {
             return;
@@ -47,7 +54,7 @@ impl Node {
 
     /// Checks a frame from a peer and queues its message until it is due.
     pub(super) fn receive_frame(&mut self, from: NodeId, bytes: &[u8], out: &mut NodeOutbox) {
-        if from == self.id || !self.members.contains(&from) {
+        if !self.raft.accepts_sender(from) {
             return self.drop_frame(None, from, DropReason::NotAMember);
         }
         let envelope = match codec::decode_envelope(bytes) {
@@ -94,6 +101,19 @@ impl Node {
     }
 
     pub(super) fn handle_request(&mut self, request: RequestId, body: Request, out: &mut NodeOutbox) {
+        let ticket = self.requests.open(request, body.clone());
+        if let Request::Admin(body) = body {
+            let input = match AdminRequest::clone(&body) {
+                AdminRequest::ChangeMembers(change) => Input::ChangeMembers {
+                    ticket,
+                    change: Box::new(change),
+                },
+                AdminRequest::TransferLeadership(to) => Input::TransferLeadership { ticket, to },
+            };
+            self.report_builder
+                .add(self.now, Fact::AdminRequested { request, body });
+            return self.step_core(input, out);
+        }
         self.report_builder.add(
             self.now,
             Fact::Requested {
@@ -101,7 +121,6 @@ impl Node {
                 operation: body.operation(),
             },
         );
-        let ticket = self.requests.open(request, body.clone());
         let input = match body.command() {
             Some(command) => Input::Propose { ticket, command },
             None => Input::Read { ticket },

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use netem::LinkSettings;
-use raft_core::{Config, Instant, NodeId, Rules, Term, Timing};
+use raft_core::{Config, ExtendedConfig, Instant, NodeId, Options, Rules, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
@@ -12,6 +12,7 @@ use crate::wal;
 
 /// The configuration of a node at boot.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "StoredConfig", into = "StoredConfig")]
 pub struct NodeConfig {
     /// The configuration of its core.
     pub raft: Config,
@@ -21,6 +22,36 @@ pub struct NodeConfig {
     pub epoch: Epoch,
     /// The settings of the outgoing links. A link that is not listed is perfect.
     pub links: Vec<(NodeId, LinkSettings)>,
+    /// The extensions of Raft that the node uses, and the priorities.
+    pub options: Options,
+}
+
+/// A [`NodeConfig`] as runs store it. Those of earlier releases have no options, so their nodes use no extension.
+#[derive(Serialize, Deserialize)]
+struct StoredConfig(ExtendedConfig<Options>, u32, Epoch, Vec<(NodeId, LinkSettings)>);
+
+impl From<NodeConfig> for StoredConfig {
+    fn from(config: NodeConfig) -> StoredConfig {
+        let options = Some(config.options).filter(|options| *options != Options::BASIC);
+        StoredConfig(
+            ExtendedConfig(config.raft, options),
+            config.boot,
+            config.epoch,
+            config.links,
+        )
+    }
+}
+
+impl From<StoredConfig> for NodeConfig {
+    fn from(StoredConfig(ExtendedConfig(raft, options), boot, epoch, links): StoredConfig) -> NodeConfig {
+        NodeConfig {
+            raft,
+            boot,
+            epoch,
+            links,
+            options: options.unwrap_or(Options::BASIC),
+        }
+    }
 }
 
 /// The number of a write that has to be flushed, counted from 1.
@@ -83,6 +114,8 @@ pub enum NodeInput {
     FireTimer,
     /// A person switched rules of Raft off or on.
     SetRules(Rules),
+    /// A person or the host changed the features, the priorities, or the list of peers with an earlier version.
+    SetOptions(Box<Options>),
 }
 
 /// What the host has to do after a step. Each step adds to the fields, so one outbox can serve many steps.
@@ -163,6 +196,7 @@ impl From<&Boot> for NodeConfig {
             boot: boot.boot,
             epoch: boot.epoch,
             links: boot.links.clone(),
+            options: boot.options.clone(),
         }
     }
 }

@@ -100,7 +100,7 @@ impl Node {
             boot: self.boot,
             number: self.messages_sent,
         };
-        let fate = self.links.send(to, self.now);
+        let fate = self.links.send(to, self.now, self.raft.config().seed);
         let summary = MessageSummary::from(&frame);
         self.report_builder.add(
             self.now,

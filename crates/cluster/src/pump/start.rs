@@ -28,7 +28,7 @@ pub fn start<P: Platform>(
     let (mut node, mut recovery) = booted.map_err(|error| boot_refusal(&error))?;
     recovery.wall_ms = platform.wall_ms() - started_ms;
     let mut origin = Origin::Disk {
-        config,
+        config: Box::new(config),
         files: [first, second],
         durability,
     };

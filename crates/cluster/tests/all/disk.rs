@@ -224,6 +224,7 @@ fn a_node_that_boots_writes_unconfirmed_data_again() {
             compact_after: 100,
         };
         let config = NodeConfig {
+            options: raft_core::Options::BASIC,
             raft,
             boot: 1,
             epoch: Epoch(0),

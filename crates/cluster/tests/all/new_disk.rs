@@ -11,6 +11,7 @@ const REQUESTS: u64 = 100;
 
 fn config(boot: u32) -> NodeConfig {
     NodeConfig {
+        options: raft_core::Options::BASIC,
         raft: Config {
             id: ONLY,
             members: vec![ONLY],

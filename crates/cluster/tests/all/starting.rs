@@ -63,6 +63,7 @@ fn start(file: &[u8], timing: Timing) -> Result<(), (String, Remedy)> {
     let mut disk = Disk::new([MemoryLog::default(), MemoryLog::default()]).unwrap();
     disk.replace(file).unwrap();
     let boot = Boot {
+        options: raft_core::Options::BASIC,
         id: IDENTITY.node,
         members: (1..=IDENTITY.members).map(NodeId).collect(),
         timing,

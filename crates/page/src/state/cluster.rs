@@ -427,6 +427,7 @@ impl Node {
     pub fn role_name(&self) -> &'static str {
         match (&self.power, self.role()) {
             (RunState::On, Some(Role::Leader)) => "leader",
+            (RunState::On, Some(Role::PreCandidate)) => "pre-candidate",
             (RunState::On, Some(Role::Candidate)) => "candidate",
             (RunState::On | RunState::Starting, _) => "follower",
             (RunState::Off | RunState::Failed(_), _) => "crashed",

@@ -11,6 +11,7 @@ const LETTERS_MAX: usize = 11;
 /// Returns an entry in one or two words.
 pub fn short(entry: &Entry<Command>) -> String {
     let text = match &entry.payload {
+        Payload::Configuration(_) => return "members".to_owned(),
         Payload::NoOp => return "no-op".to_owned(),
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. }) => {
             return "new client".to_owned();

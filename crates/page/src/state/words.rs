@@ -51,6 +51,7 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: Part) -> Ve
     };
     let kind = match &entry.payload {
         _ if repeated(node, index).is_some() => "repeat",
+        Payload::Configuration(_) => "configuration",
         Payload::NoOp => "no-op",
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. }) => "session",
         Payload::Command(Command::Write { write, .. }) => match write {

@@ -278,6 +278,7 @@ fn look(app: &App, id: NodeId) -> NodeLook {
     let up = node.runs();
     let letter = match node.role() {
         Some(Role::Leader) => "L",
+        Some(Role::PreCandidate) => "P",
         Some(Role::Candidate) => "C",
         _ => "F",
     };

@@ -1,12 +1,12 @@
 //! Leader election: terms, timers, votes (§5.2, §5.4.1).
 
-use rand::RngExt;
 use serde::{Deserialize, Serialize};
 
+use super::quorum::{Decision, insert};
 use super::{Out, Raft, RoleState, TERM_MAX};
 use crate::{
-    Duration, Event, FollowReason, HardState, IgnoreReason, Instant, LogIndex, Machine, Message, NodeId, RequestVote,
-    RequestVoteReply, Term, VoteRefusal,
+    Delay, Duration, Event, FollowReason, HardState, IgnoreReason, Instant, LogIndex, Machine, MembershipEvent,
+    Message, NodeId, RequestVote, RequestVoteReply, Term, VoteRefusal,
 };
 
 /// The running timer: the election timeout of a follower or candidate, or the heartbeat interval of a leader.
@@ -39,8 +39,7 @@ impl<M: Machine> Raft<M> {
     /// Starts the election timer with a new random timeout, without an event. Heartbeats use this, because their events would hide
     /// the others.
     pub(super) fn restart_election_timer(&mut self) {
-        let timing = self.config.timing;
-        let timeout = Duration(self.rng.random_range(timing.election_min.0..=timing.election_max.0));
+        let timeout = self.draw_timeout();
         self.timer = Timer {
             deadline: self.now + timeout,
             timeout,
@@ -58,13 +57,20 @@ impl<M: Machine> Raft<M> {
         };
     }
 
-    /// Handles an election timeout: the node becomes candidate, unless a write is in progress.
+    /// Handles an election timeout: a voter becomes pre-candidate or candidate, unless a write is in progress.
     ///
     /// During a write, the node does not start a new term. Its vote for itself would have to wait for this write, and its requests
     /// for votes would wait with it. If the disk is slower than the timer, the next timeout would then drop these requests, again
     /// and again, and the node would never ask anyone for a vote.
     pub(super) fn election_timed_out(&mut self, out: &mut Out<M>) {
         let timeout = self.timer.timeout;
+        if !self.may_stand() {
+            if self.leader.take().is_some() {
+                out.events.push(Event::Membership(MembershipEvent::StayedOut));
+            }
+            self.ask_to_rejoin();
+            return self.restart_election_timer();
+        }
         if self.waits_for_disk() {
             out.events.push(Event::ElectionPutOff { timeout });
             self.timer.deadline = self.now + timeout;
@@ -72,7 +78,11 @@ impl<M: Machine> Raft<M> {
             return;
         }
         out.events.push(Event::ElectionTimedOut { timeout });
-        self.campaign(out);
+        if self.options.features.pre_vote {
+            self.ask_for_pre_votes(out);
+        } else {
+            self.campaign(Message::RequestVote, out);
+        }
     }
 
     /// Adjusts the election timer of a follower or candidate after a write has finished.
@@ -92,8 +102,8 @@ impl<M: Machine> Raft<M> {
         }
     }
 
-    /// Makes the node a candidate in a new term, and requests the votes of all others.
-    pub(super) fn campaign(&mut self, out: &mut Out<M>) {
+    /// Makes the node a candidate in a new term, and requests the votes of all other voters with this kind of message.
+    pub(super) fn campaign(&mut self, kind: fn(RequestVote) -> Message<M::Command>, out: &mut Out<M>) {
         if self.hard_state.term >= TERM_MAX {
             return self.start_election_timer(out); // There is no higher term.
         }
@@ -108,29 +118,50 @@ impl<M: Machine> Raft<M> {
             last_log_index: self.log.last_index(),
             last_log_term: self.log.last_term(),
         };
-        for place in 0..self.config.members.len() {
-            let to = self.config.members[place];
-            if to != self.config.id {
-                self.send_once_durable(to, Message::RequestVote(request.clone()), LogIndex::ZERO);
-            }
+        for to in self.other_voters() {
+            let kind = if self.options.basic_peers.contains(&to) {
+                Message::RequestVote
+            } else {
+                kind
+            };
+            self.send_once_durable(to, kind(request.clone()), LogIndex::ZERO);
         }
+    }
+
+    /// Makes a leader a follower in its own term, and tells the clients that wait for it.
+    pub(super) fn step_down(&mut self, reason: FollowReason, out: &mut Out<M>) {
+        self.follow_nobody(reason, out);
+        self.fail_uncommitted(out);
+        self.start_election_timer(out);
+    }
+
+    /// Enters the next term as a follower.
+    pub(super) fn skip_term(&mut self, out: &mut Out<M>) {
+        self.enter_term(self.hard_state.term.next(), None);
+        self.follow_nobody(FollowReason::SkippedTerm, out);
+    }
+
+    fn follow_nobody(&mut self, reason: FollowReason, out: &mut Out<M>) {
+        self.leader = None;
+        self.become_follower(out);
+        out.events.push(Event::BecameFollower {
+            term: self.hard_state.term,
+            leader: None,
+            reason,
+        });
     }
 
     /// Adopts the higher term of a message, and becomes a follower.
     pub(super) fn adopt_term(&mut self, term: Term, from: NodeId, out: &mut Out<M>) {
         self.enter_term(term, None);
         let was_leader = matches!(self.role, RoleState::Leader(_));
-        let keeps_role = !self.config.rules.newer_term_steps_down && !matches!(self.role, RoleState::Follower);
+        let keeps_role = !self.config.rules.newer_term_steps_down
+            && matches!(self.role, RoleState::Candidate(_) | RoleState::Leader(_));
         if keeps_role {
             self.leader = was_leader.then_some(self.config.id);
             return;
         }
-        self.become_follower(out);
-        out.events.push(Event::BecameFollower {
-            term,
-            leader: None,
-            reason: FollowReason::NewerTerm { from },
-        });
+        self.follow_nobody(FollowReason::NewerTerm { from }, out);
         if was_leader {
             self.start_election_timer(out);
         }
@@ -152,6 +183,7 @@ impl<M: Machine> Raft<M> {
         if !self.config.rules.vote_kept_in_term {
             self.hard_state.voted_for = None;
         }
+        self.note_leader_heard(out);
         self.restart_election_timer();
     }
 
@@ -174,6 +206,9 @@ impl<M: Machine> Raft<M> {
             None => {
                 self.hard_state.voted_for = Some(candidate);
                 out.events.push(Event::VoteGranted { candidate, term });
+                if matches!(self.role, RoleState::PreCandidate(_)) {
+                    self.follow_nobody(FollowReason::Voted, out);
+                }
                 if !matches!(self.role, RoleState::Leader(_)) {
                     self.start_election_timer(out);
                 }
@@ -200,6 +235,9 @@ impl<M: Machine> Raft<M> {
                 ours: self.hard_state.term,
             });
         }
+        if let Some(leader) = self.protected_leader() {
+            return Some(VoteRefusal::HearsLeader { leader });
+        }
         let leads = matches!(self.role, RoleState::Leader(_));
         if leads && rules.leader_keeps_its_vote {
             return Some(VoteRefusal::Leading);
@@ -210,8 +248,26 @@ impl<M: Machine> Raft<M> {
         {
             return Some(VoteRefusal::AlreadyVoted { voted_for });
         }
+        self.log_refusal(request.last_log_index, request.last_log_term)
+    }
+
+    /// Returns the leader for whose sake this node gives no vote. That needs check-quorum: otherwise a leader that receives nothing would stay.
+    pub(super) fn protected_leader(&self) -> Option<NodeId> {
+        self.heard_leader().filter(|_| self.options.features.check_quorum)
+    }
+
+    /// Returns the reason why a candidate whose log ends here may lack entries that this node has acknowledged.
+    pub(super) fn log_refusal(&self, their_last_index: LogIndex, their_last_term: Term) -> Option<VoteRefusal> {
+        let end = (their_last_term, their_last_index);
+        if self
+            .rejoining
+            .as_ref()
+            .is_some_and(|rejoining| !rejoining.may_vote_for(end))
+        {
+            return Some(VoteRefusal::Rejoining);
+        }
+        let rules = &self.config.rules;
         let (our_last_index, our_last_term) = self.log_to_compare();
-        let (their_last_index, their_last_term) = (request.last_log_index, request.last_log_term);
         let behind = if rules.compare_term_before_length {
             (their_last_term, their_last_index) < (our_last_term, our_last_index)
         } else {
@@ -238,6 +294,13 @@ impl<M: Machine> Raft<M> {
     /// Handles the answer of a voter.
     pub(super) fn request_vote_reply(&mut self, voter: NodeId, reply: &RequestVoteReply, out: &mut Out<M>) {
         let ours = self.hard_state.term;
+        // A vote that comes too late shows how much time the next election needs.
+        if let Some((term, asked)) = self.delays.votes_asked
+            && term == reply.term
+            && self.leader.is_none()
+        {
+            self.measured(Delay::RoundTrip, self.now.since(asked), out);
+        }
         if reply.term < ours {
             return self.ignore(
                 voter,
@@ -254,7 +317,7 @@ impl<M: Machine> Raft<M> {
             RoleState::Candidate(candidate) if candidate.has_answer_of(voter, reply.granted) => IgnoreReason::Outdated,
             RoleState::Candidate(_) => return self.count_vote(voter, reply.granted, out),
             RoleState::Leader(_) => IgnoreReason::Outdated,
-            RoleState::Follower => IgnoreReason::NotAsked,
+            RoleState::Follower | RoleState::PreCandidate(_) => IgnoreReason::NotAsked,
         };
         self.ignore(voter, reason, out);
     }
@@ -265,13 +328,22 @@ impl<M: Machine> Raft<M> {
         if let RoleState::Candidate(candidate) = &self.role
             && !candidate.has_answer_of(own, true)
             && self.hard_state_counts()
+            && self.seats(own, Decision::Election) != 0
         {
+            // The requests leave only now.
+            self.delays.votes_asked = self
+                .options
+                .features
+                .stretch_timeouts
+                .then_some((self.hard_state.term, self.now));
             self.count_vote(own, true, out);
         }
     }
 
     fn count_vote(&mut self, voter: NodeId, granted: bool, out: &mut Out<M>) {
-        let needed = self.majority();
+        if self.seats(voter, Decision::Election) == 0 {
+            return self.ignore(voter, IgnoreReason::NotAsked, out);
+        }
         let term = self.hard_state.term;
         let RoleState::Candidate(candidate) = &mut self.role else {
             return;
@@ -282,20 +354,17 @@ impl<M: Machine> Raft<M> {
         } else {
             &mut candidate.refusals
         };
-        if let Err(place) = answers.binary_search(&voter) {
-            answers.insert(place, voter);
-        }
-        let votes = candidate.votes.len();
+        insert(answers, voter);
+        let tally = self.tally_votes(self.votes());
         out.events.push(Event::VoteCounted {
             voter,
             term,
             granted,
-            votes: votes as u8,
-            needed: needed as u8,
+            votes: tally.count,
+            needed: tally.needed,
         });
-        if votes >= needed {
-            let votes = std::mem::take(&mut candidate.votes);
-            self.become_leader(votes, out);
+        if tally.is_enough() {
+            self.become_leader(self.votes().to_vec(), out);
         }
     }
 

@@ -29,7 +29,8 @@ impl<M: Machine> Raft<M> {
         }
     }
 
-    /// Follows `from` as the leader of `term`. Returns `false` if the node must ignore it, because the term has another leader.
+    /// Follows `from` as the leader of `term`. Returns `false` if the node must ignore it, because the term has another leader or the node
+    /// first has to rejoin.
     pub(super) fn accept_leader(&mut self, from: NodeId, term: Term, out: &mut Out<M>) -> bool {
         let ours = self.hard_state.term;
         let second = match self.role {
@@ -42,6 +43,10 @@ impl<M: Machine> Raft<M> {
         }
         if term == ours {
             self.follow(from, out);
+        }
+        if self.awaits_admission() {
+            self.send_rejoin(from);
+            return false;
         }
         true
     }
@@ -153,6 +158,7 @@ impl<M: Machine> Raft<M> {
             term,
         });
         self.fail_overwritten(index, out);
+        self.follow_log(index, out);
     }
 
     /// Drops the entries from `from` on. `replaced_by` is the term of the leader's entry at this index, and the number of entries that
@@ -184,6 +190,7 @@ impl<M: Machine> Raft<M> {
         self.disk.log_changed(from);
         if replaced_by.is_none() {
             self.fail_overwritten(from, out);
+            self.follow_log(from, out);
         }
         kept_tail
     }

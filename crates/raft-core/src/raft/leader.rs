@@ -4,21 +4,26 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
+use super::changes::CatchUp;
+use super::contact::Contact;
+use super::quorum::{Needed, Seats, reached};
 use super::transfer::Transfer;
 use super::{Out, Raft, RoleState};
 use crate::{
-    APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, CommitHold, Entry, Event, INFLIGHT_APPENDS_MAX, INFLIGHT_BYTES_MAX, LogIndex,
-    MEMBERS_MAX, Machine, NodeId, Outbox, Payload, Progress, ReadRound, Snapshot, Ticket,
+    APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, CommitHold, Duration, Entry, Event, INFLIGHT_APPENDS_MAX, INFLIGHT_BYTES_MAX,
+    LogIndex, Machine, NodeId, Outbox, Payload, Progress, ReadRound, Snapshot, Ticket,
 };
 
 /// The state of a leader.
-#[derive(Debug, Serialize, Deserialize)]
+///
+/// The module `saved` stores or rebuilds the fields that serde skips, here and in [`Peer`].
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Leader {
     /// The votes it was elected with.
     pub(super) votes: Vec<NodeId>,
     /// The index of the first entry of its term.
     pub(super) term_start: LogIndex,
-    /// The progress of each follower, in the order of the members.
+    /// The progress of each follower, in ascending order.
     pub(super) progress: Vec<Progress>,
     /// The sending state for each follower, in the same order.
     pub(super) peers: Vec<Peer>,
@@ -39,6 +44,23 @@ pub(super) struct Leader {
     pub(super) sending: Vec<Snapshot>,
     /// The last reported reason why an entry is not committed, with the entry's index.
     explained: Option<(LogIndex, CommitHold)>,
+    /// The sizes of the majorities that a commit needs.
+    #[serde(skip)]
+    pub(super) needed: Needed,
+    /// The majorities in which the leader itself counts.
+    #[serde(skip)]
+    pub(super) own_seats: Seats,
+    /// Whether it steps down when its configuration is committed.
+    #[serde(skip)]
+    pub(super) is_leaving: bool,
+    /// Whether a follower that has lost its disk may still be catching up.
+    #[serde(skip)]
+    pub(super) awaits_rejoin: bool,
+    /// For how long no majority had answered, at the last heartbeat.
+    #[serde(skip)]
+    pub(super) silence: Duration,
+    #[serde(skip)]
+    pub(super) catch_up: Option<CatchUp>,
 }
 
 /// A waiting read.
@@ -69,6 +91,11 @@ pub(super) struct Peer {
     pub(super) silent: bool,
     /// The latest round that the follower has answered.
     pub(super) answered_round: ReadRound,
+    /// The majorities in which the follower counts.
+    #[serde(skip)]
+    pub(super) seats: Seats,
+    #[serde(skip)]
+    pub(super) contact: Contact,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,30 +110,13 @@ impl<M: Machine> Raft<M> {
     /// Makes the node leader of the current term, and appends the no-op.
     pub(super) fn start_leading(&mut self, votes: Vec<NodeId>, out: &mut Out<M>) {
         let term_start = self.log.last_index().next();
-        let others = self.config.members.iter().filter(|&&member| member != self.config.id);
-        let progress: Vec<Progress> = others
-            .map(|&id| Progress {
-                id,
-                next_index: term_start,
-                match_index: LogIndex::ZERO,
-                inflight_bytes: 0,
-            })
-            .collect();
-        let peers = progress.iter().map(|_| Peer::new()).collect();
         self.role = RoleState::Leader(Leader {
             votes,
             term_start,
-            progress,
-            peers,
             heartbeat_due: true,
-            recount: true,
-            round: ReadRound(0),
-            round_due: false,
-            confirmed: ReadRound(0),
-            reads: VecDeque::new(),
-            sending: Vec::new(),
-            explained: None,
+            ..Leader::default()
         });
+        self.update_followers();
         if self.config.rules.no_op_on_election {
             self.append_own(Payload::NoOp, out);
         }
@@ -114,17 +124,69 @@ impl<M: Machine> Raft<M> {
 }
 
 impl Leader {
-    /// Returns the index of the last entry that a majority has durably.
-    pub(super) fn held_by_majority(&self, own_copy: LogIndex, majority: usize) -> LogIndex {
-        let followers = self.progress.iter().map(|progress| progress.match_index.0);
-        LogIndex(reached_by(majority, own_copy.0, followers))
+    /// Returns the position of a follower in `progress` and `peers`.
+    #[inline]
+    pub(super) fn place(&self, id: NodeId) -> Option<usize> {
+        self.progress.iter().position(|progress| progress.id == id)
+    }
+
+    /// Starts to send to a node, unless the leader already does.
+    pub(super) fn add_follower(&mut self, id: NodeId, next_index: LogIndex) {
+        if let Err(place) = self.progress.binary_search_by_key(&id, |progress| progress.id) {
+            self.progress.insert(
+                place,
+                Progress {
+                    id,
+                    next_index,
+                    match_index: LogIndex::ZERO,
+                    inflight_bytes: 0,
+                },
+            );
+            self.peers.insert(place, Peer::new());
+            self.heartbeat_due = true;
+        }
+    }
+
+    /// Forgets everything that the follower at `place` has acknowledged.
+    pub(super) fn forget_progress(&mut self, place: usize, next_index: LogIndex) {
+        let progress = &mut self.progress[place];
+        (progress.next_index, progress.match_index, progress.inflight_bytes) = (next_index, LogIndex::ZERO, 0);
+        self.peers[place] = Peer {
+            asked: self.peers[place].asked,
+            ..Peer::new()
+        };
+    }
+
+    /// Returns the index of the last entry that a majority has durably, but at least `committed`.
+    #[inline]
+    pub(super) fn held_by_majority(&self, own_copy: LogIndex, committed: LogIndex) -> LogIndex {
+        let followers = self
+            .peers
+            .iter()
+            .zip(&self.progress)
+            .map(|(peer, progress)| (peer.seats, progress.match_index.0));
+        LogIndex(reached(
+            self.needed,
+            committed.0,
+            (self.own_seats, own_copy.0),
+            followers,
+        ))
     }
 
     /// Returns the latest round that a majority has answered. The leader answers its own rounds at once, also the next one.
-    pub(super) fn confirmed_round(&self, majority: usize) -> ReadRound {
+    pub(super) fn confirmed_round(&self) -> ReadRound {
         let own = self.round.0.saturating_add(u64::from(self.round_due));
-        let others = self.peers.iter().map(|peer| peer.answered_round.0);
-        ReadRound(reached_by(majority, own, others))
+        let others = self.peers.iter().map(|peer| (peer.seats, peer.answered_round.0));
+        ReadRound(reached(self.needed, 0, (self.own_seats, own), others))
+    }
+
+    /// Returns for how long no majority has answered; the longest duration if too few followers count at all.
+    pub(super) fn silence_of_majority(&self) -> Duration {
+        let others = self
+            .peers
+            .iter()
+            .map(|peer| (peer.seats, u64::MAX - peer.contact.silence.0));
+        Duration(u64::MAX - reached(self.needed, 0, (self.own_seats, u64::MAX), others))
     }
 
     /// Records that the follower at `place` has installed a snapshot up to `match_index`. Returns whether this is new. It cannot commit
@@ -146,18 +208,6 @@ impl Leader {
     }
 }
 
-/// Returns the greatest number that at least `count` of the given numbers reach.
-fn reached_by(count: usize, own: u64, others: impl Iterator<Item = u64>) -> u64 {
-    // An insertion sort in descending order: there are few numbers, and most are in order.
-    let mut reached = [0; MEMBERS_MAX];
-    for (known, number) in std::iter::once(own).chain(others).take(MEMBERS_MAX).enumerate() {
-        let place = reached[..known].partition_point(|other| *other >= number);
-        reached.copy_within(place..known, place + 1);
-        reached[place] = number;
-    }
-    reached[count - 1]
-}
-
 impl Peer {
     fn new() -> Peer {
         Peer {
@@ -169,6 +219,8 @@ impl Peer {
             heard: false,
             silent: false,
             answered_round: ReadRound(0),
+            seats: 0,
+            contact: Contact::default(),
         }
     }
 
@@ -236,6 +288,10 @@ impl Peer {
             Mode::Probe { .. } => refused.next() != progress.next_index,
             Mode::Pipeline => refused >= progress.next_index,
         };
+        if !outdated && refused <= progress.match_index && self.contact.is_rejoining() {
+            // That acknowledgement was a late one, from before the follower lost its disk.
+            progress.match_index = LogIndex::ZERO;
+        }
         // A refusal of acknowledged entries is usually a late message. The leader believes it only if it has sent nothing after these
         // entries. In this way a follower whose disk was wiped, against all rules, receives its log again.
         let denies_match = refused == progress.match_index && refused.next() == progress.next_index;

@@ -112,6 +112,7 @@ impl<C> Entry<C> {
     pub(super) fn wire_bytes<M: Machine<Command = C>>(&self) -> usize {
         match &self.payload {
             Payload::NoOp => 0,
+            Payload::Configuration(configuration) => configuration.wire_bytes(),
             Payload::Command(command) => M::wire_bytes(command),
         }
     }

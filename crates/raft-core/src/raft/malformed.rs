@@ -11,11 +11,17 @@ impl<M: Machine> Raft<M> {
     /// Checks that a correct member of this cluster can have sent this message.
     pub(super) fn check(&self, from: NodeId, message: &Message<M::Command>) -> Result<(), Malformed> {
         let term = message.term();
-        if term == Term(0) || term > TERM_MAX {
+        let may_precede_elections = matches!(
+            message,
+            Message::PreVote(_) | Message::PreVoteReply(_) | Message::Rejoin(_) | Message::RejoinReply(_)
+        );
+        if (term == Term(0) && !may_precede_elections) || term > TERM_MAX {
             return Err(Malformed::Term);
         }
         match message {
-            Message::RequestVote(request) => check_place(request.last_log_index, request.last_log_term, term),
+            Message::RequestVote(request) | Message::RequestVoteNow(request) => {
+                check_place(request.last_log_index, request.last_log_term, term)
+            }
             // A granted vote is always of the term of its request. Only a refusal can be of a higher term.
             Message::RequestVoteReply(reply) if reply.granted && term > self.hard_state.term => {
                 Err(Malformed::NeverAsked)
@@ -25,6 +31,10 @@ impl<M: Machine> Raft<M> {
             Message::AppendEntriesReply(reply) => self.check_append_reply(reply),
             Message::InstallSnapshot(part) => check_part(part),
             Message::InstallSnapshotReply(reply) => self.check_install_reply(from, reply),
+            Message::PreVote(request) => check_place(request.last_log_index, request.last_log_term, term),
+            Message::RejoinReply(reply) if !reply.configuration.is_sound() => Err(Malformed::Configuration),
+            Message::RejoinReply(reply) => check_place(reply.last_log_index, reply.last_log_term, term),
+            Message::PreVoteReply(_) | Message::TimeoutNow { .. } | Message::Rejoin(_) => Ok(()),
         }
     }
 
@@ -41,8 +51,10 @@ impl<M: Machine> Raft<M> {
         if reply.read_round > leader.round || reply.last_included_index > self.log.base() {
             return Err(Malformed::NeverAsked);
         }
-        let place = leader.progress.iter().position(|progress| progress.id == from);
-        if place.is_some_and(|place| reply.question > leader.peers[place].asked) {
+        if leader
+            .place(from)
+            .is_some_and(|place| reply.question > leader.peers[place].asked)
+        {
             return Err(Malformed::NeverAsked);
         }
         Ok(())
@@ -104,6 +116,12 @@ fn check_append<M: Machine>(append: &AppendEntries<M::Command>) -> Result<(), Ma
             return Err(Malformed::EntryTerms);
         }
         earlier = entry.term;
+        if entry
+            .configuration()
+            .is_some_and(|configuration| !configuration.is_sound())
+        {
+            return Err(Malformed::Configuration);
+        }
     }
     if count > 1 && bytes > APPEND_BYTES_MAX {
         Err(Malformed::TooLarge)

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Out, Raft, RoleState};
 use crate::{
-    AppendOutcome, Duration, Event, HardState, IgnoreReason, InstallOutcome, Instant, LogIndex, Machine, Message,
-    NodeId, Persist, PersistId,
+    AppendOutcome, Delay, Duration, Event, HardState, IgnoreReason, InstallOutcome, Instant, LogIndex, Machine,
+    Message, NodeId, Persist, PersistId,
 };
 
 /// Most unfinished writes. Further changes wait, and share one write later.
@@ -205,6 +205,7 @@ impl<M: Machine> Raft<M> {
             RoleState::Leader(leader) => leader.recount = true,
             _ => self.reset_timer_after_write(hard_state_is_new),
         }
+        self.measured(Delay::Flush, took, out);
     }
 
     /// Reports whether the node must not become candidate, because its vote and its requests would have to wait for an unfinished
@@ -253,7 +254,7 @@ impl<M: Machine> Raft<M> {
         };
         let waiting = std::mem::take(&mut self.withheld).into_iter();
         let ready = waiting.filter(|waiting| {
-            let asks = matches!(waiting.message, Message::RequestVote(_));
+            let asks = matches!(waiting.message, Message::RequestVote(_) | Message::RequestVoteNow(_));
             !asks && durable.is_some_and(|durable| waiting.rests_on <= durable)
         });
         self.released.extend(ready.map(|waiting| (waiting.to, waiting.message)));
@@ -274,8 +275,11 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Returns the term and vote as the node stores them.
-    fn recorded_hard_state(&self) -> HardState {
-        let voted_for = self.hard_state.voted_for.filter(|_| self.config.rules.persist_vote);
+    pub fn recorded_hard_state(&self) -> HardState {
+        let voted_for = match self.rejoining {
+            Some(_) => Some(NodeId::NOBODY),
+            None => self.hard_state.voted_for.filter(|_| self.config.rules.persist_vote),
+        };
         HardState {
             voted_for,
             ..self.hard_state

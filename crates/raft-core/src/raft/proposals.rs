@@ -19,27 +19,53 @@ pub(super) struct Proposal {
 impl<M: Machine> Raft<M> {
     /// Handles a client's proposal: a leader appends it to its log.
     pub(super) fn propose(&mut self, ticket: Ticket, command: M::Command, out: &mut Out<M>) {
-        if let Some(refusal) = self.request_refusal() {
-            return out.outcomes.push((ticket, refusal));
+        if !self.admit_request(ticket, out) {
+            return;
         }
-        let (index, term) = self.append_own(Payload::Command(command), out);
+        let index = self.append_own(Payload::Command(command), out);
+        self.await_commit(ticket, index, out);
+    }
+
+    /// Lets a client wait for the entry that the leader has just appended.
+    #[inline]
+    pub(super) fn await_commit(&mut self, ticket: Ticket, index: LogIndex, out: &mut Out<M>) {
+        let term = self.hard_state.term;
         self.proposals.push_back(Proposal { ticket, index, term });
         out.outcomes.push((ticket, Outcome::Accepted { index, term }));
     }
 
-    /// Returns the refusal of a client's request, or `None` if the node can accept it now.
-    pub(super) fn request_refusal(&self) -> Option<Outcome<M::Output>> {
-        match &self.role {
-            RoleState::Leader(leader) if self.proposals.len() + leader.reads.len() >= PENDING_REQUESTS_MAX => {
-                Some(Outcome::Busy)
+    /// Reports whether the node can work on a client's request now. If not, refuses it, or holds it back until the next leader is known.
+    #[inline]
+    pub(super) fn admit_request(&mut self, ticket: Ticket, out: &mut Out<M>) -> bool {
+        let is_leaving =
+            self.handover.is_running() || matches!(&self.role, RoleState::Leader(leader) if leader.is_leaving);
+        let refusal = match &self.role {
+            _ if is_leaving && self.handover.hold(ticket) => return false,
+            RoleState::Leader(leader)
+                if !is_leaving && self.proposals.len() + leader.reads.len() < PENDING_REQUESTS_MAX =>
+            {
+                return true;
             }
-            RoleState::Leader(_) => None,
-            _ => Some(Outcome::NotLeader { leader: self.leader }),
+            RoleState::Leader(_) => Outcome::Busy,
+            _ => Outcome::NotLeader { leader: self.leader },
+        };
+        out.outcomes.push((ticket, refusal));
+        false
+    }
+
+    /// Reports all uncommitted proposals as lost, because the node may never learn whether another leader commits them.
+    pub(super) fn fail_uncommitted(&mut self, out: &mut Out<M>) {
+        let first = self
+            .proposals
+            .partition_point(|proposal| proposal.index <= self.commit_index);
+        for proposal in self.proposals.split_off(first) {
+            out.outcomes.push((proposal.ticket, Outcome::Lost { leader: None }));
         }
     }
 
-    /// Appends an entry of the leader's own term to its log. Returns the index and term of the entry.
-    pub(super) fn append_own(&mut self, payload: Payload<M::Command>, out: &mut Out<M>) -> (LogIndex, Term) {
+    /// Appends an entry of the leader's own term to its log, and returns its index.
+    #[inline]
+    pub(super) fn append_own(&mut self, payload: Payload<M::Command>, out: &mut Out<M>) -> LogIndex {
         let term = self.hard_state.term;
         self.log.push(Entry { term, payload });
         let index = self.log.last_index();
@@ -54,7 +80,7 @@ impl<M: Machine> Raft<M> {
                 term,
             }),
         }
-        (index, term)
+        index
     }
 
     /// Reports the proposals as lost whose entries were replaced, after the log has changed from index `from` on.
@@ -85,7 +111,7 @@ impl<M: Machine> Raft<M> {
             let Some(entry) = self.log.get(index) else { break };
             let term = entry.term;
             let output = match &entry.payload {
-                Payload::NoOp => None,
+                Payload::NoOp | Payload::Configuration(_) => None,
                 Payload::Command(command) => Some(self.machine.apply(index, command)),
             };
             self.last_applied = index;
@@ -105,8 +131,10 @@ impl<M: Machine> Raft<M> {
             return;
         };
         let outcome = match output {
-            Some(output) if (proposal.index, proposal.term) == (index, term) => Outcome::Applied { index, output },
-            _ => Outcome::Lost { leader: self.leader },
+            _ if (proposal.index, proposal.term) != (index, term) => Outcome::Lost { leader: self.leader },
+            Some(output) => Outcome::Applied { index, output },
+            None if self.log.get(index).and_then(Entry::configuration).is_some() => Outcome::Done,
+            None => Outcome::Lost { leader: self.leader },
         };
         out.outcomes.push((proposal.ticket, outcome));
     }

@@ -17,8 +17,8 @@ const CLIENT_TOKENS: u64 = 16;
 impl<M: Machine> Raft<M> {
     /// Handles a client's read: a leader lets it wait for the next round.
     pub(super) fn read(&mut self, ticket: Ticket, out: &mut Out<M>) {
-        if let Some(refusal) = self.request_refusal() {
-            return out.outcomes.push((ticket, refusal));
+        if !self.admit_request(ticket, out) {
+            return;
         }
         let commit_before_read = self.config.rules.commit_before_read;
         let RoleState::Leader(leader) = &mut self.role else {
@@ -49,15 +49,11 @@ impl<M: Machine> Raft<M> {
 
     /// Answers the reads whose conditions are met, in the order of their arrival.
     pub(super) fn serve_reads(&mut self, out: &mut Out<M>) {
-        let majority = self.majority();
-        let rules = self.config.rules;
+        let rules = &self.config.rules;
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
-        if leader.reads.is_empty() {
-            return;
-        }
-        let confirmed = leader.confirmed_round(majority);
+        let confirmed = leader.confirmed_round();
         if confirmed > leader.confirmed {
             leader.confirmed = confirmed;
             out.events.push(Event::ReadConfirmed { round: confirmed });

@@ -8,10 +8,11 @@
 //! leader sends the entries again. So no append needs a timer of its own.
 
 use super::log::Log;
+use super::quorum::Tally;
 use super::{Out, Raft, RoleState};
 use crate::{
-    AppendEntries, AppendEntriesReply, AppendOutcome, CommitHold, Event, IgnoreReason, LogIndex, Machine, Message,
-    NodeId, ReadRound, Term,
+    AppendEntries, AppendEntriesReply, AppendOutcome, CommitHold, Duration, Event, IgnoreReason, LogIndex, Machine,
+    Message, NodeId, ReadRound, Term,
 };
 
 impl<M: Machine> Raft<M> {
@@ -144,12 +145,13 @@ impl<M: Machine> Raft<M> {
             self.ignore(from, IgnoreReason::NotAsked, out);
             return None;
         };
-        let place = leader.progress.iter().position(|progress| progress.id == from)?;
+        let place = leader.place(from)?;
         let peer = &mut leader.peers[place];
         (peer.heard, peer.silent) = (true, false);
         if !accepts_leader && self.config.rules.only_acceptance_confirms {
             return Some((place, false));
         }
+        peer.contact.silence = Duration(0);
         let newly_answered = read_round > peer.answered_round;
         peer.answered_round = peer.answered_round.max(read_round);
         Some((place, newly_answered))
@@ -157,7 +159,6 @@ impl<M: Machine> Raft<M> {
 
     /// Commits the entries that a majority has durably, if the last of them is of the leader's own term.
     pub(super) fn advance_commit(&mut self, out: &mut Out<M>) {
-        let majority = self.majority();
         let own_copy = self.counted_index();
         let RoleState::Leader(leader) = &mut self.role else {
             return;
@@ -165,7 +166,9 @@ impl<M: Machine> Raft<M> {
         if !std::mem::take(&mut leader.recount) && self.config.rules.wait_for_fsync {
             return;
         }
-        let to = leader.held_by_majority(own_copy, majority).min(self.log.last_index());
+        let to = leader
+            .held_by_majority(own_copy, self.commit_index)
+            .min(self.log.last_index());
         if to <= self.commit_index {
             return;
         }
@@ -173,11 +176,15 @@ impl<M: Machine> Raft<M> {
         if term != self.hard_state.term && self.config.rules.commit_own_term_only {
             return leader.explain(to, CommitHold::OlderTerm { term }, out);
         }
-        let holds = |member: &NodeId| match leader.progress.iter().find(|progress| progress.id == *member) {
-            Some(progress) => progress.match_index >= to,
-            None => own_copy >= to,
-        };
-        let copies = self.config.members.iter().copied().filter(holds).collect();
+        let mut copies = Vec::with_capacity(leader.progress.len() + 1);
+        let mut own = (leader.own_seats != 0 && own_copy >= to).then_some(self.config.id);
+        for (progress, peer) in leader.progress.iter().zip(&leader.peers) {
+            if peer.seats != 0 && progress.match_index >= to {
+                copies.extend(own.take_if(|own| *own < progress.id));
+                copies.push(progress.id);
+            }
+        }
+        copies.extend(own);
         out.events.push(Event::CommitAdvanced {
             from: self.commit_index,
             to,
@@ -188,21 +195,28 @@ impl<M: Machine> Raft<M> {
 
     /// Reports why the leader's last entry is not committed yet, unless this was already reported.
     pub(super) fn explain_hold(&mut self, out: &mut Out<M>) {
-        let needed = self.majority();
         let own_copy = self.counted_index();
         let last = self.log.last_index();
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
         if last > self.commit_index {
-            let followers = leader.progress.iter().filter(|progress| progress.match_index >= last);
-            let copies = followers.count() + usize::from(own_copy >= last);
-            if copies < needed {
+            let followers = leader
+                .progress
+                .iter()
+                .zip(&leader.peers)
+                .map(|(progress, peer)| (progress.match_index, peer.seats));
+            let all = followers.chain([(own_copy, leader.own_seats)]);
+            let tally = Tally::of(
+                leader.needed,
+                all.map(|(held, seats)| if held >= last { seats } else { 0 }),
+            );
+            if !tally.is_enough() {
                 leader.explain(
                     last,
                     CommitHold::LacksCopies {
-                        copies: copies as u8,
-                        needed: needed as u8,
+                        copies: tally.count,
+                        needed: tally.needed,
                     },
                     out,
                 );

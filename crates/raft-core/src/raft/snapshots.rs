@@ -22,9 +22,9 @@ use super::log::Log;
 use super::transfer::Transfer;
 use super::{Out, Raft, RoleState};
 use crate::{
-    AppendRefusal, Event, IgnoreReason, InstallOutcome, InstallSnapshot, InstallSnapshotReply, KEPT_FOR_TRANSFER,
-    KEPT_FOR_TRANSFER_ENTRIES_MAX, LogIndex, Machine, Message, NodeId, Outbox, Revision, SNAPSHOT_BYTES_MAX,
-    SNAPSHOT_PART_BYTES_MAX, SNAPSHOT_PARTS_INFLIGHT_MAX, Snapshot, Term,
+    AppendRefusal, Configuration, Event, IgnoreReason, InstallOutcome, InstallSnapshot, InstallSnapshotReply,
+    KEPT_FOR_TRANSFER, KEPT_FOR_TRANSFER_ENTRIES_MAX, LogIndex, Machine, Message, NodeId, Outbox, Revision,
+    SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES_MAX, SNAPSHOT_PARTS_INFLIGHT_MAX, Snapshot, Term,
 };
 
 /// A snapshot that this node is receiving.
@@ -42,6 +42,15 @@ pub(super) struct Incoming {
     end: Option<u64>,
 }
 
+/// The configuration of a snapshot, if the members have changed, and its machine.
+type Unpacked<M> = (Option<(LogIndex, Configuration)>, M);
+
+/// Returns the contents of a snapshot, or `None` if it is malformed.
+pub(super) fn unpack<M: Machine>(snapshot: &Snapshot, machine: &M) -> Option<Unpacked<M>> {
+    let (configuration, state) = snapshot.contents()?;
+    Some((configuration, machine.restored(state)?))
+}
+
 impl<M: Machine> Raft<M> {
     /// Replaces the beginning of the log with the latest snapshot, if enough entries have been applied since.
     pub(super) fn compact(&mut self, out: &mut Out<M>) {
@@ -56,6 +65,7 @@ impl<M: Machine> Raft<M> {
         let first = self.log.base().next();
         self.log
             .compact(snapshot.last_included_index, snapshot.last_included_term);
+        self.members.compact(snapshot.last_included_index);
         out.events.push(Event::Compacted {
             first,
             last: snapshot.last_included_index,
@@ -96,7 +106,11 @@ impl<M: Machine> Raft<M> {
             return;
         }
         let Some(term) = self.log.term_at(index) else { return };
-        let data = self.machine.snapshot();
+        let configuration = self
+            .members
+            .at(index)
+            .filter(|_| self.config.rules.configuration_in_snapshot);
+        let data = Snapshot::pack(configuration, self.machine.snapshot());
         if data.len() > SNAPSHOT_BYTES_MAX {
             return; // The node retains its log instead.
         }
@@ -166,21 +180,21 @@ impl<M: Machine> Raft<M> {
             self.incoming = Some(incoming);
             return InstallOutcome::Received { bytes };
         }
-        let Some(machine) = self.machine.restored(&incoming.data) else {
-            self.ignore(from, IgnoreReason::UnreadableSnapshot, out);
-            return InstallOutcome::Received { bytes: 0 };
-        };
         let snapshot = Snapshot {
             last_included_index: incoming.last_included_index,
             last_included_term: incoming.last_included_term,
             data: incoming.data,
         };
-        self.install(from, snapshot, machine, out);
+        let Some(contents) = unpack(&snapshot, &self.machine) else {
+            self.ignore(from, IgnoreReason::UnreadableSnapshot, out);
+            return InstallOutcome::Received { bytes: 0 };
+        };
+        self.install(from, snapshot, contents, out);
         InstallOutcome::Installed
     }
 
     /// Replaces the machine and the log with a snapshot. If the log already has all entries of the snapshot, only commits them.
-    fn install(&mut self, leader: NodeId, snapshot: Snapshot, machine: M, out: &mut Out<M>) {
+    fn install(&mut self, leader: NodeId, snapshot: Snapshot, (configuration, machine): Unpacked<M>, out: &mut Out<M>) {
         let (index, term) = (snapshot.last_included_index, snapshot.last_included_term);
         if self.log.term_at(index) == Some(term) && index > self.commit_index {
             out.events.push(Event::CommitAdvanced {
@@ -210,6 +224,7 @@ impl<M: Machine> Raft<M> {
         self.disk.snapshot_due = true;
         self.disk.log_changed(LogIndex(1));
         self.fail_overwritten(LogIndex(1), out);
+        self.follow_snapshot(configuration, out);
     }
 
     /// Handles a follower's reply about its progress with a snapshot.

@@ -1,7 +1,7 @@
 //! Checks a deserialized node. Data from outside is checked only here; the rest of the core relies on it.
 
 use super::{MEMBERS_MAX, Raft, RoleState, SNAPSHOT_INDEX_MAX, TERM_MAX};
-use crate::{LogIndex, Machine, NodeId};
+use crate::{Configuration, Entry, LogIndex, Machine, NodeId, STRETCH_TENTHS_MAX, STRETCH_TENTHS_MIN};
 
 impl<M: Machine> Raft<M> {
     /// Reports whether the members, indexes and role of the node are consistent. It cannot check that the log and the votes come from a
@@ -9,7 +9,6 @@ impl<M: Machine> Raft<M> {
     pub fn is_sound(&self) -> bool {
         let members = &self.config.members;
         let rising = members.windows(2).all(|pair| pair[0] < pair[1]);
-        let is_member = |node: &NodeId| members.contains(node);
         let last = self.log.last_index();
         let snapshot_fits = match &self.snapshot {
             Some(snapshot) => snapshot.last_included_index == self.log.base() && self.log.base() > LogIndex::ZERO,
@@ -21,7 +20,8 @@ impl<M: Machine> Raft<M> {
             .is_none_or(|taken| (self.log.base()..=self.last_applied).contains(&taken.last_included_index));
         (1..=MEMBERS_MAX).contains(&members.len())
             && rising
-            && is_member(&self.config.id)
+            && self.configurations_are_sound()
+            && (STRETCH_TENTHS_MIN..=STRETCH_TENTHS_MAX).contains(&self.delays.tenths)
             && self.config.timing.check().is_ok()
             && self.hard_state.term <= TERM_MAX
             && self.log.base() <= SNAPSHOT_INDEX_MAX
@@ -31,24 +31,40 @@ impl<M: Machine> Raft<M> {
             && self.last_applied <= self.commit_index
             && self.commit_index <= last
             && self.disk.durable_index <= last
-            && self.leader.as_ref().is_none_or(is_member)
+            && self.leader.iter().chain(self.votes()).all(|node| self.may_know(*node))
             && self.role_is_sound(last)
     }
 
+    /// Reports whether this node can have had contact with another. One that has ever used options can have had it with any.
+    fn may_know(&self, node: NodeId) -> bool {
+        node == self.config.id || self.accepts_sender(node) || self.delays != Default::default()
+    }
+
+    fn configurations_are_sound(&self) -> bool {
+        let known = self.members.in_log.iter().map(|(_, configuration)| configuration);
+        let in_entries = self.log.entries().iter().filter_map(Entry::configuration);
+        known
+            .chain(in_entries)
+            .chain([&self.members.in_force])
+            .all(Configuration::is_sound)
+    }
+
     fn role_is_sound(&self, last: LogIndex) -> bool {
-        let members = &self.config.members;
-        let are_members = |nodes: &[NodeId]| nodes.iter().all(|node| members.contains(node));
-        match &self.role {
-            RoleState::Follower => true,
-            RoleState::Candidate(candidate) => are_members(&candidate.votes),
-            RoleState::Leader(leader) => {
-                let others = members.iter().filter(|member| **member != self.config.id);
-                let ids = leader.progress.iter().map(|progress| &progress.id);
-                let places = leader.progress.iter().all(|progress| {
-                    progress.match_index <= last && (LogIndex(1)..=last.next()).contains(&progress.next_index)
-                });
-                others.eq(ids) && places && leader.peers.len() == leader.progress.len() && are_members(&leader.votes)
-            }
-        }
+        let RoleState::Leader(leader) = &self.role else {
+            return true;
+        };
+        let places = leader.progress.iter().all(|progress| {
+            progress.match_index <= last
+                && (LogIndex(1)..=last.next()).contains(&progress.next_index)
+                && self.accepts_sender(progress.id)
+        });
+        places
+            && leader.progress.windows(2).all(|pair| pair[0].id < pair[1].id)
+            && self
+                .members
+                .in_force
+                .ids()
+                .all(|id| id == self.config.id || leader.place(id).is_some())
+            && leader.peers.len() == leader.progress.len()
     }
 }

@@ -116,7 +116,7 @@ impl Context {
                 match reason {
                     FollowReason::NewerTerm { .. } => &[NewerTerm, CurrentTerm],
                     FollowReason::LeaderAppeared if moment.has_withdrawn => &[CandidateYield],
-                    FollowReason::LeaderAppeared | FollowReason::Booted => &[],
+                    _ => &[],
                 }
             }
             Event::BecameCandidate { .. } => {
@@ -136,6 +136,7 @@ impl Context {
             Event::VoteRefused { reason, .. } => match reason {
                 VoteRefusal::StaleTerm { .. } => &[VoteStale],
                 VoteRefusal::AlreadyVoted { .. } | VoteRefusal::Leading => &[VoteTaken],
+                VoteRefusal::HearsLeader { .. } | VoteRefusal::Rejoining => &[],
                 VoteRefusal::LogBehind { .. } => &[VoteBehind],
             },
             Event::Appended { .. } if self.role != Some(Role::Leader) => &[AppendStore, Log],

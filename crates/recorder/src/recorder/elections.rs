@@ -232,6 +232,8 @@ fn refusal(voter: NodeId, candidate: NodeId, reason: VoteRefusal) -> String {
         VoteRefusal::AlreadyVoted { voted_for } => {
             format!("{voter} refused {candidate}: it had voted for {voted_for}.")
         }
+        VoteRefusal::HearsLeader { .. } => format!("{voter} refused {candidate}: the leader was alive."),
+        VoteRefusal::Rejoining => format!("{voter} refused {candidate}: it had lost its disk."),
         VoteRefusal::Leading => format!("{voter} refused {candidate}: it had already won."),
         VoteRefusal::LogBehind { .. } => format!("{voter} refused {candidate}: its own log was newer."),
     }

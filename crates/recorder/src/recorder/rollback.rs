@@ -577,6 +577,7 @@ pub(crate) fn carry_over(
     to: Epoch,
 ) -> Result<Vec<u8>, String> {
     let config = NodeConfig {
+        options: raft_core::Options::BASIC,
         raft: Config {
             id,
             members: members.to_vec(),

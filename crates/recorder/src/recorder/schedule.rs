@@ -254,6 +254,7 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         NodeInput::SetPaused(paused) => UserAction::SetPaused(node, paused),
         NodeInput::FireTimer => UserAction::FireTimer(node),
         NodeInput::Tick
+        | NodeInput::SetOptions(_)
         | NodeInput::Arrive { .. }
         | NodeInput::Synced { .. }
         | NodeInput::Request { .. }

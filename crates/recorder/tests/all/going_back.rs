@@ -245,7 +245,7 @@ fn a_member_that_starts_later_keeps_its_disk() {
     let log = third.move_to_new_disk();
     let on_disk = last_index(NodeId(3), &log, Epoch(0));
     let origin = Origin::Disk {
-        config: third.config_for(1, 7),
+        config: Box::new(third.config_for(1, 7)),
         files: [log, Vec::new()],
         durability: Durability::Kept,
     };

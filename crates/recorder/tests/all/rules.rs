@@ -64,6 +64,7 @@ fn disks(rules: Rules) -> Vec<NodeSegment> {
             ..LinkSettings::PERFECT
         };
         let config = NodeConfig {
+            options: raft_core::Options::BASIC,
             raft: Config {
                 id,
                 members: members(3),

@@ -424,6 +424,7 @@ fn entry_checksum(index: LogIndex, term: Term, bytes: &[u8]) -> u32 {
 /// Returns the kind of an entry, and its command as JSON, for the columns that people read.
 fn for_people(payload: &Payload<Command>) -> (&'static str, Option<String>) {
     match payload {
+        Payload::Configuration(configuration) => ("members", serde_json::to_string(configuration).ok()),
         Payload::NoOp => ("no-op", None),
         Payload::Command(command) => {
             let kind = match command {

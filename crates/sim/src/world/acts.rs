@@ -61,6 +61,7 @@ impl World<'_> {
             UserAction::AlterMessage { to, message, surgery } => {
                 self.input_to(to, NodeInput::AlterMessage { message, surgery })
             }
+            UserAction::Admin(_) | UserAction::SetFeatures(_) | UserAction::SetPriority(..) => Ok(()),
             UserAction::FireTimer(id) => self.input_to(id, NodeInput::FireTimer),
             UserAction::Submit(operation) => {
                 if let Some(client) = self.idlest_client() {

@@ -58,6 +58,7 @@ impl World<'_> {
                 let view = node.view();
                 let role = match view.role {
                     Role::Leader => "leader",
+                    Role::PreCandidate => "pre-candidate",
                     Role::Candidate => "candidate",
                     Role::Follower => "follower",
                 };

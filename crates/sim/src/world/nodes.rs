@@ -73,7 +73,7 @@ impl World<'_> {
         if let Some(files) = files {
             node.record();
             let origin = Origin::Disk {
-                config: node.config_for(boot, seed),
+                config: Box::new(node.config_for(boot, seed)),
                 files,
                 // If a person has emptied the disk, an earlier segment says so.
                 durability: Durability::Kept,

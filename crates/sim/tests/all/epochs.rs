@@ -210,7 +210,7 @@ fn undone(at_of: impl Fn(NodeId) -> Instant) -> CheckedRun {
         };
         let mut node = node.unwrap();
         let origin = Origin::Disk {
-            config: node.config_for(2, 5),
+            config: Box::new(node.config_for(2, 5)),
             files: [node.move_to_new_disk(), Vec::new()],
             durability: Durability::Kept,
         };

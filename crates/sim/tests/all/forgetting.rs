@@ -402,7 +402,7 @@ fn the_verdict_says_how_members_lost_their_data() {
         for id in members {
             let node = story.chronicle.tape.disk(id, story.branch.now()).unwrap().starts_as;
             let origin = Origin::Disk {
-                config: node.config_for(99, 1),
+                config: Box::new(node.config_for(99, 1)),
                 files: Default::default(),
                 durability: how,
             };
@@ -435,7 +435,7 @@ fn a_part_of_a_run_says_which_members_lost_their_data() {
         let at = story.branch.now();
         let disk = story.chronicle.tape.disk(follower, at).unwrap();
         let origin = Origin::Disk {
-            config: disk.starts_as.config_for(99, 1),
+            config: Box::new(disk.starts_as.config_for(99, 1)),
             files: Default::default(),
             durability: how,
         };
@@ -471,7 +471,7 @@ fn losing_flushed_data_is_a_violation_also_if_another_member_lost_its_disk() {
     let disk = story.chronicle.tape.disk(others[1], story.branch.now());
     let began = disk.unwrap().starts_as;
     let origin = Origin::Disk {
-        config: began.config_for(99, 1),
+        config: Box::new(began.config_for(99, 1)),
         files: Default::default(),
         durability: Durability::Kept,
     };

@@ -213,6 +213,7 @@ pub(super) fn mark_of(event: &Event, led: bool) -> Option<MarkKind> {
 pub(super) fn role_of(event: &Event) -> Option<(Role, Term)> {
     match event {
         Event::BecameFollower { term, .. } => Some((Role::Follower, *term)),
+        Event::BecamePreCandidate { term } => Some((Role::PreCandidate, *term)),
         Event::BecameCandidate { term } => Some((Role::Candidate, *term)),
         Event::BecameLeader { term, .. } => Some((Role::Leader, *term)),
         _ => None,

@@ -80,7 +80,7 @@ impl Incarnation {
                 durability,
             } => {
                 let files = [&files[0][..], &files[1]];
-                let (node, recovery) = Node::boot(config, files, at, &mut outbox).map_err(BeginError::Boot)?;
+                let (node, recovery) = Node::boot(*config, files, at, &mut outbox).map_err(BeginError::Boot)?;
                 (node, Some(recovery), durability)
             }
             Origin::State(bytes) => {

@@ -325,7 +325,7 @@ async fn the_inputs_of_a_node_are_recorded() {
         else {
             return None;
         };
-        let mut incarnation = Incarnation::new(config, files, at);
+        let mut incarnation = Incarnation::new(*config, files, at);
         for segment in segments.iter() {
             if let TapeSegment::Steps(steps) = segment {
                 incarnation.steps.extend(steps.iter().cloned());

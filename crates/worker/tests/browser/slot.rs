@@ -193,6 +193,7 @@ pub(crate) fn bytes(message: &ToNode) -> Vec<u8> {
 /// Returns the boot message of a node with links of a millisecond, in real time.
 pub(crate) fn boot(id: u8, members: u8, directory: Option<&str>) -> Boot {
     Boot {
+        options: raft_core::Options::BASIC,
         id: NodeId(id),
         members: (1..=members).map(NodeId).collect(),
         timing: Timing::default(),

@@ -229,6 +229,7 @@ impl World {
         let links = self.members.iter().map(|peer| (*peer, link(*peer))).collect();
         let mut out = NodeOutbox::default();
         let config = NodeConfig {
+            options: raft_core::Options::BASIC,
             raft,
             boot,
             epoch: Epoch::default(),

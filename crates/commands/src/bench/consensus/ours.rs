@@ -1,8 +1,8 @@
 //! Runs FTQueue's Raft core with the simplest possible host.
 
 use raft_core::{
-    Config, Entry, Input, Instant, LogIndex, Machine, Message, NodeId, Outbox, Raft, Recovered, Role, Rules, Ticket,
-    Timing,
+    Config, Entry, Input, Instant, LogIndex, Machine, Message, NodeId, Options, Outbox, Raft, Recovered, Role, Rules,
+    Ticket, Timing,
 };
 
 use super::{Proposal, Queues};
@@ -65,8 +65,15 @@ impl super::Cluster for Cluster {
                 snapshot: None,
                 log: Vec::new(),
             };
-            let raft = Raft::boot(config, recovered, Queues::new(), Instant(0), &mut outbox)
-                .expect("the configuration is sound");
+            let raft = Raft::boot_with(
+                config,
+                Options::default(),
+                recovered,
+                Queues::new(),
+                Instant(0),
+                &mut outbox,
+            )
+            .expect("the configuration is sound");
             Node {
                 id,
                 raft,

@@ -44,6 +44,7 @@ impl App {
             UserAction::AlterMessage { to, message, surgery } => {
                 self.fleet.borrow().send(to, ToNode::AlterMessage { message, surgery });
             }
+            UserAction::Admin(_) | UserAction::SetFeatures(_) | UserAction::SetPriority(..) => {}
             UserAction::FireTimer(id) => self.fleet.borrow().send(id, ToNode::FireTimer),
             UserAction::SetTiming(timing) => self.fleet.borrow().broadcast(&ToNode::SetTiming(timing)),
             UserAction::Submit(operation) => self.submit(operation, |_| {}),

@@ -97,6 +97,7 @@ impl App {
     fn boot_message(&self, id: NodeId) -> Boot {
         let settings = self.signals.settings.get_untracked();
         Boot {
+            options: raft_core::Options::BASIC,
             id,
             members: Vec::new(),
             timing: settings.timing(),

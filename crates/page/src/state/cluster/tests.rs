@@ -70,6 +70,11 @@ fn status(role: Role, term: u64, log: u64, commit: u64) -> Status {
         paused: false,
         sessions: 0,
         disk_bytes: 0,
+        configuration: raft_core::Configuration::default(),
+        configuration_index: LogIndex(0),
+        is_rejoining: false,
+        stretch_tenths: 10,
+        transfer_to: None,
         bad_frames: 0,
     }
 }

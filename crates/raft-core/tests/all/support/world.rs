@@ -443,6 +443,7 @@ fn write_text(write: &Persist<String>) -> String {
 /// Formats an entry for a trace: its term and its command.
 pub fn entry_text(entry: &Entry<String>) -> String {
     match &entry.payload {
+        Payload::Configuration(configuration) => format!("{}:[{configuration}]", entry.term.0),
         Payload::NoOp => format!("{}:–", entry.term.0),
         Payload::Command(command) => format!("{}:{}", entry.term.0, shortened(command)),
     }

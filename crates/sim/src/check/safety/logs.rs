@@ -180,6 +180,11 @@ pub(super) fn chained(before: Link, entries: &[Entry<Command>]) -> Vec<Link> {
 
 fn payload_hash(payload: &Payload<Command>) -> u64 {
     match payload {
+        Payload::Configuration(configuration) => {
+            let mut hash = hash::Hash::new();
+            hash.bytes(&cluster::codec::encode(configuration));
+            hash.value()
+        }
         Payload::NoOp => 0,
         Payload::Command(Command::OpenSession { nonce }) => hash::of_words(&[1, *nonce]),
         Payload::Command(Command::OpenKeyedSession { nonce, key, elapsed_ms }) => {

@@ -1,0 +1,195 @@
+//! The choices of a node beside its [`Config`]: which extensions of the paper's Raft it uses.
+
+use std::fmt;
+use std::marker::PhantomData;
+
+use serde::de::{Error, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::{Config, NodeId};
+
+/// The highest priority of a node.
+pub const PRIORITY_MAX: u8 = 100;
+/// The priority of a node that [`Options::priorities`] does not list.
+pub const PRIORITY_DEFAULT: u8 = 50;
+
+macro_rules! features {
+    ($( $(#[doc = $doc:literal])+ $field:ident, $variant:ident; )+) => {
+        /// The extensions of the paper's Raft that a node uses; by default all. Unlike a [`crate::Rule`], each can be off in a correct
+        /// cluster.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        pub struct Features { $( $(#[doc = $doc])+ pub $field: bool, )+ }
+
+        /// One of the [`Features`].
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+        pub enum Feature { $( $(#[doc = $doc])+ $variant, )+ }
+
+        impl Feature {
+            /// All features.
+            pub const ALL: &'static [Feature] = &[ $( Feature::$variant, )+ ];
+
+            /// Returns the name of the feature in commands and files.
+            pub fn name(self) -> &'static str {
+                match self { $( Feature::$variant => stringify!($field), )+ }
+            }
+        }
+
+        impl Default for Features {
+            fn default() -> Features { Features { $( $field: true, )+ } }
+        }
+
+        impl Features {
+            /// Raft as figures 2 and 13 of the paper have it.
+            pub const NONE: Features = Features { $( $field: false, )+ };
+
+            /// Reports whether a feature is on.
+            pub fn has(self, feature: Feature) -> bool {
+                match feature { $( Feature::$variant => self.$field, )+ }
+            }
+
+            /// Returns these features with one of them switched on or off.
+            #[must_use]
+            pub fn with(mut self, feature: Feature, is_on: bool) -> Features {
+                match feature { $( Feature::$variant => self.$field = is_on, )+ }
+                self
+            }
+        }
+    };
+}
+
+features! {
+    /// A node starts a new term only if a majority says that it would vote for it (dissertation 9.6). Without this, a node that was cut
+    /// off deposes the leader when it comes back.
+    pre_vote, PreVote;
+    /// A leader that hears no majority for an election timeout steps down (dissertation 6.2), and a node that hears a leader gives no
+    /// vote (4.2.3). Without this, a leader that receives nothing prevents every election.
+    check_quorum, CheckQuorum;
+    /// Election timeouts grow with the delays that the node measures, at most tenfold. Without this, slow disks or a busy machine can
+    /// leave the cluster without a leader.
+    stretch_timeouts, StretchTimeouts;
+    /// A leader whose disk stalls transfers its leadership (dissertation 3.10).
+    leave_stalled_disk, LeaveStalledDisk;
+    /// The members can change (dissertation, chapter 4). Without this, the node refuses changes and ignores nodes that are not members.
+    change_members, ChangeMembers;
+    /// A node that may have lost its disk acts as a learner until it has caught up; see [`EmptyDisk`]. Without this, it votes at once, and
+    /// a lost disk can lose committed entries.
+    rejoin_as_learner, RejoinAsLearner;
+}
+
+/// The choices of a node beside its [`Config`], for [`crate::Raft::boot_with`] and [`crate::Raft::set_options`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Options {
+    /// The extensions that the node uses.
+    pub features: Features,
+    /// The priorities of nodes, from 0 to [`PRIORITY_MAX`]; give all nodes the same list. When the leader is gone, the voter with the highest
+    /// priority starts the first election. No priority deposes a leader, and a node with 0 can still be elected.
+    pub priorities: Vec<(NodeId, u8)>,
+    /// Peers whose software knows only the messages of the paper, during an upgrade. The node sends them no others, takes their pre-votes
+    /// for granted, and refuses to change the members.
+    pub basic_peers: Vec<NodeId>,
+    /// What it means if the node boots from an empty disk.
+    pub empty_disk: EmptyDisk,
+}
+
+/// What a host knows about an empty disk.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum EmptyDisk {
+    /// The node has never voted or acknowledged anything.
+    #[default]
+    New,
+    /// The node had data, and lost it.
+    Wiped,
+    /// The host cannot tell. The node counts as new if a majority of the members has an empty log, and no member that answers has entries.
+    Unknown,
+}
+
+impl Options {
+    /// The options of [`crate::Raft::boot`]: no extension.
+    pub const BASIC: Options = Options::of(Features::NONE);
+
+    /// Returns the options of a new node with these features.
+    pub const fn of(features: Features) -> Options {
+        Options {
+            features,
+            priorities: Vec::new(),
+            basic_peers: Vec::new(),
+            empty_disk: EmptyDisk::New,
+        }
+    }
+
+    /// Returns the priority of a node.
+    pub fn priority(&self, node: NodeId) -> u8 {
+        let listed = self.priorities.iter().find(|(id, _)| *id == node);
+        listed.map_or(PRIORITY_DEFAULT, |(_, priority)| PRIORITY_MAX.min(*priority))
+    }
+
+    /// Sets the priority of a node.
+    pub fn set_priority(&mut self, node: NodeId, priority: u8) {
+        self.priorities.retain(|(id, _)| *id != node);
+        if priority != PRIORITY_DEFAULT {
+            self.priorities.push((node, priority));
+        }
+    }
+}
+
+/// A [`Config`] with further data, for serialization. Without further data, it has the same bytes in postcard as the `Config` alone. So
+/// stored data that starts with a `Config` stays readable, and keeps its checksum.
+#[derive(Debug)]
+pub struct ExtendedConfig<E>(pub Config, pub Option<E>);
+
+/// Stands in the place of the node's id if further data follows.
+const EXTENDED: NodeId = NodeId(0);
+
+impl<E: Serialize> Serialize for ExtendedConfig<E> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let ExtendedConfig(config, extension) = self;
+        if extension.is_some() || config.id == EXTENDED {
+            return (EXTENDED, (config, extension)).serialize(serializer);
+        }
+        let rest = (
+            &config.members,
+            config.timing,
+            config.seed,
+            config.rules,
+            config.compact_after,
+        );
+        (config.id, rest).serialize(serializer)
+    }
+}
+
+impl<'de, E: Deserialize<'de>> Deserialize<'de> for ExtendedConfig<E> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_tuple(2, ConfigVisitor(PhantomData))
+    }
+}
+
+struct ConfigVisitor<E>(PhantomData<E>);
+
+impl<'de, E: Deserialize<'de>> Visitor<'de> for ConfigVisitor<E> {
+    type Value = ExtendedConfig<E>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ExtendedConfig")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<Self::Value, A::Error> {
+        let missing = || A::Error::invalid_length(0, &self);
+        let id = parts.next_element()?.ok_or_else(missing)?;
+        if id == EXTENDED {
+            let (config, extension) = parts.next_element()?.ok_or_else(missing)?;
+            return Ok(ExtendedConfig(config, extension));
+        }
+        let (members, timing, seed, rules, compact_after) = parts.next_element()?.ok_or_else(missing)?;
+        Ok(ExtendedConfig(
+            Config {
+                id,
+                members,
+                timing,
+                seed,
+                rules,
+                compact_after,
+            },
+            None,
+        ))
+    }
+}

@@ -1,0 +1,119 @@
+//! A leader's contact with its followers: to whom it sends, who counts, and whether a majority still answers (dissertation 6.2).
+
+use serde::{Deserialize, Serialize};
+
+use super::quorum::Decision;
+use super::{Out, Raft, RoleState};
+use crate::{Delay, Duration, Features, FollowReason, LogIndex, Machine, NodeId};
+
+/// A leader stops sending to a removed node that has not answered for this many election timeouts.
+const FAREWELL_TIMEOUTS: u64 = 4;
+
+/// A leader's contact with one follower.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Contact {
+    /// The sum of the heartbeat intervals since the follower last answered. It does not grow while the leader itself is held up.
+    pub(super) silence: Duration,
+    /// The nonce with which the follower last asked to rejoin, and the entry that it needs before it counts.
+    pub(super) admission: Option<(u64, LogIndex)>,
+    /// Whether it has this entry, and the entry is committed.
+    pub(super) has_rejoined: bool,
+    /// Whether the leader has sent a removed follower the commit of its removal.
+    was_told: bool,
+}
+
+impl Contact {
+    pub(super) fn is_rejoining(&self) -> bool {
+        self.admission.is_some() && !self.has_rejoined
+    }
+}
+
+impl<M: Machine> Raft<M> {
+    /// Makes a leader send to all members, and count them as its configuration says.
+    pub(super) fn update_followers(&mut self) {
+        let RoleState::Leader(leader) = &mut self.role else {
+            return;
+        };
+        for id in self.members.in_force.ids().filter(|id| *id != self.config.id) {
+            leader.add_follower(id, self.log.last_index().next());
+        }
+        leader.recount = true;
+        self.assign_seats();
+    }
+
+    /// Stores with each follower in which majorities it counts, so that no count has to search the configuration.
+    pub(super) fn assign_seats(&mut self) {
+        let mut role = std::mem::replace(&mut self.role, RoleState::Follower);
+        if let RoleState::Leader(leader) = &mut role {
+            leader.needed = self.needed(Decision::Commit);
+            leader.own_seats = self.seats(self.config.id, Decision::Commit);
+            leader.is_leaving = !self.is_voter() && self.config.rules.removed_leader_steps_down;
+            leader.awaits_rejoin = leader.peers.iter().any(|peer| peer.contact.is_rejoining());
+            for (progress, peer) in leader.progress.iter().zip(&mut leader.peers) {
+                peer.seats = if peer.contact.is_rejoining() {
+                    0
+                } else {
+                    self.seats(progress.id, Decision::Commit)
+                };
+            }
+        }
+        self.role = role;
+    }
+
+    /// Makes a leader send its log to a node that asks for votes although it was removed. The node then learns of its removal, and stops asking.
+    pub(super) fn inform_removed(&mut self, id: NodeId) {
+        if let RoleState::Leader(leader) = &mut self.role
+            && !self.members.in_log.is_empty()
+        {
+            leader.add_follower(id, self.log.last_index().next());
+        }
+    }
+
+    /// Handles the end of a leader's heartbeat interval, of which `passed` has passed.
+    pub(super) fn heartbeat_timed_out(&mut self, passed: Duration, out: &mut Out<M>) {
+        self.start_heartbeat_timer();
+        let RoleState::Leader(leader) = &mut self.role else {
+            return;
+        };
+        leader.heartbeat_due = true;
+        if self.options.features == Features::NONE && self.members.in_log.is_empty() {
+            return;
+        }
+        let silence = leader
+            .silence_of_majority()
+            .min(Duration(leader.silence.0.saturating_add(passed.0)));
+        let before = std::mem::replace(&mut leader.silence, silence);
+        for peer in &mut leader.peers {
+            peer.contact.silence.0 = peer.contact.silence.0.saturating_add(passed.0);
+        }
+        if silence < before {
+            self.measured(Delay::RoundTrip, before, out);
+        }
+        if silence >= self.longest_timeout() && self.options.features.check_quorum {
+            return self.step_down(FollowReason::NoMajority { silence }, out);
+        }
+        if !self.members.in_log.is_empty() {
+            self.release_removed();
+        }
+        self.check_own_disk(out);
+    }
+
+    /// Stops sending to removed nodes that know of their removal, or do not answer.
+    fn release_removed(&mut self) {
+        let patience = Duration(self.longest_timeout().0 * FAREWELL_TIMEOUTS);
+        let RoleState::Leader(leader) = &mut self.role else {
+            return;
+        };
+        for place in (0..leader.peers.len()).rev() {
+            let (progress, contact) = (&leader.progress[place], &mut leader.peers[place].contact);
+            if self.members.in_force.member(progress.id).is_some() {
+                contact.was_told = false;
+            } else if contact.was_told || contact.silence > patience {
+                leader.progress.remove(place);
+                leader.peers.remove(place);
+            } else {
+                contact.was_told = progress.match_index.min(self.commit_index) >= self.members.index;
+            }
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! The rules of Raft, each with a switch.
+
+use std::fmt;
+
+use serde::de::{Error, SeqAccess, Visitor};
+use serde::ser::SerializeTuple;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+macro_rules! rules {
+    ($( $(#[doc = $doc:literal])+ $field:ident, $variant:ident, $paper:literal; )+) => {
+        /// The rules of Raft. Each can be switched off to show what it is for; by default all are on. A run without one of
+        /// them is *ablated*, and must be labelled as such wherever it is shown.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub struct Rules { $( $(#[doc = $doc])+ pub $field: bool, )+ }
+
+        /// One rule of [`Rules`].
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+        pub enum Rule { $( $(#[doc = $doc])+ $variant, )+ }
+
+        impl Rule {
+            /// All rules: those of the paper in its order, then those of the extensions.
+            pub const ALL: &'static [Rule] = &[ $( Rule::$variant, )+ ];
+
+            /// Returns the name of the rule in commands and files.
+            pub fn name(self) -> &'static str {
+                match self { $( Rule::$variant => stringify!($field), )+ }
+            }
+
+            /// Returns the place in the paper or in Ongaro's dissertation that states the rule.
+            pub fn paper(self) -> &'static str {
+                match self { $( Rule::$variant => $paper, )+ }
+            }
+        }
+
+        impl Default for Rules {
+            fn default() -> Rules { Rules { $( $field: true, )+ } }
+        }
+
+        impl Rules {
+            /// Returns all rules except one.
+            pub fn without(rule: Rule) -> Rules {
+                Rules::default().with(rule, false)
+            }
+
+            /// Returns these rules with one of them switched on or off.
+            #[must_use]
+            pub fn with(mut self, rule: Rule, is_on: bool) -> Rules {
+                match rule { $( Rule::$variant => self.$field = is_on, )+ }
+                self
+            }
+
+            /// Reports whether a rule is on.
+            pub fn has(&self, rule: Rule) -> bool {
+                match rule { $( Rule::$variant => self.$field, )+ }
+            }
+
+            /// Returns the rules that are switched off.
+            pub fn ablated(&self) -> Vec<Rule> {
+                Rule::ALL.iter().copied().filter(|rule| !self.has(*rule)).collect()
+            }
+        }
+    };
+}
+
+rules! {
+    /// A node votes once in each term.
+    vote_once, VoteOnce, "§5.2";
+    /// A node forgets its vote only when its term increases.
+    vote_kept_in_term, VoteKeptInTerm, "§5.2";
+    /// A leader has voted for itself, and refuses its vote to others in its term.
+    leader_keeps_its_vote, LeaderKeepsItsVote, "§5.2";
+    /// A node stores its vote on disk, not only its term.
+    persist_vote, PersistVote, "§5.2, figure 2";
+    /// A node votes only for a candidate whose log is at least as up to date as its own.
+    compare_logs_before_voting, CompareLogsBeforeVoting, "§5.4.1";
+    /// A voter compares the last terms of the logs first, and their lengths only if these terms are equal.
+    compare_term_before_length, CompareTermBeforeLength, "§5.4.1";
+    /// A majority is more than half of the members.
+    full_majority, FullMajority, "§5.2";
+    /// A node that receives a message of a higher term becomes a follower in that term.
+    newer_term_steps_down, NewerTermStepsDown, "§5.1";
+    /// A follower refuses an append of an older term.
+    refuse_stale_append, RefuseStaleAppend, "§5.1";
+    /// A follower accepts an append only if its log has the previous entry. This includes heartbeats.
+    check_previous_entry, CheckPreviousEntry, "§5.3";
+    /// A follower checks the previous entry of heartbeats, too.
+    check_previous_entry_of_heartbeats, CheckPreviousEntryOfHeartbeats, "§5.3";
+    /// A follower drops entries only if they conflict with the leader's.
+    truncate_only_on_conflict, TruncateOnlyOnConflict, "§5.3";
+    /// On a conflict, a follower drops the conflicting entry and all entries after it.
+    drop_tail_on_conflict, DropTailOnConflict, "§5.3";
+    /// A follower acknowledges its log up to the last entry of the append, not up to the end of its own log.
+    acknowledge_only_what_matched, AcknowledgeOnlyWhatMatched, "§5.3";
+    /// A leader never lowers the match index of a follower.
+    match_index_never_falls, MatchIndexNeverFalls, "§5.3";
+    /// A leader commits only entries of its own term by counting copies.
+    commit_own_term_only, CommitOwnTermOnly, "§5.4.2";
+    /// A follower raises its commit index at most to the last entry of the append.
+    commit_bounded_by_match, CommitBoundedByMatch, "§5.3, figure 2";
+    /// A follower ignores a snapshot whose entries are already committed in its log.
+    ignore_old_snapshot, IgnoreOldSnapshot, "§7";
+    /// A snapshot replaces the whole log of a follower that does not have the snapshot's last entry.
+    drop_log_behind_snapshot, DropLogBehindSnapshot, "§7";
+    /// A leader starts its term with a no-op entry.
+    no_op_on_election, NoOpOnElection, "§8";
+    /// A node sends no message before the writes that it depends on are durable.
+    wait_for_fsync, WaitForFsync, "figure 2";
+    /// A write that finishes after its entries were overwritten does not make them durable.
+    ignore_late_fsync, IgnoreLateFsync, "figure 2";
+    /// A read waits until a majority confirms the leader, in a round that starts after the read arrived.
+    confirm_leadership_before_read, ConfirmLeadershipBeforeRead, "§8";
+    /// A reply confirms a leader only if it accepts a message of the leader's current term. A refusal because of an older term
+    /// confirms nothing.
+    only_acceptance_confirms, OnlyAcceptanceConfirms, "§8";
+    /// A new leader answers no read before it has committed an entry of its own term.
+    commit_before_read, CommitBeforeRead, "§8";
+    /// A read waits until the machine has applied all entries that were committed when the read arrived.
+    apply_before_read, ApplyBeforeRead, "§8";
+    /// A read waits for a round that the leader numbered, not for a token that its client chose.
+    own_read_tokens, OwnReadTokens, "§8";
+    /// Every copy of the machine recognizes a write that a client sends again. The host implements this rule.
+    deduplicate_in_machine, DeduplicateInMachine, "§8";
+    /// A session's id contains a random number of its client, not only its index in the log, because a rollback assigns indexes
+    /// again. The host implements this rule.
+    session_carries_nonce, SessionCarriesNonce, "§8";
+    /// A snapshot contains the clients' sessions. The host implements this rule.
+    sessions_in_snapshot, SessionsInSnapshot, "§7, §8";
+    /// A node writes its term and its vote in one record. The host implements this rule.
+    hard_state_in_one_record, HardStateInOneRecord, "figure 2";
+    /// After a restart, a node writes all data again that no record confirms as flushed, because an earlier flush of it may have
+    /// failed. The host implements this rule.
+    rewrite_after_failed_flush, RewriteAfterFailedFlush, "figure 2";
+    /// A node trusts the number of written bytes that its disk reports only if the number is possible and the file has grown by
+    /// it. The host implements this rule.
+    believe_only_plausible_counts, BelieveOnlyPlausibleCounts, "figure 2";
+    /// A node refuses logs and messages of another epoch, because they belong to another history of the cluster. The host
+    /// implements this rule.
+    refuse_other_epoch, RefuseOtherEpoch, "figure 2";
+    /// A node that finds damage in acknowledged data refuses to start. The host implements this rule.
+    refuse_damaged_log, RefuseDamagedLog, "figure 2";
+    /// A pre-vote changes the term of no node.
+    pre_vote_keeps_term, PreVoteKeepsTerm, "dissertation 9.6";
+    /// A node that has heard its leader within the shortest election timeout gives no pre-vote, and with check-quorum no vote.
+    no_vote_while_led, NoVoteWhileLed, "dissertation 4.2.3";
+    /// A leader gives up a transfer of its leadership after an election timeout.
+    transfer_has_deadline, TransferHasDeadline, "dissertation 3.10";
+    /// In a joint configuration, a commit needs a majority of the new voters too.
+    commit_by_both_majorities, CommitByBothMajorities, "§6";
+    /// In a joint configuration, an election needs a majority of the new voters too.
+    elect_by_both_majorities, ElectByBothMajorities, "§6";
+    /// A leader starts no change of the members while its last configuration is joint or not committed.
+    one_change_at_a_time, OneChangeAtATime, "dissertation 4.1";
+    /// A leader appends a configuration only after it has committed an entry of its own term.
+    commit_before_change, CommitBeforeChange, "dissertation 4.1";
+    /// A learner counts neither in elections nor in commits.
+    learners_do_not_count, LearnersDoNotCount, "dissertation 4.2.1";
+    /// A new member becomes a voter only after it has caught up as a learner.
+    catch_up_before_voting, CatchUpBeforeVoting, "dissertation 4.2.1";
+    /// A node uses a configuration as soon as it is in its log, committed or not.
+    configuration_at_append, ConfigurationAtAppend, "§6";
+    /// A node that drops a configuration from its log returns to the previous one.
+    configuration_follows_truncation, ConfigurationFollowsTruncation, "dissertation 4.1";
+    /// A snapshot contains the configuration.
+    configuration_in_snapshot, ConfigurationInSnapshot, "§7";
+    /// A candidate counts no vote of a node that was removed.
+    removed_nodes_do_not_count, RemovedNodesDoNotCount, "dissertation 4.2.2";
+    /// A leader that is not a voter of the new configuration steps down when this configuration is committed.
+    removed_leader_steps_down, RemovedLeaderStepsDown, "dissertation 4.2.2";
+    /// A leader refuses a change that leaves no voter.
+    keep_last_voter, KeepLastVoter, "dissertation 4.1";
+    /// A node that has lost its disk counts only when it has caught up.
+    catch_up_after_wipe, CatchUpAfterWipe, "dissertation 3.8";
+}
+
+/// The number of rules of release e68f273, which stored a byte for each: 1 if it is on, otherwise 0.
+const FIRST_RULES: usize = 35;
+/// Stands in the place of the first of these bytes if a later rule is off. The list of all rules that are off follows.
+const LISTED: u8 = 2;
+
+impl Serialize for Rules {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let (first, later) = Rule::ALL.split_at(FIRST_RULES);
+        if later.iter().any(|rule| !self.has(*rule)) {
+            return (LISTED, self.ablated()).serialize(serializer);
+        }
+        let mut bytes = serializer.serialize_tuple(FIRST_RULES)?;
+        for rule in first {
+            bytes.serialize_element(&u8::from(self.has(*rule)))?;
+        }
+        bytes.end()
+    }
+}
+
+impl<'de> Deserialize<'de> for Rules {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Rules, D::Error> {
+        deserializer.deserialize_tuple(FIRST_RULES, RulesVisitor)
+    }
+}
+
+struct RulesVisitor;
+
+impl<'de> Visitor<'de> for RulesVisitor {
+    type Value = Rules;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Rules")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<Rules, A::Error> {
+        let mut rules = Rules::default();
+        for (place, rule) in Rule::ALL[..FIRST_RULES].iter().enumerate() {
+            let malformed = || A::Error::invalid_length(place, &self);
+            match parts.next_element()? {
+                Some(LISTED) if place == 0 => {
+                    let off: Vec<Rule> = parts.next_element()?.ok_or_else(malformed)?;
+                    return Ok(off.into_iter().fold(rules, |rules, rule| rules.with(rule, false)));
+                }
+                Some(byte @ (0 | 1)) => rules = rules.with(*rule, byte == 1),
+                _ => return Err(malformed()),
+            }
+        }
+        Ok(rules)
+    }
+}
