@@ -216,6 +216,7 @@ impl Configuration {
     }
 
     /// Reports whether the members are in ascending order, and within the limits.
+    #[cold]
     pub(crate) fn is_sound(&self) -> bool {
         self.members.len() <= MEMBERS_MAX
             && self.members.windows(2).all(|pair| pair[0].id < pair[1].id)

@@ -300,9 +300,15 @@ impl<M: Machine> Raft<M> {
     /// Requests at most one write for all changes since the last flush, and sends all messages that do not depend on unfinished
     /// writes. This is the second half of a step.
     pub fn flush(&mut self, out: &mut Outbox<M::Command, M::Output>) {
-        self.compact(out);
-        self.take_snapshot(out);
-        self.request_write(out);
+        if self.next_snapshot.is_some() {
+            self.compact(out);
+        }
+        if self.last_applied.0 - self.log.base().0 >= self.config.compact_after {
+            self.take_snapshot(out);
+        }
+        if self.has_unwritten_changes() {
+            self.request_write(out);
+        }
         if let RoleState::Leader(leader) = &self.role {
             if leader.is_leaving {
                 self.leave_when_removed(out);

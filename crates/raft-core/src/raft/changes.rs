@@ -125,7 +125,8 @@ impl<M: Machine> Raft<M> {
         };
         let behind = || plan.next_voters().filter(is_behind);
         let lacks_majority = behind().count() * 2 >= plan.next_voters().count();
-        let awaited = behind().find(|id| lacks_majority || plan.voters().all(|voter| voter != *id));
+        let newcomer = behind().find(|id| plan.voters().all(|voter| voter != *id));
+        let awaited = newcomer.or_else(|| behind().next().filter(|_| lacks_majority));
         if let Some(node) = awaited.filter(|_| awaited != round.explained) {
             out.events
                 .push(Event::Membership(MembershipEvent::ChangeHeld(ChangeHold::CatchingUp(

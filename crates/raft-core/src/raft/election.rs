@@ -62,6 +62,7 @@ impl<M: Machine> Raft<M> {
     /// During a write, the node does not start a new term. Its vote for itself would have to wait for this write, and its requests
     /// for votes would wait with it. If the disk is slower than the timer, the next timeout would then drop these requests, again
     /// and again, and the node would never ask anyone for a vote.
+    #[cold]
     pub(super) fn election_timed_out(&mut self, out: &mut Out<M>) {
         let timeout = self.timer.timeout;
         if !self.may_stand() {
@@ -152,6 +153,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Adopts the higher term of a message, and becomes a follower.
+    #[cold]
     pub(super) fn adopt_term(&mut self, term: Term, from: NodeId, out: &mut Out<M>) {
         self.enter_term(term, None);
         let was_leader = matches!(self.role, RoleState::Leader(_));
@@ -200,6 +202,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Handles a candidate's request for this node's vote.
+    #[cold]
     pub(super) fn request_vote(&mut self, candidate: NodeId, request: &RequestVote, out: &mut Out<M>) {
         let term = self.hard_state.term;
         let granted = match self.vote_refusal(candidate, request) {
@@ -292,6 +295,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Handles the answer of a voter.
+    #[cold]
     pub(super) fn request_vote_reply(&mut self, voter: NodeId, reply: &RequestVoteReply, out: &mut Out<M>) {
         let ours = self.hard_state.term;
         // A vote that comes too late shows how much time the next election needs.

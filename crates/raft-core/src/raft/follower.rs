@@ -96,7 +96,9 @@ impl<M: Machine> Raft<M> {
         let entries = std::mem::take(&mut append.entries);
         let is_heartbeat = entries.is_empty();
         let matched = LogIndex(append.prev_log_index.0.saturating_add(entries.len() as u64));
-        self.store(append.prev_log_index, entries, out);
+        if !is_heartbeat || !self.config.rules.truncate_only_on_conflict {
+            self.store(append.prev_log_index, entries, out);
+        }
 
         let last_index = self.log.last_index();
         let bound = if self.config.rules.commit_bounded_by_match {
@@ -139,11 +141,14 @@ impl<M: Machine> Raft<M> {
         let known = |index: LogIndex, entry: &Entry<M::Command>| {
             index < self.log.base() || self.log.term_at(index) == Some(entry.term)
         };
-        let mut entries = entries.into_iter().peekable();
-        while entries.next_if(|entry| known(index, entry)).is_some() {
+        let mut entries = entries.into_iter();
+        while entries.as_slice().first().is_some_and(|entry| known(index, entry)) {
+            entries.next();
             index = index.next();
         }
-        let Some(first_new) = entries.peek() else { return };
+        let Some(first_new) = entries.as_slice().first() else {
+            return;
+        };
         if index <= self.commit_index {
             return; // `receive` has ignored such an append already. Committed entries never change.
         }
@@ -151,7 +156,9 @@ impl<M: Machine> Raft<M> {
         self.log.extend(entries);
         self.disk.log_changed(index);
         let (last, term) = (self.log.last_index(), self.log.last_term());
-        self.log.extend(kept_tail);
+        if !kept_tail.is_empty() {
+            self.log.extend(kept_tail);
+        }
         out.events.push(Event::Appended {
             first: index,
             last,

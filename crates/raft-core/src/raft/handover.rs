@@ -246,6 +246,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Handles TimeoutNow: starts an election without a pre-vote, in which nodes vote although they hear a leader.
+    #[cold]
     pub(super) fn timeout_now(&mut self, leader: NodeId, theirs: Term, out: &mut Out<M>) {
         let ours = self.hard_state.term;
         if theirs < ours {

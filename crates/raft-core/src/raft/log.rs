@@ -117,3 +117,24 @@ impl<C> Entry<C> {
         }
     }
 }
+
+/// Returns a copy of entries. Nearly all are commands, which a loop of their own copies faster than `to_vec` does.
+#[inline]
+pub(super) fn copied<C: Clone>(entries: &[Entry<C>]) -> Vec<Entry<C>> {
+    #[cold]
+    #[inline(never)]
+    fn push_other<C: Clone>(copy: &mut Vec<Entry<C>>, entry: &Entry<C>) {
+        copy.push(entry.clone());
+    }
+    let mut copy = Vec::with_capacity(entries.len());
+    for entry in entries {
+        match &entry.payload {
+            Payload::Command(command) => copy.push(Entry {
+                term: entry.term,
+                payload: Payload::Command(command.clone()),
+            }),
+            _ => push_other(&mut copy, entry),
+        }
+    }
+    copy
+}

@@ -3,7 +3,7 @@
 use super::{Raft, RoleState, SNAPSHOT_INDEX_MAX, TERM_MAX};
 use crate::{
     APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, AppendEntries, AppendEntriesReply, AppendOutcome, InstallOutcome,
-    InstallSnapshot, InstallSnapshotReply, LogIndex, Machine, Malformed, Message, NodeId, SNAPSHOT_BYTES_MAX,
+    InstallSnapshot, InstallSnapshotReply, LogIndex, Machine, Malformed, Message, NodeId, Payload, SNAPSHOT_BYTES_MAX,
     SNAPSHOT_PART_BYTES_MAX, Term,
 };
 
@@ -111,17 +111,15 @@ fn check_append<M: Machine>(append: &AppendEntries<M::Command>) -> Result<(), Ma
     let mut bytes = 0_usize;
     let mut earlier = append.prev_log_term.max(Term(1));
     for entry in &append.entries {
-        bytes = bytes.saturating_add(entry.wire_bytes::<M>());
+        bytes = bytes.saturating_add(match &entry.payload {
+            Payload::Command(command) => M::wire_bytes(command),
+            Payload::Configuration(configuration) if !configuration.is_sound() => return Err(Malformed::Configuration),
+            _ => entry.wire_bytes::<M>(),
+        });
         if entry.term < earlier || entry.term > append.term {
             return Err(Malformed::EntryTerms);
         }
         earlier = entry.term;
-        if entry
-            .configuration()
-            .is_some_and(|configuration| !configuration.is_sound())
-        {
-            return Err(Malformed::Configuration);
-        }
     }
     if count > 1 && bytes > APPEND_BYTES_MAX {
         Err(Malformed::TooLarge)

@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
+use super::log::copied;
 use super::{Out, Raft, RoleState};
 use crate::{
     AppendOutcome, Delay, Duration, Event, HardState, IgnoreReason, InstallOutcome, Instant, LogIndex, Machine,
@@ -75,6 +76,7 @@ impl Disk {
     }
 
     /// Records that the log in memory has changed from index `from` on.
+    #[inline]
     pub(super) fn log_changed(&mut self, from: LogIndex) {
         self.durable_index = self.durable_index.min(from.prev());
         self.changed_from = Some(self.changed_from.map_or(from, |earlier| earlier.min(from)));
@@ -86,6 +88,7 @@ impl Disk {
     }
 
     /// Returns the last index that neither an unfinished write nor an unwritten change affects.
+    #[inline]
     fn untouched_through(&self) -> LogIndex {
         let under_way = self.writes.iter().filter_map(|write| write.changes_from);
         under_way
@@ -96,7 +99,16 @@ impl Disk {
 }
 
 impl<M: Machine> Raft<M> {
+    /// Reports whether anything has changed since the last requested write.
+    #[inline]
+    pub(super) fn has_unwritten_changes(&self) -> bool {
+        self.disk.changed_from.is_some()
+            || self.disk.snapshot_due
+            || self.recorded_hard_state() != self.disk.requested_hard_state
+    }
+
     /// Requests one write for all changes since the last request, if there are any.
+    #[inline(never)]
     pub(super) fn request_write(&mut self, out: &mut Out<M>) {
         // The disk needs its old contents until the previous snapshot is completely written.
         let replaces = self.disk.snapshot_due && self.disk.writes.iter().any(|write| write.is_snapshot);
@@ -131,7 +143,7 @@ impl<M: Machine> Raft<M> {
             let truncate_from = changes_from.filter(|&from| from <= self.disk.requested_last_index);
             (None, truncate_from, changes_from)
         };
-        let append = append_from.map_or_else(Vec::new, |from| self.log.tail(from).to_vec());
+        let append = append_from.map_or_else(Vec::new, |from| copied(self.log.tail(from)));
         self.disk.last_sequence += 1;
         let id = PersistId {
             sequence: self.disk.last_sequence,
@@ -175,7 +187,9 @@ impl<M: Machine> Raft<M> {
             .map_or(Duration(0), |since| self.now.since(since));
         let hard_state_is_new = self.disk.durable_hard_state != self.disk.writes[place].hard_state;
         self.disk.durable_hard_state = self.disk.writes[place].hard_state;
-        self.disk.writes.drain(..=place);
+        for _ in 0..=place {
+            self.disk.writes.pop_front();
+        }
         self.disk.last_took = took;
 
         // The disk now has the log as it was at the request. Entries that have changed in memory since then are not durable, although the
@@ -231,11 +245,20 @@ impl<M: Machine> Raft<M> {
 
     /// Sends the messages that no longer depend on unfinished writes.
     pub(super) fn release_withheld(&mut self, out: &mut Out<M>) {
-        out.messages.append(&mut self.released);
+        if !self.released.is_empty() {
+            out.messages.append(&mut self.released);
+        }
         if self.withheld.is_empty() || !self.hard_state_counts() {
             return;
         }
         let durable = self.counted_index();
+        // Most of the time a single reply waits.
+        if self.withheld.len() == 1 {
+            if let Some(waiting) = self.withheld.pop_if(|waiting| waiting.rests_on <= durable) {
+                out.messages.push((waiting.to, waiting.message));
+            }
+            return;
+        }
         let ready = self.withheld.extract_if(.., |waiting| waiting.rests_on <= durable);
         out.messages.extend(ready.map(|waiting| (waiting.to, waiting.message)));
     }

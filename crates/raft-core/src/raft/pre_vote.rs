@@ -21,6 +21,7 @@ pub(super) struct PreCandidate {
 
 impl<M: Machine> Raft<M> {
     /// Makes the node a pre-candidate, and asks all voters.
+    #[cold]
     pub(super) fn ask_for_pre_votes(&mut self, out: &mut Out<M>) {
         let (mut votes, asked): (Vec<NodeId>, Vec<NodeId>) = self
             .other_voters()
@@ -51,6 +52,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Answers whether the sender would get this node's vote in its next term.
+    #[cold]
     pub(super) fn pre_vote(&mut self, candidate: NodeId, request: PreVote, out: &mut Out<M>) {
         let ours = self.hard_state.term;
         if request.term >= ours && !self.config.rules.pre_vote_keeps_term {
@@ -76,6 +78,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Counts an answer, and starts the election if a majority would vote for this node.
+    #[cold]
     pub(super) fn pre_vote_reply(&mut self, voter: NodeId, reply: PreVoteReply, out: &mut Out<M>) {
         let is_current = |asking: &PreCandidate| {
             (asking.since..=self.now).contains(&reply.asked_at) && reply.term == self.hard_state.term

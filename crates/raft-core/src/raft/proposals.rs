@@ -106,16 +106,23 @@ impl<M: Machine> Raft<M> {
         let first = self.last_applied.next();
         let bound = LogIndex(self.last_applied.0.saturating_add(APPLY_ENTRIES_MAX as u64));
         let until = self.commit_index.min(bound);
-        while self.last_applied < until {
-            let index = self.last_applied.next();
-            let Some(entry) = self.log.get(index) else { break };
-            let term = entry.term;
+        let count = until.0.saturating_sub(self.last_applied.0) as usize;
+        for entry in self.log.tail(first).iter().take(count) {
+            let index = LogIndex(self.last_applied.0 + 1);
             let output = match &entry.payload {
-                Payload::NoOp | Payload::Configuration(_) => None,
                 Payload::Command(command) => Some(self.machine.apply(index, command)),
+                Payload::NoOp | Payload::Configuration(_) => None,
             };
             self.last_applied = index;
-            self.resolve(index, term, output, out);
+            if let Some(proposal) = self.proposals.pop_front_if(|proposal| proposal.index <= index) {
+                let is_same = (proposal.index, proposal.term) == (index, entry.term);
+                let outcome = match output {
+                    Some(output) if is_same => Outcome::Applied { index, output },
+                    None if is_same && entry.configuration().is_some() => Outcome::Done,
+                    _ => Outcome::Lost { leader: self.leader },
+                };
+                out.outcomes.push((proposal.ticket, outcome));
+            }
         }
         if self.last_applied >= first {
             out.events.push(Event::Applied {
@@ -123,19 +130,5 @@ impl<M: Machine> Raft<M> {
                 last: self.last_applied,
             });
         }
-    }
-
-    /// Sends the outcome to the client whose proposal was at `index`, if there is one.
-    fn resolve(&mut self, index: LogIndex, term: Term, output: Option<M::Output>, out: &mut Out<M>) {
-        let Some(proposal) = self.proposals.pop_front_if(|proposal| proposal.index <= index) else {
-            return;
-        };
-        let outcome = match output {
-            _ if (proposal.index, proposal.term) != (index, term) => Outcome::Lost { leader: self.leader },
-            Some(output) => Outcome::Applied { index, output },
-            None if self.log.get(index).and_then(Entry::configuration).is_some() => Outcome::Done,
-            None => Outcome::Lost { leader: self.leader },
-        };
-        out.outcomes.push((proposal.ticket, outcome));
     }
 }

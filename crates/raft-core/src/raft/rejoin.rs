@@ -98,6 +98,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Sends Rejoin to one node, if this node rejoins.
+    #[cold]
     pub(super) fn send_rejoin(&mut self, to: NodeId) {
         if let Some(rejoining) = self.rejoining.as_ref().filter(|_| to != self.config.id) {
             let request = Rejoin {
@@ -119,6 +120,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Answers a node that rejoins. The leader of its term admits it.
+    #[cold]
     pub(super) fn rejoin(&mut self, from: NodeId, request: Rejoin, out: &mut Out<M>) {
         let term = self.hard_state.term;
         let admitted_at = if request.needs_admission && request.term == term {
@@ -179,6 +181,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Records the answer of another node.
+    #[cold]
     pub(super) fn rejoin_reply(&mut self, from: NodeId, reply: RejoinReply, out: &mut Out<M>) {
         let Some(rejoining) = self
             .rejoining

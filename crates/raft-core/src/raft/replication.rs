@@ -7,7 +7,7 @@
 //! A heartbeat has the index of the last sent entry. If an append before it was lost, the follower refuses the heartbeat, and the
 //! leader sends the entries again. So no append needs a timer of its own.
 
-use super::log::Log;
+use super::log::{Log, copied};
 use super::quorum::Tally;
 use super::{Out, Raft, RoleState};
 use crate::{
@@ -26,8 +26,13 @@ impl<M: Machine> Raft<M> {
             leader.heartbeat_due = true;
         }
         let heartbeat_due = std::mem::take(&mut leader.heartbeat_due);
+        let last_index = self.log.last_index();
         for place in 0..leader.peers.len() {
             let mut message_due = heartbeat_due;
+            if !message_due && leader.progress[place].next_index > last_index && leader.peers[place].transfer.is_none()
+            {
+                continue;
+            }
             if let Some(snapshot) = &self.snapshot
                 && leader.needs_snapshot(place, snapshot)
             {
@@ -48,15 +53,20 @@ impl<M: Machine> Raft<M> {
                     term: self.hard_state.term,
                     prev_log_index,
                     prev_log_term: self.log.term_at(prev_log_index).unwrap_or_default(),
-                    entries: tail[..count].to_vec(),
+                    entries: copied(&tail[..count]),
                     leader_commit: self.commit_index,
                     read_round: leader.round,
                 };
                 out.messages.push((progress.id, Message::AppendEntries(append)));
                 peer.note_sent(progress, count, bytes);
+                if count == tail.len() {
+                    break;
+                }
             }
         }
-        leader.drop_finished_snapshots();
+        if !leader.sending.is_empty() {
+            leader.drop_finished_snapshots();
+        }
     }
 
     /// Handles a follower's reply to an append.

@@ -53,6 +53,7 @@ pub(super) fn unpack<M: Machine>(snapshot: &Snapshot, machine: &M) -> Option<Unp
 
 impl<M: Machine> Raft<M> {
     /// Replaces the beginning of the log with the latest snapshot, if enough entries have been applied since.
+    #[cold]
     pub(super) fn compact(&mut self, out: &mut Out<M>) {
         let enough =
             |taken: &Snapshot| self.last_applied.0 - taken.last_included_index.0 >= self.config.compact_after.max(1);
@@ -100,6 +101,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Takes a snapshot if enough entries have been applied, unless the previous one has not been used yet.
+    #[cold]
     pub(super) fn take_snapshot(&mut self, out: &mut Out<M>) {
         let index = self.last_applied;
         if self.next_snapshot.is_some() || index.0 - self.log.base().0 < self.snapshot_interval() {
@@ -126,6 +128,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Handles a part of a leader's snapshot, or the question how much of it has arrived.
+    #[cold]
     pub(super) fn install_snapshot(&mut self, from: NodeId, part: InstallSnapshot, out: &mut Out<M>) {
         let ours = self.hard_state.term;
         let (term, last_included_index, read_round) = (part.term, part.last_included_index, part.read_round);
@@ -228,6 +231,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Handles a follower's reply about its progress with a snapshot.
+    #[cold]
     pub(super) fn install_snapshot_reply(&mut self, from: NodeId, reply: &InstallSnapshotReply, out: &mut Out<M>) {
         let accepts_leader = reply.outcome.accepts_leader();
         let Some((place, _)) = self.record_reply(from, reply.term, reply.read_round, accepts_leader, out) else {
@@ -308,6 +312,7 @@ impl Leader {
 
     /// Sends the follower at `place` the next parts of its snapshot, within the limits. If there are none and a message is due, asks how much
     /// has arrived.
+    #[cold]
     pub(super) fn send_parts<C, O>(
         &mut self,
         place: usize,
