@@ -1,5 +1,6 @@
 //! The tests that use this crate from outside. They are one program, because each program has to be linked with all dependencies.
 
+mod admin;
 mod cluster;
 mod codec;
 mod disk;

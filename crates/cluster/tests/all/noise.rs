@@ -133,7 +133,7 @@ proptest! {
         let members = (1..=MEMBERS).map(NodeId).collect();
         let raft = Config { id: NODE, members, timing: Timing::default(), seed: 1, rules: Rules::default(), compact_after: u64::MAX };
         let mut out = NodeOutbox::default();
-        let config = NodeConfig { options: raft_core::Options::BASIC, raft, boot: 1, epoch: Epoch(0), links: Vec::new() };
+        let config = NodeConfig { options: raft_core::Options::default(), raft, boot: 1, epoch: Epoch(0), links: Vec::new() };
         let (mut node, _) = Node::boot(config, [&[], &[]], Instant(0), &mut out).expect("an empty disk boots");
         let mut now = Instant(0);
         for (pause_us, input) in inputs {

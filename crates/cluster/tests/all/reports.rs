@@ -171,11 +171,6 @@ fn invalid_frames_change_nothing() {
     assert_eq!(
         world.node(NODE).status(),
         Status {
-            configuration: raft_core::Configuration::default(),
-            configuration_index: LogIndex(0),
-            is_rejoining: false,
-            stretch_tenths: 10,
-            transfer_to: None,
             bad_frames: count,
             ..before
         }

@@ -19,9 +19,9 @@ use crate::support::checker::Violation;
 use crate::support::world::{Disk, Packet, World, entry_text};
 use goldenscript::{Argument, Command, Context, Runner};
 use raft_core::{
-    AppendEntries, AppendEntriesReply, AppendOutcome, Duration, Entry, HardState, Input, InstallSnapshot, LogIndex,
-    Message, NodeId, Payload, PersistId, ReadRound, RequestVote, RequestVoteReply, Role, Rule, Rules, Snapshot, Term,
-    Timing,
+    AppendEntries, AppendEntriesReply, AppendOutcome, Change, Duration, EmptyDisk, Entry, Feature, Features, HardState,
+    Input, InstallSnapshot, LogIndex, Message, NodeId, Payload, PersistId, ReadRound, RequestVote, RequestVoteReply,
+    Role, Rule, Rules, Snapshot, Standing, Term, Timing,
 };
 
 #[test]
@@ -44,7 +44,9 @@ type Outcome = Result<(), Box<dyn Error>>;
 
 /// A running script.
 #[derive(Default)]
-struct Script {
+pub(crate) struct Script {
+    /// The name of a rule or feature that is off, whatever the script says.
+    without: Option<String>,
     world: Option<World>,
     /// Messages that `hold` has taken out of the network. `release` puts them back.
     held: Vec<Packet>,
@@ -78,6 +80,7 @@ impl Runner for Script {
     fn end_script(&mut self) -> Outcome {
         let ablated = self.world.as_ref().map_or(Vec::new(), |world| world.rules.ablated());
         match (&ablated[..], self.violations) {
+            _ if self.without.is_some() => Ok(()),
             ([], 1..) => Err("a property was violated with all rules on".into()),
             ([rule], 0) if *rule != Rule::NoOpOnElection => Err("a rule was off, but no property was violated".into()),
             _ => Ok(()),
@@ -86,10 +89,18 @@ impl Runner for Script {
 }
 
 impl Script {
+    /// Returns a runner that switches off this rule or feature in every script.
+    pub(crate) fn without(name: &str) -> Script {
+        Script {
+            without: Some(name.to_owned()),
+            ..Script::default()
+        }
+    }
+
     fn perform(&mut self, command: &Command, lines: &mut Vec<String>) -> Outcome {
         let arguments = Arguments(&command.args);
         if command.name == "cluster" {
-            self.world = Some(cluster(&arguments)?);
+            self.world = Some(cluster(&arguments, self.without.as_deref())?);
             return Ok(());
         }
         let world = self.world.as_mut().ok_or("a script must begin with `cluster`")?;
@@ -180,10 +191,14 @@ impl Script {
                     world.start(id)?;
                 }
             }
-            "wipe" => {
-                world.host(arguments.node()?).disk = Disk::default();
-                world.checker.wiped(arguments.node()?);
+            "wipe" => arguments.nodes()?.into_iter().for_each(|id| world.wipe(id)),
+            "change" => change(world, &arguments)?,
+            "transfer" => {
+                let (ticket, to) = (world.ticket("transfer"), arguments.key_node("to").ok());
+                world.step(arguments.node()?, vec![Input::TransferLeadership { ticket, to }])?;
             }
+            "rounds" => world.settle(arguments.number("count", 1)? as usize)?,
+            "members" => lines.extend(members(world)),
             "receive" => {
                 let (from, message) = (arguments.key_node("from")?, message(&arguments)?);
                 world.step(arguments.node()?, vec![Input::Receive { from, message }])?;
@@ -208,7 +223,10 @@ impl Script {
 
 /// Creates the cluster of a `cluster` command: `cluster n=3`, or with logs, as the terms of their entries:
 /// `cluster 1.1.2 1.1 -`. `off=` switches off a rule, `compact=` sets `Config::compact_after`.
-fn cluster(arguments: &Arguments) -> Result<World, Box<dyn Error>> {
+///
+/// `features=all` switches on the extensions, except those in `except=`. Such scripts are longer, so they show only decisions and answers.
+/// `spare=` adds nodes that can join, `priorities=` and `basic=` set the options, and `disks=unknown` hides that the cluster is new.
+fn cluster(arguments: &Arguments, without: Option<&str>) -> Result<World, Box<dyn Error>> {
     let named = |name: &str| {
         Rule::ALL
             .iter()
@@ -236,11 +254,68 @@ fn cluster(arguments: &Arguments) -> Result<World, Box<dyn Error>> {
     let mut world = World::with_disks(disks, rules, arguments.number("seed", 1)?);
     world.compact_after = arguments.number("compact", u64::MAX)?;
     world.disks_at_once = true;
+    world.is_brief = arguments.key("features") == Some("all");
+    let is_on =
+        |name: &str| world.is_brief && without != Some(name) && !arguments.list("except").any(|off| off == name);
+    world.options.features = Feature::ALL
+        .iter()
+        .fold(Features::NONE, |features, one| features.with(*one, is_on(one.name())));
+    if let Some(rule) = without.and_then(|name| named(name).ok()) {
+        world.rules = rules.with(*rule, false);
+    }
+    for (id, priority) in (1..).zip(arguments.list("priorities")) {
+        world.options.set_priority(NodeId(id), priority.parse()?);
+    }
+    world.options.basic_peers.extend(arguments.key_node("basic"));
+    world.add_spares(arguments.number("spare", 0)? as u8);
+    if arguments.key("disks") == Some("unknown") {
+        world
+            .hosts
+            .values_mut()
+            .for_each(|host| host.empty_disk = EmptyDisk::Unknown);
+    }
     for id in world.members() {
         world.start(id)?;
     }
     world.trace = Some(Vec::new());
     Ok(world)
+}
+
+/// Carries out a command such as `change 1 voters=4.5 learners=6 remove=2`.
+fn change(world: &mut World, arguments: &Arguments) -> Outcome {
+    let mut change = Box::<Change>::default();
+    for (key, goal) in [
+        ("voters", Standing::Voter),
+        ("learners", Standing::Learner),
+        ("remove", Standing::Outside),
+    ] {
+        for id in arguments.list(key) {
+            change.goals.push((NodeId(id.parse()?), goal));
+        }
+    }
+    let ticket = world.ticket("change");
+    world.step(arguments.node()?, vec![Input::ChangeMembers { ticket, change }])?;
+    Ok(())
+}
+
+/// Returns the role and the configuration of each node.
+pub(crate) fn members(world: &World) -> Vec<String> {
+    let line = |id: NodeId| {
+        let Some(view) = world.core(id).map(|core| core.view()) else {
+            return format!("{}   crashed", id.0);
+        };
+        let role = if view.is_rejoining {
+            "rejoins".to_owned()
+        } else {
+            view.role.to_string()
+        };
+        let (last, committed) = (view.last_index(), view.commit_index);
+        format!(
+            "{}   {role:13} {}, log to {last}, committed {committed}, {}",
+            id.0, view.term, view.configuration
+        )
+    };
+    world.members().into_iter().map(line).collect()
 }
 
 fn run_out(world: &mut World, id: NodeId, leads: bool) -> Outcome {
@@ -249,6 +324,11 @@ fn run_out(world: &mut World, id: NodeId, leads: bool) -> Outcome {
         return Err(format!("{id} is {role}").into());
     }
     world.tick(id)?;
+    if world.is_brief {
+        // Otherwise the other nodes would measure the difference of the clocks as a delay.
+        let now = world.host(id).now;
+        world.hosts.values_mut().for_each(|host| host.now = host.now.max(now));
+    }
     Ok(())
 }
 
@@ -475,6 +555,11 @@ impl<'a> Arguments<'a> {
             Argument::KeyValue(key, value) if key == wanted => Some(value.as_str()),
             _ => None,
         })
+    }
+
+    /// Returns the parts of a value such as `4.5`.
+    fn list(&self, key: &str) -> impl Iterator<Item = &'a str> {
+        self.key(key).into_iter().flat_map(|value| value.split('.'))
     }
 
     fn number(&self, key: &str, otherwise: u64) -> Result<u64, Box<dyn Error>> {

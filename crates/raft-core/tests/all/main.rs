@@ -6,6 +6,8 @@ mod far_follower;
 mod golden;
 mod properties;
 mod released;
+mod rule_table;
 mod slow_disks;
+mod stored;
 mod support;
 mod total;

@@ -1,12 +1,12 @@
 //! Random faults never break Raft's properties in a small cluster, and the cluster works again after them.
 
 use crate::support::checker::Violation;
-use crate::support::schedule::{Action, actions, play};
+use crate::support::schedule::{Action, actions, extended_actions, play, play_extended};
 use crate::support::world::World;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
-use raft_core::{Duration, Input, Outcome, Role, Rule, Rules};
+use raft_core::{Duration, Features, Input, Outcome, Role, Rule, Rules};
 
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
@@ -16,6 +16,18 @@ proptest! {
     #[test]
     fn safe_always_and_live_when_healed(size in 1_u8..=5, seed in any::<u64>(), actions in actions(400)) {
         let (mut world, played) = play(size, Rules::default(), seed, &actions);
+        played.and_then(|()| check_liveness(&mut world)).map_err(|violation| TestCaseError::fail(violation.to_string()))?;
+    }
+
+    #[test]
+    fn safe_and_live_while_members_change(size in 1_u8..=4, seed in any::<u64>(), pre_vote in any::<bool>(), actions in extended_actions(400)) {
+        let features = Features { pre_vote, check_quorum: pre_vote, ..Features::default() };
+        let (mut world, played) = play_extended(size, features, seed, &actions);
+        // Without the two, a removed node deposes leaders for ever (dissertation 4.2.3).
+        world.options.features = Features::default();
+        for core in world.hosts.values_mut().filter_map(|host| host.core.as_mut()) {
+            core.set_options(world.options.clone());
+        }
         played.and_then(|()| check_liveness(&mut world)).map_err(|violation| TestCaseError::fail(violation.to_string()))?;
     }
 
@@ -36,12 +48,21 @@ fn check_liveness(world: &mut World) -> Result<(), Violation> {
             world.start(id)?;
         }
     }
+    if world.options.features.stretch_timeouts {
+        // The clocks of a schedule jump, which stretches the timeouts tenfold.
+        world.run(Duration::from_millis(5000))?;
+    }
     world.run(Duration::from_millis(5000))?;
     let newest = world
         .leaders()
         .into_iter()
         .max_by_key(|&id| world.core(id).map(|core| core.view().term));
-    let leader = newest.ok_or_else(|| not_live("no leader after five seconds"))?;
+    let leader = newest.ok_or_else(|| {
+        not_live(&format!(
+            "no leader after five seconds:\n{}",
+            crate::golden::members(world).join("\n")
+        ))
+    })?;
     let ticket = world.ticket("last");
     let out = world.step(
         leader,
@@ -54,11 +75,15 @@ fn check_liveness(world: &mut World) -> Result<(), Violation> {
         return Err(not_live("the leader does not take a command"));
     }
     world.run(Duration::from_millis(500))?;
-    for id in world.members() {
+    let configuration = world.core(leader).expect("all are up").view().configuration;
+    if configuration.is_changing() {
+        return Err(not_live("the change of the members does not end"));
+    }
+    for id in configuration.ids() {
         let view = world.core(id).expect("all are up").view();
         let last = view.machine.applied.last().map(|(_, command)| command.as_str());
         let role = if id == leader { Role::Leader } else { Role::Follower };
-        if last != Some("last") || view.role != role || view.durable_index != view.commit_index {
+        if last != Some("last") || view.role != role || view.is_rejoining || view.durable_index != view.commit_index {
             return Err(not_live(&format!("{id} did not get the last command")));
         }
     }

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::support::checker::Violation;
 use crate::support::world::{Out, Packet, World};
 use raft_core::{
-    AppendEntries, AppendOutcome, Duration, Entry, Event, Input, Instant, LogIndex, Message, NodeId, Payload,
-    ReadRound, RequestVote, Role, Rules, Term, Timing,
+    AppendEntries, AppendOutcome, Duration, Entry, Event, Features, Input, Instant, LogIndex, Message, NodeId, Options,
+    Payload, ReadRound, RequestVote, Role, Rules, Term, Timing,
 };
 
 const DELAY: Duration = Duration::from_millis(10);
@@ -52,6 +52,13 @@ impl Timed {
             sent: Vec::new(),
             events: Vec::new(),
         }
+    }
+
+    fn with(mut self, features: Features) -> Timed {
+        for core in self.world.hosts.values_mut().filter_map(|host| host.core.as_mut()) {
+            core.set_options(Options::of(features));
+        }
+        self
     }
 
     /// Records the results of a step, sends its messages and starts its writes.
@@ -358,4 +365,55 @@ fn a_vote_that_is_not_durable_when_the_term_changes_is_never_sent() {
         "{:?}",
         granted.collect::<Vec<_>>()
     );
+}
+
+#[test]
+fn stretched_timeouts_elect_and_keep_a_leader_although_all_flushes_outlast_the_timers() {
+    for (seed, deaf) in (0..6).flat_map(|seed| [(seed << 8, false), (seed << 8, true)]) {
+        let slow = || Timed::new(3, &[1, 2, 3], Duration::from_millis(320), deaf, seed);
+        let mut fixed = slow().with(Features {
+            stretch_timeouts: false,
+            ..Features::default()
+        });
+        fixed.run_until(5_000);
+        assert_eq!(fixed.committed(NodeId(1)), LogIndex::ZERO, "seed {seed}, deaf {deaf}");
+
+        let mut timed = slow().with(Features::default());
+        // The factor falls while nothing is written, so the load meets short timeouts again.
+        timed.run_until(40_000);
+        timed.run_with_load(43_000);
+        assert_eq!(timed.terms().len(), 1, "seed {seed}, deaf {deaf}");
+        assert!(timed.committed(NodeId(1)) > LogIndex(3), "seed {seed}, deaf {deaf}");
+    }
+}
+
+#[test]
+fn timeouts_stretch_at_most_tenfold() {
+    let mut timed = Timed::new(3, &[1, 2, 3], Duration::from_millis(2_900), false, 1).with(Features::default());
+    timed.run_until(60_000);
+    let timeouts = timed.events.iter().filter_map(|(_, event)| match event {
+        Event::ElectionTimerSet { timeout } => Some(timeout.0 / 1000),
+        _ => None,
+    });
+    assert!((2_000..=3_000).contains(&timeouts.max().unwrap()));
+}
+
+#[test]
+fn followers_that_wake_before_their_leader_wait_for_it() {
+    for stretch_timeouts in [true, false] {
+        let mut timed = Timed::new(3, &[], FAST, true, 1).with(Features {
+            stretch_timeouts,
+            ..Features::default()
+        });
+        timed.run_until(1_000);
+        timed.arriving.clear();
+        // The machine stands still for half a second, and then runs one node after the other.
+        let mut nodes = timed.world.members();
+        nodes.sort_by_key(|id| timed.world.role(*id));
+        for (id, wakes_ms) in nodes.into_iter().zip([1_500, 1_515, 1_600]) {
+            timed.done.insert(id, (Instant(wakes_ms * 1000), 0));
+        }
+        timed.run_until(3_000);
+        assert_eq!(timed.terms().len() == 1, stretch_timeouts);
+    }
 }

@@ -4,10 +4,11 @@
 use crate::support::world::{Core, Journal, Out};
 use proptest::prelude::*;
 use raft_core::{
-    AppendEntries, AppendEntriesReply, AppendOutcome, Config, Duration, Entry, HardState, Input, InstallOutcome,
-    InstallSnapshot, InstallSnapshotReply, Instant, LogIndex, Message, NodeId, Outbox, Payload, PersistId, Raft,
-    ReadRound, Recovered, RequestVote, RequestVoteReply, Role, Rule, Rules, SNAPSHOT_PART_BYTES_MAX, Term, Ticket,
-    Timing,
+    AppendEntries, AppendEntriesReply, AppendOutcome, Change, Config, Configuration, Duration, EmptyDisk, Entry,
+    Feature, Features, HardState, Input, InstallOutcome, InstallSnapshot, InstallSnapshotReply, Instant, LogIndex,
+    Member, Message, NodeId, Options, Outbox, Payload, PersistId, PreVote, PreVoteReply, Raft, ReadRound, Recovered,
+    Rejoin, RejoinReply, RequestVote, RequestVoteReply, Role, Rule, Rules, SNAPSHOT_PART_BYTES_MAX, Snapshot, Standing,
+    Term, Ticket, Timing,
 };
 
 /// Small numbers, which collide with the node's own indexes, and the largest numbers.
@@ -23,9 +24,101 @@ fn index() -> impl Strategy<Value = LogIndex> {
     number().prop_map(LogIndex)
 }
 
+fn goal() -> impl Strategy<Value = (NodeId, Standing)> {
+    (
+        (0_u8..5).prop_map(NodeId),
+        proptest::sample::select(vec![Standing::Voter, Standing::Learner, Standing::Outside]),
+    )
+}
+
+/// Any configuration, also without voters or with a member twice.
+fn configuration() -> BoxedStrategy<Configuration> {
+    let member = (goal(), any::<bool>()).prop_map(|((id, goal), is_voter)| Member {
+        id,
+        is_voter,
+        goal,
+        address: vec![id.0],
+    });
+    let configuration = (proptest::collection::vec(member, 0..4), any::<bool>()).prop_map(|(mut members, is_joint)| {
+        members.sort_by_key(|member| member.id);
+        Configuration { members, is_joint }
+    });
+    configuration.boxed()
+}
+
+fn options() -> impl Strategy<Value = Options> {
+    let empty_disk = proptest::sample::select(vec![EmptyDisk::New, EmptyDisk::Wiped, EmptyDisk::Unknown]);
+    (any::<u8>(), any::<u8>(), empty_disk).prop_map(|(bits, priority, empty_disk)| Options {
+        features: Feature::ALL.iter().fold(Features::NONE, |features, one| {
+            features.with(*one, bits >> *one as u8 & 1 == 1)
+        }),
+        priorities: vec![(NodeId(priority % 3), priority)],
+        basic_peers: (bits > 220).then_some(NodeId(2)).into_iter().collect(),
+        empty_disk,
+    })
+}
+
+/// Any message that the paper does not have.
+fn extended_message() -> BoxedStrategy<Message<String>> {
+    let parts = (0..6, term(), index(), term(), number(), any::<bool>(), configuration());
+    let message = parts.prop_map(
+        |(kind, term, last_log_index, last_log_term, number, flag, configuration)| match kind {
+            0 => Message::PreVote(PreVote {
+                term,
+                last_log_index,
+                last_log_term,
+                asked_at: Instant(number),
+            }),
+            1 => Message::PreVoteReply(PreVoteReply {
+                term,
+                granted: flag,
+                asked_at: Instant(number),
+            }),
+            2 => Message::TimeoutNow { term },
+            3 => Message::RequestVoteNow(RequestVote {
+                term,
+                last_log_index,
+                last_log_term,
+            }),
+            4 => Message::Rejoin(Rejoin {
+                term,
+                nonce: number,
+                needs_admission: flag,
+            }),
+            _ => Message::RejoinReply(Box::new(RejoinReply {
+                term,
+                nonce: 0,
+                last_log_index,
+                last_log_term,
+                is_rejoining: flag,
+                configuration,
+                admitted_at: (number > 2).then_some(LogIndex(number)),
+            })),
+        },
+    );
+    message.boxed()
+}
+
+fn extended_input() -> BoxedStrategy<Input<String>> {
+    let ticket = Ticket(9);
+    let change = |goals| {
+        Box::new(Change {
+            goals,
+            addresses: Vec::new(),
+        })
+    };
+    let input = prop_oneof![
+        6 => (0_u8..5, extended_message()).prop_map(|(from, message)| Input::Receive { from: NodeId(from), message }),
+        3 => proptest::collection::vec(goal(), 0..4).prop_map(move |goals| Input::ChangeMembers { ticket, change: change(goals) }),
+        1 => proptest::option::of(0_u8..5).prop_map(move |to| Input::TransferLeadership { ticket, to: to.map(NodeId) }),
+    ];
+    input.boxed()
+}
+
 fn entries() -> impl Strategy<Value = Vec<Entry<String>>> {
     let payload = prop_oneof![
         Just(Payload::NoOp),
+        configuration().prop_map(|configuration| Payload::Configuration(Box::new(configuration))),
         (0_usize..200_000).prop_map(|bytes| Payload::Command("x".repeat(bytes % 90_000)))
     ];
     let entry = (term(), payload)
@@ -44,6 +137,9 @@ fn part() -> impl Strategy<Value = Vec<u8>> {
         2 => Just(Vec::new()),
         4 => (1_u64..6).prop_map(|index| format!("{index} a\n").into_bytes()),
         1 => Just(vec![0xff; 3]),
+        2 => (index(), configuration(), 16_usize..80).prop_map(|(index, configuration, length)| {
+            Snapshot::pack(Some(&(index, configuration)), b"1 a\n".to_vec()).into_iter().take(length).collect()
+        }),
         1 => Just(vec![b'1'; SNAPSHOT_PART_BYTES_MAX + 1]),
     ]
 }
@@ -167,6 +263,7 @@ fn action() -> impl Strategy<Value = Action> {
         1 => timing.prop_map(|timing| Action::Give(Input::SetTiming(timing))),
         8 => (0_usize..3).prop_map(Action::Complete),
         6 => Just(Action::Support),
+        10 => extended_input().prop_map(Action::Give),
     ]
 }
 
@@ -177,17 +274,19 @@ proptest! {
     fn any_input_in_any_state(
         actions in proptest::collection::vec((number(), action()), 0..120),
         size in 1_u8..=3,
+        options in prop_oneof![1 => Just(Options::BASIC), 3 => options()],
         compact_after in prop_oneof![Just(0_u64), Just(2), Just(u64::MAX)],
         first_term in prop_oneof![Just(0_u64), Just(3), Just(u64::MAX - 2), Just(u64::MAX)],
         rule in proptest::option::of(proptest::sample::select(Rule::ALL.to_vec())),
     ) {
         let rules = rule.map_or(Rules::default(), Rules::without);
-        play(rules, size, compact_after, Term(first_term), actions)?;
+        play(rules, options, size, compact_after, Term(first_term), actions)?;
     }
 }
 
 fn play(
     rules: Rules,
+    options: Options,
     size: u8,
     compact_after: u64,
     term: Term,
@@ -208,15 +307,27 @@ fn play(
         snapshot: None,
         log: Vec::new(),
     };
-    let mut core = Raft::boot(config, recovered, Journal::default(), Instant(0), &mut out).expect("it boots");
+    let mut core =
+        Raft::boot_with(config, options, recovered, Journal::default(), Instant(0), &mut out).expect("it boots");
     let mut writes = Vec::new();
+    let mut nonce = 0;
     for (time, action) in actions {
         // Usually time moves to the next deadline. Sometimes it jumps forward or back.
         let now = if time < 6 { core.deadline() } else { Instant(time) };
         let before = Progress::of(&core);
         out.clear();
-        for input in inputs(&core, &writes, action) {
+        for mut input in inputs(&core, &writes, action) {
+            if let Input::Receive {
+                message: Message::RejoinReply(reply),
+                ..
+            } = &mut input
+            {
+                reply.nonce = nonce;
+            }
             core.step(now, input, &mut out);
+        }
+        if let Some((_, Message::Rejoin(request))) = out.messages.first() {
+            nonce = request.nonce;
         }
         writes.extend(out.persist.iter().map(|write| write.id));
         for event in &out.events {
@@ -258,6 +369,14 @@ fn inputs(core: &Core, writes: &[PersistId], action: Action) -> Vec<Input<String
                 term,
                 outcome,
                 read_round: ReadRound(0),
+            }))
+        }
+        Action::Support if core.view().role == Role::PreCandidate => {
+            let asked_at = Instant(core.view().deadline.0.saturating_sub(core.view().timeout.0));
+            from_others(Message::PreVoteReply(PreVoteReply {
+                term,
+                granted: true,
+                asked_at,
             }))
         }
         Action::Support => from_others(Message::RequestVoteReply(RequestVoteReply { term, granted: true })),

@@ -40,7 +40,8 @@ pub(crate) fn command() -> impl Strategy<Value = Command> {
 }
 
 pub(crate) fn entry() -> impl Strategy<Value = Entry<Command>> {
-    let payload = prop_oneof![1 => Just(Payload::NoOp), 4 => command().prop_map(Payload::Command)];
+    let payload =
+        prop_oneof![1 => Just(Payload::NoOp), 1 => configuration(), 4 => command().prop_map(Payload::Command)];
     (any::<u64>(), payload).prop_map(|(term, payload)| Entry {
         term: Term(term),
         payload,
@@ -121,4 +122,12 @@ pub(crate) fn envelope() -> impl Strategy<Value = Envelope> {
             deliver_at: Instant(deliver_us),
             frame,
         })
+}
+
+fn configuration() -> impl Strategy<Value = Payload<Command>> {
+    (1_u8..6, any::<bool>(), proptest::collection::vec(any::<u8>(), 0..20)).prop_map(|(count, is_joint, address)| {
+        let mut configuration = raft_core::Configuration::of_voters(&(1..=count).map(NodeId).collect::<Vec<_>>());
+        (configuration.is_joint, configuration.members[0].address) = (is_joint, address);
+        Payload::Configuration(Box::new(configuration))
+    })
 }

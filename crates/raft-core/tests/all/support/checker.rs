@@ -3,10 +3,10 @@
 //! The checks read the views and messages of nodes and the contents of disks. They share no logic with the core: no elections,
 //! no progress, no commit rule.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
-use raft_core::{Entry, LogIndex, Message, NodeId, Payload, Role, Term, Ticket, View};
+use raft_core::{Entry, LogIndex, Message, NodeId, Payload, Role, Standing, Term, Ticket, View};
 
 use super::world::{Host, Journal};
 
@@ -42,8 +42,8 @@ pub struct Checker {
     last: BTreeMap<NodeId, Seen>,
     /// For each read in progress, the highest commit index of all nodes when the read started.
     reads: BTreeMap<Ticket, LogIndex>,
-    /// Nodes whose disk a test has wiped. They lose what they acknowledged.
-    wiped: BTreeSet<NodeId>,
+    /// Nodes whose disk a test has wiped. Each has the log that it had, and may have acknowledged.
+    wiped: Vec<(NodeId, Vec<Entry<String>>)>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -73,7 +73,7 @@ impl Checker {
             committed: Vec::new(),
             last: BTreeMap::new(),
             reads: BTreeMap::new(),
-            wiped: BTreeSet::new(),
+            wiped: Vec::new(),
         }
     }
 
@@ -114,8 +114,31 @@ impl Checker {
         self.last.remove(&id);
     }
 
-    pub fn wiped(&mut self, id: NodeId) {
-        self.wiped.insert(id);
+    pub fn wiped(&mut self, id: NodeId, log: Vec<Entry<String>>) {
+        self.wiped.push((id, log));
+        self.votes.retain(|(voter, _), _| *voter != id);
+    }
+
+    fn was_wiped(&self, id: NodeId) -> bool {
+        self.wiped.iter().any(|(wiped, _)| *wiped == id)
+    }
+
+    /// Returns the sets of voters of the last configuration in a log: two if it is joint.
+    fn voters_of(&self, log: &[Entry<String>]) -> Vec<Vec<NodeId>> {
+        let Some(configuration) = log.iter().rev().find_map(Entry::configuration) else {
+            return vec![(1..=self.size as u8).map(NodeId).collect()];
+        };
+        let members = || configuration.members.iter();
+        let mut sets = vec![members().filter(|one| one.is_voter).map(|one| one.id).collect()];
+        if configuration.is_joint {
+            sets.push(
+                members()
+                    .filter(|one| one.goal == Standing::Voter)
+                    .map(|one| one.id)
+                    .collect(),
+            );
+        }
+        sets
     }
 
     pub fn read_started(&mut self, ticket: Ticket) {
@@ -137,7 +160,7 @@ impl Checker {
     pub fn sent(&mut self, from: NodeId, to: NodeId, message: &Message<String>) -> Result<(), Violation> {
         let (term, choice) = match message {
             Message::RequestVoteReply(reply) if reply.granted => (reply.term, to),
-            Message::RequestVote(request) => (request.term, from),
+            Message::RequestVote(request) | Message::RequestVoteNow(request) => (request.term, from),
             _ => return Ok(()),
         };
         match self.votes.insert((from, term), choice) {
@@ -157,10 +180,11 @@ impl Checker {
         monotonic(id, &seen, &view)?;
         let log = &self.log_of(&view)?[..];
         terms_rise(&view, log)?;
+        configuration_is_last(&view, log)?;
         self.election_safety(id, view.role, view.term)?;
         self.leader_append_only(&seen, &view, log)?;
         self.log_matching(id, log, hosts)?;
-        self.commits(&view, log, hosts)?;
+        self.commits(&view, log, &seen, hosts)?;
         self.leader_completeness(&view, log)?;
         self.commits_last(hosts)?;
         let compared = self.state_machine_safety(id, &view, seen.compared)?;
@@ -215,7 +239,7 @@ impl Checker {
             );
         }
         for progress in view.progress {
-            if progress.match_index < seen.matched[&progress.id] {
+            if Some(&progress.match_index) < seen.matched.get(&progress.id) && !self.was_wiped(progress.id) {
                 let detail = format!(
                     "{id} lowered the match index of {} to {}",
                     progress.id, progress.match_index
@@ -231,6 +255,7 @@ impl Checker {
         &mut self,
         view: &View<'_, Journal>,
         log: &[Entry<String>],
+        seen: &Seen,
         hosts: &BTreeMap<NodeId, Host>,
     ) -> Result<(), Violation> {
         let id = view.id;
@@ -252,14 +277,24 @@ impl Checker {
                 }
                 Some(_) => {}
                 None => {
-                    let holds = |host: &&Host| host.disk.log.get(place) == Some(entry);
-                    let copies = hosts.values().filter(holds).count();
-                    if copies * 2 <= self.size {
-                        let detail = format!(
-                            "entry {index} is committed, but only {copies} of {} disks have it",
-                            self.size
-                        );
-                        return violated("durability on a majority", detail);
+                    let disks = hosts
+                        .iter()
+                        .map(|(id, host)| (id, &host.disk.log))
+                        .chain(self.wiped.iter().map(|(id, log)| (id, log)));
+                    let holders: Vec<NodeId> = disks
+                        .filter(|(_, log)| log.get(place) == Some(entry))
+                        .map(|(id, _)| *id)
+                        .collect();
+                    // The leader may append the next configuration in the step that commits the last.
+                    for voters in self.voters_of(seen.led.as_deref().unwrap_or(log)) {
+                        let copies = voters.iter().filter(|id| holders.contains(id)).count();
+                        if copies * 2 <= voters.len() {
+                            let detail = format!(
+                                "entry {index} is committed, but only {copies} of {} disks have it",
+                                voters.len()
+                            );
+                            return violated("durability on a majority", detail);
+                        }
                     }
                     self.committed.push((entry.clone(), view.term));
                 }
@@ -268,9 +303,9 @@ impl Checker {
         Ok(())
     }
 
-    /// Checks that all committed entries are still on the disks of a majority.
+    /// Checks that all committed entries are still on the disks of a majority, while the members and their disks stay the same.
     fn commits_last(&self, hosts: &BTreeMap<NodeId, Host>) -> Result<(), Violation> {
-        if !self.wiped.is_empty() {
+        if !self.wiped.is_empty() || self.committed.iter().any(|(entry, _)| entry.configuration().is_some()) {
             return Ok(());
         }
         let copies = |place: usize, entry| {
@@ -326,7 +361,7 @@ impl Checker {
                 .get(index.0 as usize - 1)
                 .map(|(entry, _)| &entry.payload);
             let skipped = (after.0..index.0 - 1)
-                .any(|place| !matches!(self.committed.get(place as usize), Some((entry, _)) if entry.payload == Payload::NoOp));
+                .any(|place| !matches!(self.committed.get(place as usize), Some((entry, _)) if !matches!(entry.payload, Payload::Command(_))));
             if expected != Some(&Payload::Command(command.clone())) || *index <= after || skipped {
                 return violated("State Machine Safety", format!("{id} applied {command} at {index}"));
             }
@@ -344,11 +379,7 @@ impl Checker {
         hosts: &BTreeMap<NodeId, Host>,
     ) -> Result<(), Violation> {
         let id = view.id;
-        for progress in view
-            .progress
-            .iter()
-            .filter(|progress| !self.wiped.contains(&progress.id))
-        {
+        for progress in view.progress.iter().filter(|progress| !self.was_wiped(progress.id)) {
             let host = &hosts[&progress.id];
             let Some(core) = &host.core else { continue };
             let same_term = core.view().term == view.term;
@@ -413,4 +444,16 @@ fn monotonic(id: NodeId, seen: &Seen, view: &View<'_, Journal>) -> Result<(), Vi
         return violated("one vote a term", format!("{id} changed its vote in {}", view.term));
     }
     Ok(())
+}
+
+/// Checks that a node uses the last configuration of its whole log.
+fn configuration_is_last(view: &View<'_, Journal>, log: &[Entry<String>]) -> Result<(), Violation> {
+    let in_force = (view.configuration_index > LogIndex::ZERO).then_some(view.configuration);
+    if in_force == log.iter().rev().find_map(Entry::configuration) {
+        return Ok(());
+    }
+    violated(
+        "last configuration in force",
+        format!("{} uses {}", view.id, view.configuration),
+    )
 }

@@ -1,10 +1,10 @@
 //! Random schedules: the events of a test run, as a list that proptest can shrink.
 
 use proptest::prelude::*;
-use raft_core::{Input, NodeId, Role, Rules};
+use raft_core::{Change, Features, Input, NodeId, Options, Role, Rules, Standing, Term};
 
 use super::checker::Violation;
-use super::world::World;
+use super::world::{Core, World};
 
 /// An event of a schedule. Numbers select a node or a message among those that exist at that time.
 #[derive(Clone, Debug)]
@@ -32,11 +32,43 @@ pub enum Action {
     Heal,
     /// Delivers all messages and completes all writes, for this many rounds.
     Settle(u8),
+    /// Asks a leader to give these nodes these goals.
+    Change(u8, Vec<(u8, Standing)>),
+    /// Asks a leader to transfer its leadership.
+    Transfer(u8, Option<u8>),
+    /// Restarts a node with an empty disk, if that leaves another copy of each committed entry.
+    Wipe(u8),
+    /// Replaces a node with its serialized copy.
+    Reload(u8),
 }
 
 pub fn actions(length: usize) -> impl Strategy<Value = Vec<Action>> {
+    proptest::collection::vec(action(), length / 2..=length)
+}
+
+/// Returns schedules that also change members and leaders, and wipe disks.
+pub fn extended_actions(length: usize) -> impl Strategy<Value = Vec<Action>> {
     let n = any::<u8>;
+    let goal = proptest::sample::select(vec![
+        Standing::Voter,
+        Standing::Voter,
+        Standing::Learner,
+        Standing::Outside,
+    ]);
     let action = prop_oneof![
+        100 => action().boxed(),
+        20 => (1_u8..6).prop_map(Action::Settle),
+        10 => (n(), proptest::collection::vec((n(), goal), 1..4)).prop_map(|(leader, goals)| Action::Change(leader, goals)),
+        2 => (n(), proptest::option::of(n())).prop_map(|(leader, to)| Action::Transfer(leader, to)),
+        1 => n().prop_map(Action::Wipe),
+        3 => n().prop_map(Action::Reload),
+    ];
+    proptest::collection::vec(action, length / 2..=length)
+}
+
+fn action() -> impl Strategy<Value = Action> {
+    let n = any::<u8>;
+    prop_oneof![
         14 => n().prop_map(Action::Deliver),
         20 => (1_u8..8).prop_map(Action::DeliverOldest),
         4 => n().prop_map(Action::Drop),
@@ -51,8 +83,7 @@ pub fn actions(length: usize) -> impl Strategy<Value = Vec<Action>> {
         2 => n().prop_map(Action::Partition),
         2 => Just(Action::Heal),
         2 => (1_u8..6).prop_map(Action::Settle),
-    ];
-    proptest::collection::vec(action, length / 2..=length)
+    ]
 }
 
 /// Most messages in flight. The oldest ones above this number are lost.
@@ -60,9 +91,20 @@ const PACKETS_MAX: usize = 256;
 
 /// Starts a cluster and carries out the schedule. Returns the first violation, if there is one.
 pub fn play(size: u8, rules: Rules, seed: u64, actions: &[Action]) -> (World, Result<(), Violation>) {
-    let mut world = World::new(size, rules, seed);
+    play_in(World::new(size, rules, seed), actions)
+}
+
+/// Carries out a schedule like [`play`], with extensions and with two nodes that can join.
+pub fn play_extended(size: u8, features: Features, seed: u64, actions: &[Action]) -> (World, Result<(), Violation>) {
+    let mut world = World::new(size, Rules::default(), seed);
+    world.options = Options::of(features);
+    world.add_spares(2);
+    play_in(world, actions)
+}
+
+fn play_in(mut world: World, actions: &[Action]) -> (World, Result<(), Violation>) {
     // Snapshots are frequent, rare, or never.
-    world.compact_after = [2, 7, 30, u64::MAX][seed as usize % 4];
+    world.compact_after = [2, 7, 30, u64::MAX][world.seed as usize % 4];
     let played = (|| {
         for id in world.members() {
             world.start(id)?;
@@ -134,6 +176,39 @@ fn perform(world: &mut World, action: &Action) -> Result<(), Violation> {
             world.partition(&group);
         }
         Action::Heal => world.cuts.clear(),
+        Action::Change(n, ref goals) => {
+            let goals = goals.iter().map(|(n, goal)| (node(*n), *goal)).collect();
+            let (leader, change) = (
+                pick_leader(world, n).unwrap_or(node(n)),
+                Box::new(Change {
+                    goals,
+                    addresses: Vec::new(),
+                }),
+            );
+            let ticket = world.ticket("");
+            world.step(leader, vec![Input::ChangeMembers { ticket, change }])?;
+        }
+        Action::Transfer(n, to) => {
+            let (leader, to) = (pick_leader(world, n).unwrap_or(node(n)), to.map(node));
+            let ticket = world.ticket("");
+            world.step(leader, vec![Input::TransferLeadership { ticket, to }])?;
+        }
+        Action::Wipe(n) => {
+            let id = node(n);
+            if can_lose_disk(world, id) {
+                world.crash(id, 0);
+                world.wipe(id);
+                world.start(id)?;
+            }
+        }
+        Action::Reload(n) => {
+            if let Some(core) = &mut world.host(node(n)).core {
+                let copy: Core = postcard::from_bytes(&postcard::to_allocvec(core).unwrap()).unwrap();
+                assert!(copy.is_sound());
+                assert_eq!(format!("{copy:?}"), format!("{core:?}"));
+                *core = copy;
+            }
+        }
         Action::Settle(rounds) => world.settle(rounds.into())?,
     }
     while world.network.len() > PACKETS_MAX {
@@ -149,4 +224,21 @@ fn pick_leader(world: &World, n: u8) -> Option<NodeId> {
         .get(place)
         .copied()
         .filter(|&id| world.role(id) == Some(Role::Leader))
+}
+
+/// Reports whether all other nodes have their data, and this one was never the only voter.
+fn can_lose_disk(world: &World, id: NodeId) -> bool {
+    let has_data = |host: &super::world::Host| {
+        let stored = host.disk.hard_state;
+        stored.voted_for != Some(NodeId::NOBODY) && (stored.term > Term(0) || host.empty_disk == Default::default())
+    };
+    let Some(core) = world.core(id) else { return false };
+    let mut configurations = world
+        .checker
+        .committed()
+        .iter()
+        .filter_map(|(entry, _)| entry.configuration());
+    world.hosts.iter().all(|(other, host)| *other == id || has_data(host))
+        && core.config().members != [id]
+        && !configurations.any(|configuration| configuration.next_voters().eq([id]))
 }

@@ -4,14 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use raft_core::{
-    Config, Duration, Entry, Event, HardState, Input, Instant, LogIndex, Machine, Message, NodeId, Outbox, Outcome,
-    Payload, Persist, Raft, Recovered, Role, Rules, Snapshot, Ticket, Timing,
+    Config, Duration, EmptyDisk, Entry, Event, HardState, Input, Instant, LogIndex, Machine, Message, NodeId, Options,
+    Outbox, Outcome, Payload, Persist, Raft, Recovered, Role, Rules, Snapshot, Ticket, Timing,
 };
 
 use super::checker::{Checker, Violation};
 
 /// A machine that records all commands that it has applied.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, serde::Serialize, serde::Deserialize)]
 pub struct Journal {
     pub applied: Vec<(LogIndex, String)>,
 }
@@ -98,7 +98,7 @@ impl Disk {
 }
 
 /// A node: a disk, and a core while the node is running.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Host {
     pub core: Option<Core>,
     pub disk: Disk,
@@ -108,6 +108,7 @@ pub struct Host {
     pub disk_held: bool,
     pub now: Instant,
     pub boots: u64,
+    pub empty_disk: EmptyDisk,
 }
 
 /// A message in flight.
@@ -126,6 +127,7 @@ pub struct World {
     pub cuts: BTreeSet<(NodeId, NodeId)>,
     pub checker: Checker,
     pub rules: Rules,
+    pub options: Options,
     pub compact_after: u64,
     pub timing: Timing,
     pub seed: u64,
@@ -136,7 +138,9 @@ pub struct World {
     pub disks_at_once: bool,
     /// The lines of the trace since the last call of a script command, if a script runs.
     pub trace: Option<Vec<String>>,
-    members: Vec<NodeId>,
+    /// Whether the trace omits messages, writes and the routine of replication.
+    pub is_brief: bool,
+    founders: Vec<NodeId>,
 }
 
 impl World {
@@ -148,12 +152,8 @@ impl World {
     pub fn with_disks(disks: Vec<Disk>, rules: Rules, seed: u64) -> World {
         let members: Vec<NodeId> = (1..=disks.len() as u8).map(NodeId).collect();
         let host = |disk| Host {
-            core: None,
             disk,
-            writes: VecDeque::new(),
-            disk_held: false,
-            now: Instant(0),
-            boots: 0,
+            ..Host::default()
         };
         World {
             hosts: members.iter().copied().zip(disks.into_iter().map(host)).collect(),
@@ -168,12 +168,32 @@ impl World {
             names: BTreeMap::new(),
             disks_at_once: false,
             trace: None,
-            members,
+            is_brief: false,
+            options: Options::BASIC,
+            founders: members,
         }
     }
 
+    /// Returns all nodes, also those that have not joined or were removed.
     pub fn members(&self) -> Vec<NodeId> {
-        self.members.clone()
+        self.hosts.keys().copied().collect()
+    }
+
+    /// Adds nodes that are down and not members.
+    pub fn add_spares(&mut self, count: u8) {
+        for _ in 0..count {
+            self.hosts.insert(NodeId(self.hosts.len() as u8 + 1), Host::default());
+        }
+    }
+
+    /// Empties the disk of a node that is down.
+    pub fn wipe(&mut self, id: NodeId) {
+        let host = self.host(id);
+        let lost = std::mem::take(&mut host.disk);
+        if host.empty_disk == EmptyDisk::New {
+            host.empty_disk = EmptyDisk::Wiped;
+        }
+        self.checker.wiped(id, lost.log);
     }
 
     pub fn core(&self, id: NodeId) -> Option<&Core> {
@@ -203,7 +223,7 @@ impl World {
         host.writes.clear();
         let config = Config {
             id,
-            members: self.members.clone(),
+            members: self.founders.clone(),
             timing: self.timing,
             seed: self.seed ^ (u64::from(id.0) << 32) ^ host.boots,
             rules: self.rules,
@@ -214,11 +234,18 @@ impl World {
             snapshot: host.disk.snapshot.clone(),
             log: host.disk.entries().to_vec(),
         };
-        let core = Raft::boot(config, recovered, Journal::default(), host.now, &mut out);
+        let options = Options {
+            empty_disk: host.empty_disk,
+            ..self.options.clone()
+        };
+        let core = Raft::boot_with(config, options, recovered, Journal::default(), host.now, &mut out);
         host.core = Some(core.expect("a disk that a core has written boots"));
         self.checker.booted(id);
         self.add_to_trace(id, &out);
         self.check(id, &out)?;
+        if self.core(id).is_some_and(|core| core.view().is_rejoining) {
+            self.step(id, Vec::new())?;
+        }
         Ok(out)
     }
 
@@ -241,11 +268,15 @@ impl World {
         }
         core.flush(&mut out);
         assert!(out.persist.len() <= 1, "at most one write for a run of inputs");
+        let is_rejoining = core.view().is_rejoining;
         let at_once = self.disks_at_once && !host.disk_held;
         host.writes.extend(out.persist.iter().cloned());
         self.add_to_trace(id, &out);
         for (to, message) in out.messages.iter().cloned() {
-            self.checker.sent(id, to, &message)?;
+            // A node that rejoins stores no vote. Election Safety is checked all the same.
+            if !is_rejoining {
+                self.checker.sent(id, to, &message)?;
+            }
             if !self.cuts.contains(&(id, to)) {
                 self.network.push_back(Packet { from: id, to, message });
             }
@@ -369,7 +400,7 @@ impl World {
     }
 
     fn note(&mut self, line: impl FnOnce() -> String) {
-        if let Some(trace) = &mut self.trace {
+        if let (Some(trace), false) = (&mut self.trace, self.is_brief) {
             trace.push(line());
         }
     }
@@ -380,6 +411,17 @@ impl World {
         let waits = !self.disks_at_once || self.hosts[&id].disk_held;
         let shown = out.events.iter().filter(|event| match event {
             Event::ElectionTimerSet { .. } | Event::PersistRequested { .. } => false,
+            Event::BecameFollower { .. }
+            | Event::BecamePreCandidate { .. }
+            | Event::BecameCandidate { .. }
+            | Event::BecameLeader { .. }
+            | Event::VoteRefused { .. }
+            | Event::Truncated { .. }
+            | Event::SnapshotInstalled { .. }
+            | Event::Leadership(_)
+            | Event::Membership(_) => true,
+            Event::CommitAdvanced { copies, .. } if !copies.is_empty() => true,
+            _ if self.is_brief => false,
             Event::PersistCompleted { .. } => waits,
             _ => true,
         });
@@ -390,6 +432,10 @@ impl World {
                 id.0,
                 shortened(&self.names[ticket])
             ));
+        }
+        if self.is_brief {
+            self.trace = Some(trace);
+            return;
         }
         for write in &out.persist {
             let when = if waits { "starts to write" } else { "writes" };

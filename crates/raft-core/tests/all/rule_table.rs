@@ -1,0 +1,125 @@
+//! Makes the table in `docs/rules.md` from `rules.txt`, and checks each of its rows against the code and the scripts.
+
+use std::fs;
+use std::panic::catch_unwind;
+use std::path::{Path, PathBuf};
+
+use raft_core::{Feature, Rule};
+
+use crate::golden::Script;
+
+const HEAD: &str = "\
+# The rules of Raft, and where FTQueue keeps them
+
+This table has the rules of figures 2 and 13 of the [Raft paper](https://raft.github.io/raft.pdf), and those of chapters
+3, 4, 6 and 9 of [Ongaro's dissertation](https://github.com/ongardie/dissertation). This command writes it:
+
+```sh
+UPDATE_GOLDENFILES=1 cargo test -p raft-core --test all rule_table::
+```
+
+If a rule has a switch, the command runs the script with the switch off, and demands that it fails. Where the test is
+`ftq ablations`, the [simulator](ablations.md) does that. A rule without a switch is the protocol itself. The command
+then checks that the script expects the effect of the rule, or that the test exists.
+
+| source | rule | switch | code | test that fails without it |
+|---|---|---|---|---|
+";
+
+fn path(from_root: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(from_root)
+}
+
+fn read(from_root: &str) -> String {
+    fs::read_to_string(path(from_root)).unwrap_or_else(|error| panic!("{from_root}: {error}"))
+}
+
+/// Returns the link for `file::function`. A file without a folder is a module of the protocol.
+fn function_link(place: &str) -> Result<String, String> {
+    let (file, function) = place.split_once("::").ok_or("a place needs the form file::function")?;
+    let file = if file.contains('/') {
+        format!("crates/{file}.rs")
+    } else {
+        format!("crates/raft-core/src/raft/{file}.rs")
+    };
+    let source = read(&file);
+    let exists = ['(', '<']
+        .iter()
+        .any(|next| source.contains(&format!("fn {function}{next}")));
+    exists
+        .then(|| format!("[`{function}`](../{file})"))
+        .ok_or(format!("{file} has no function {function}"))
+}
+
+/// Returns the link to a test, after checking that it depends on the rule.
+fn test_link(switch: &str, test: &str) -> Result<String, String> {
+    if test == "ablations" {
+        let is_listed = read("docs/ablations.md").contains(&format!("`{switch}`"));
+        return is_listed
+            .then(|| "[`ftq ablations`](ablations.md)".to_owned())
+            .ok_or("the ablations lack it".to_owned());
+    }
+    if test.contains("::") {
+        return function_link(test);
+    }
+    let (name, effect) = test.split_once(": ").unwrap_or((test, ""));
+    let file = format!("crates/raft-core/tests/scripts/{name}");
+    let script = read(&file);
+    let depends = if switch.is_empty() {
+        !effect.is_empty()
+            && script
+                .lines()
+                .any(|line| !line.starts_with('#') && line.contains(effect))
+    } else {
+        let output = catch_unwind(|| goldenscript::generate(&mut Script::without(switch), &script).ok());
+        output.ok().flatten().as_ref() != Some(&script)
+    };
+    depends
+        .then(|| format!("[{}](../{file})", name.replace('_', " ")))
+        .ok_or(format!("{name} passes without the rule"))
+}
+
+fn row(cells: &[&str]) -> Result<String, String> {
+    match *cells {
+        [source, rule, reason] => Ok(format!("| {source} | {rule} | | not used: {reason} | |\n")),
+        [source, rule, switch, code, test] => {
+            let (code, test) = (function_link(code)?, test_link(switch, test)?);
+            let switch = if switch.is_empty() {
+                String::new()
+            } else {
+                format!("`{switch}` ")
+            };
+            Ok(format!("| {source} | {rule} | {switch}| {code} | {test} |\n"))
+        }
+        _ => Err("a row needs three or five cells".to_owned()),
+    }
+}
+
+#[test]
+fn every_rule_has_its_code_and_a_test_that_fails_without_it() {
+    let list = read("crates/raft-core/tests/rules.txt");
+    let (mut table, mut faults) = (HEAD.to_owned(), Vec::new());
+    for line in list.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        match row(&line.split('|').map(str::trim).collect::<Vec<_>>()) {
+            Ok(row) => table += &row,
+            Err(fault) => faults.push(format!("{fault}: {line}")),
+        }
+    }
+    let switches = Rule::ALL
+        .iter()
+        .map(|rule| rule.name())
+        .chain(Feature::ALL.iter().map(|feature| feature.name()));
+    faults.extend(
+        switches
+            .filter(|name| !list.contains(&format!("| {name} |")))
+            .map(|name| format!("rules.txt lacks {name}")),
+    );
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+    if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
+        fs::write(path("docs/rules.md"), &table).unwrap();
+    }
+    assert!(
+        read("docs/rules.md") == table,
+        "docs/rules.md is out of date: run the command at its top"
+    );
+}
