@@ -46,6 +46,12 @@ impl SimClient {
         }
     }
 
+    /// Sets the nodes that the client asks.
+    pub(crate) fn set_members(&mut self, members: &[NodeId]) {
+        self.members = members.to_vec();
+        self.client.set_members(members.to_vec());
+    }
+
     /// Adds an operation to the client's queue.
     pub(crate) fn enqueue(&mut self, operation: Operation) {
         self.waiting.push_back(operation);

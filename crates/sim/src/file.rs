@@ -6,7 +6,7 @@ use std::fmt;
 
 use cluster::host::WORKERS_MAX;
 use cluster::metered::{MeteredError, take_within};
-use raft_core::{Instant, NodeId, TimingError};
+use raft_core::{Features, Instant, NodeId, PRIORITY_MAX, TimingError};
 
 use crate::plan::{FaultSpec, Scenario, TAIL_US_MAX};
 use crate::settings::{RATE_MAX, SECONDS_MAX, skewed};
@@ -14,13 +14,17 @@ use crate::settings::{RATE_MAX, SECONDS_MAX, skewed};
 /// The first bytes of every file.
 pub const MAGIC: [u8; 8] = *b"ftqrun\r\n";
 /// The version of the format that this build writes.
-pub const VERSION: u8 = 3;
+pub const VERSION: u8 = 4;
+/// The oldest version that this build reads. Its nodes use no extension, and all of them are founders.
+const VERSION_MIN: u8 = 3;
 /// The longest file, in bytes.
 pub const FILE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// The most memory that operations and faults may take, in bytes. Each is a few bytes in the file and dozens in memory.
 pub const MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
 
+/// The most memory that features and priorities may take, in bytes.
+const EXTENSIONS_BYTES_MAX: usize = 64 * 1024;
 /// Length of the magic, the version and the checksum of the rest, in bytes.
 const HEAD_BYTES: usize = MAGIC.len() + 1 + 4;
 /// The highest number of clients.
@@ -35,7 +39,7 @@ pub const ELECTION_US_MAX: u64 = 60_000_000;
 pub enum FileError {
     /// It is not a simulated run.
     Foreign,
-    /// It has this version of the format, which differs from [`VERSION`].
+    /// It has this version of the format, which this build does not read.
     Version(u8),
     /// It is incomplete, or some of its bytes are wrong.
     Damaged,
@@ -61,7 +65,9 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
             scenario.operations.len() + scenario.faults.len()
         ));
     }
-    let body = postcard::to_allocvec(scenario).map_err(|error| error.to_string())?;
+    let settings = &scenario.settings;
+    let extensions = (settings.features, &settings.priorities, settings.spares);
+    let body = postcard::to_allocvec(&(scenario, extensions)).map_err(|error| error.to_string())?;
     if body.len() + HEAD_BYTES > FILE_BYTES_MAX {
         return Err(format!(
             "the run takes {} bytes, and a file can hold {FILE_BYTES_MAX}: make it shorter",
@@ -85,17 +91,24 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
     }
     let rest = bytes.strip_prefix(&MAGIC).ok_or(FileError::Foreign)?;
     let (version, rest) = rest.split_first().ok_or(FileError::Damaged)?;
-    if *version != VERSION {
+    if !(VERSION_MIN..=VERSION).contains(version) {
         return Err(FileError::Version(*version));
     }
     let (checksum, body) = rest.split_first_chunk::<4>().ok_or(FileError::Damaged)?;
     if crc32fast::hash(body).to_le_bytes() != *checksum {
         return Err(FileError::Damaged);
     }
-    let (scenario, rest) = take_within::<Scenario>(body, MEMORY_BYTES_MAX).map_err(|why| match why {
+    let refusal = |why| match why {
         MeteredError::Spent => FileError::TooMuch,
         MeteredError::Malformed => FileError::Damaged,
-    })?;
+    };
+    let (mut scenario, rest) = take_within::<Scenario>(body, MEMORY_BYTES_MAX).map_err(refusal)?;
+    let (extensions, rest) = match *version {
+        VERSION_MIN => ((Features::NONE, Vec::new(), 0), rest),
+        _ => take_within(rest, EXTENSIONS_BYTES_MAX).map_err(|_| FileError::Damaged)?,
+    };
+    let settings = &mut scenario.settings;
+    (settings.features, settings.priorities, settings.spares) = extensions;
     if !rest.is_empty() {
         return Err(FileError::Damaged);
     }
@@ -145,6 +158,15 @@ fn check(scenario: &Scenario) -> Result<(), FileError> {
     }
     let end = Instant(settings.duration.0);
     let is_member = |node: NodeId| (1..=settings.nodes).contains(&node.0);
+    sound(
+        settings.founders() > 0 && (settings.spares == 0 || settings.features.change_members),
+        "the number of founders is out of range",
+    )?;
+    let is_priority = |(node, priority): &(NodeId, u8)| is_member(*node) && *priority <= PRIORITY_MAX;
+    sound(
+        settings.priorities.len() <= WORKERS_MAX && settings.priorities.iter().all(is_priority),
+        "a priority is out of range",
+    )?;
     let possible = |what: FaultSpec| match what {
         FaultSpec::OneWayCut { from, to } => is_member(from) && is_member(to),
         FaultSpec::SlowLink { one, other, delay_us } => {

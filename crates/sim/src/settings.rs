@@ -6,7 +6,7 @@
 use std::fmt;
 
 use cluster::host::WORKERS_MAX;
-use raft_core::{Duration, Rule, Rules, Timing};
+use raft_core::{Duration, Features, NodeId, Rule, Rules, Timing};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use serde::{Deserialize, Serialize};
@@ -254,6 +254,15 @@ pub struct Settings {
     pub rules: Rules,
     /// Number of applied entries after which a node takes a snapshot.
     pub compact_after: u64,
+    /// The extensions of Raft that the nodes use. [`mod@crate::file`] stores this field and the next two separately.
+    #[serde(skip)]
+    pub features: Features,
+    /// The priorities of nodes in elections. A node that is not listed has the default.
+    #[serde(skip)]
+    pub priorities: Vec<(NodeId, u8)>,
+    /// Number of nodes that run, but are no members until a change adds them. They have the highest ids.
+    #[serde(skip)]
+    pub spares: u8,
 }
 
 impl Settings {
@@ -314,12 +323,20 @@ impl Settings {
             fault_interval,
             rules: options.ablate.map_or_else(Rules::default, Rules::without),
             compact_after,
+            features: Features::NONE,
+            priorities: Vec::new(),
+            spares: 0,
         }
+    }
+
+    /// Returns the number of nodes that found the cluster.
+    pub fn founders(&self) -> u8 {
+        self.nodes.saturating_sub(self.spares)
     }
 
     /// Returns the number of members that may be lost for good, so that a majority remains.
     pub fn losable(&self) -> u8 {
-        (self.nodes - 1) / 2
+        (self.founders() - 1) / 2
     }
 }
 

@@ -12,6 +12,7 @@
 //! a node depends on its clock.
 
 mod acts;
+mod admin;
 mod branch;
 mod clients;
 mod due;
@@ -25,11 +26,12 @@ mod why_stalled;
 use std::borrow::Cow;
 
 use cluster::Epoch;
-use cluster::host::{Fact, Request, RequestId};
+use cluster::admin::Admin;
+use cluster::host::{AdminRequest, Fact, Request, RequestId};
 use cluster::node::{Node, NodeConfig, NodeOutbox};
 use cluster::slow_disks::SlowDisks;
 use netem::{Fate, Link, LinkSettings};
-use raft_core::{Config, Duration, Instant, NodeId};
+use raft_core::{Config, Duration, Instant, NodeId, Options, Refusal};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use trace::tape::NodeSegment;
@@ -80,6 +82,10 @@ pub struct World<'a> {
     /// The thousandths of messages that are delayed very long, and the shortest delay in microseconds.
     heavy_tail: Option<(u16, u64)>,
     callers: Vec<SimClient>,
+    /// The client that changes the members or the leader.
+    admin: Admin,
+    /// Its requests that have ended: when, and with which result.
+    admin_results: Vec<(Instant, AdminRequest, Result<(), Refusal>)>,
     /// Whether a person has made all answers to clients get lost.
     loses_answers: bool,
     /// Events whose time is known: frames, requests, replies, restarts and the ends of faults.
@@ -186,14 +192,14 @@ impl<'a> World<'a> {
         let members: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         random.set_stream(WORLD_STREAM);
-        let link = |place: u64| Link::new(LinkSettings::PERFECT, (seed ^ (place << 32)).wrapping_mul(SEED_STRIDE));
+        let link = |place: u64| new_link(seed, place);
         let caller = |number: u16| SimClient::new(number, seed.wrapping_add(u64::from(number)), members.clone());
         let mut world = World {
             now: Instant(0),
             last: Instant::NEVER,
             slots: members
                 .iter()
-                .map(|id| NodeSlot::new(*id, &members, settings))
+                .map(|id| NodeSlot::new(*id, &members[..usize::from(settings.founders())], settings))
                 .collect(),
             links: (0..u64::from(nodes) * u64::from(nodes)).map(link).collect(),
             latest_us: vec![0; usize::from(nodes) * usize::from(nodes)],
@@ -201,6 +207,8 @@ impl<'a> World<'a> {
             remembers_frames: settings.faults.has(FaultKind::OldMessages),
             heavy_tail: None,
             callers: (clients_from..clients_from + clients).map(caller).collect(),
+            admin: Admin::new(seed),
+            admin_results: Vec::new(),
             loses_answers: false,
             scheduled: EventQueue::new(),
             due: due::DeadlineCache::not_asked(),
@@ -342,20 +350,34 @@ impl<'a> World<'a> {
 
     /// Reports whether no client has an unfinished operation.
     pub fn is_idle(&self) -> bool {
-        self.callers.iter().all(SimClient::is_idle)
+        self.callers.iter().all(SimClient::is_idle) && self.admin.waiting().next().is_none()
     }
 
     /// Reports whether every member that is not lost runs, all have committed and applied the same log, and one of them
-    /// leads.
+    /// leads. No member may still rejoin, and no change of the members or of the leader may be in progress.
     pub fn has_converged(&self) -> bool {
-        let alive = || self.slots.iter().filter(|slot| !slot.lost);
-        let mut shown = alive().map(|slot| {
-            let view = slot.node.as_ref()?.view();
-            let end = view.last_index();
-            (view.commit_index == end && view.last_applied == end).then_some((view.term, view.leader, end))
-        });
-        let first = shown.next().flatten();
-        first.is_some_and(|(_, leader, _)| leader.is_some()) && shown.all(|other| other == first)
+        let Some(leader) = self.leading_node().map(Node::view) else {
+            return false;
+        };
+        let end = leader.last_index();
+        let agrees = |node: &Node| {
+            let view = node.view();
+            (view.term, view.leader) == (leader.term, Some(leader.id))
+                && [view.last_index(), view.commit_index, view.last_applied] == [end; 3]
+                && !view.is_rejoining
+        };
+        let mut members = self
+            .slots
+            .iter()
+            .filter(|slot| !slot.lost && leader.configuration.member(slot.id).is_some());
+        !leader.configuration.is_changing()
+            && leader.transfer_to.is_none()
+            && members.all(|slot| slot.node.as_ref().is_some_and(agrees))
+    }
+
+    /// Returns the leader of the latest term, if there is one.
+    pub(crate) fn leading_node(&self) -> Option<&Node> {
+        self.slots[place(self.leader()?)].node.as_ref()
     }
 
     /// Repairs everything: ends all faults, prevents new ones, and boots every member that is not lost.
@@ -408,7 +430,10 @@ impl NodeSlot {
             flush_takes: None,
             boot: 0,
             config: NodeConfig {
-                options: raft_core::Options::BASIC,
+                options: Options {
+                    priorities: settings.priorities.clone(),
+                    ..Options::of(settings.features)
+                },
                 raft,
                 boot: 0,
                 epoch: Epoch::default(),
@@ -425,6 +450,10 @@ fn place(id: NodeId) -> usize {
     usize::from(id.0) - 1
 }
 
-fn link_place(nodes: u8, from: NodeId, to: NodeId) -> usize {
-    place(from) * usize::from(nodes) + place(to)
+fn new_link(seed: u64, number: u64) -> Link {
+    Link::new(LinkSettings::PERFECT, (seed ^ (number << 32)).wrapping_mul(SEED_STRIDE))
+}
+
+fn link_place(nodes: usize, from: NodeId, to: NodeId) -> usize {
+    place(from) * nodes + place(to)
 }

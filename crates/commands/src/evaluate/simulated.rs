@@ -71,6 +71,9 @@ pub(super) fn run_of(scenario: &Scenario, lasts: Duration, seed: u64) -> sim::Sc
     });
     sim::Scenario {
         settings: Settings {
+            features: raft_core::Features::default(),
+            priorities: Vec::new(),
+            spares: 0,
             seed,
             nodes: scenario.nodes,
             timing: Timing::default(),

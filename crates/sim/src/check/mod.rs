@@ -17,6 +17,7 @@ mod lost_writes;
 mod monitor;
 mod safety;
 mod sessions;
+mod voters;
 mod window;
 
 use std::fmt;

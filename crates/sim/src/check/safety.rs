@@ -11,6 +11,7 @@ mod commitment;
 mod disks;
 mod elections;
 mod logs;
+mod members;
 mod starting_point;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -18,11 +19,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use cluster::host::Fact;
 use cluster::node::{Node, WriteId};
 use ftqueue::Command;
-use raft_core::{Event, HardState, Instant, LogIndex, NodeId, Progress, Role, Term};
+use raft_core::{Event, HardState, Instant, LogIndex, MembershipEvent, NodeId, Progress, RejoinEnd, Role, Term};
 
 use self::disks::{Disk, PendingWrite, Unflushed};
 use self::logs::Link;
+use self::members::{ConfigurationKey, to_store};
 use super::forgetting::StorageLoss;
+use super::voters::Voters;
 use super::window::Window;
 use super::{Property, Violation};
 
@@ -36,6 +39,13 @@ const CHECKS_BETWEEN_RELEASES: usize = 1024;
 #[derive(Clone, Debug)]
 pub struct Checker {
     slots: Vec<NodeSlot>,
+    founders: Voters,
+    /// Every configuration that was in a log.
+    configurations: BTreeMap<ConfigurationKey, Voters>,
+    /// Nodes that came back as learners after their last loss of data. That loss excuses no violation.
+    rejoined: BTreeSet<NodeId>,
+    /// The votes that nodes gave while they rejoined, and therefore did not store.
+    unstored_votes: BTreeSet<(NodeId, Term)>,
     /// The leader of each term.
     leaders: BTreeMap<Term, NodeId>,
     /// The vote of each node in each term, from its messages.
@@ -62,6 +72,8 @@ struct Committed {
     link: Link,
     /// The term of the first node that considered it committed.
     known_in: Term,
+    /// The configuration whose majority had it then.
+    by: ConfigurationKey,
 }
 
 /// The last known state of one node.
@@ -69,9 +81,13 @@ struct Committed {
 struct NodeSlot {
     term: Term,
     vote: Option<NodeId>,
+    /// The term and vote that it must store.
+    to_store: HardState,
     leads: bool,
     /// The match index of each follower, while the node leads.
-    matched: Vec<LogIndex>,
+    matched: Vec<(NodeId, LogIndex)>,
+    /// The followers that have told this leader that they lost their data. Their match indexes may decrease.
+    admitted: BTreeSet<NodeId>,
     commit_index: LogIndex,
     last_applied: LogIndex,
     /// The whole log.
@@ -92,10 +108,14 @@ struct NodeSlot {
 }
 
 impl Checker {
-    /// Creates a checker for a cluster of this many members, none of which has run.
+    /// Creates a checker for a cluster of this many nodes, none of which has run. Further nodes may boot later.
     pub fn new(members: u8) -> Checker {
         Checker {
             slots: (0..members).map(|_| NodeSlot::default()).collect(),
+            founders: Voters::founders(&(1..=members).map(NodeId).collect::<Vec<_>>()),
+            configurations: BTreeMap::new(),
+            rejoined: BTreeSet::new(),
+            unstored_votes: BTreeSet::new(),
             leaders: BTreeMap::new(),
             votes: BTreeMap::new(),
             voted_twice: BTreeSet::new(),
@@ -122,7 +142,7 @@ impl Checker {
 
     /// Records that a member never runs again.
     pub fn lost(&mut self, id: NodeId) {
-        self.slots[place(id)].lost = true;
+        self.slot_mut(id).lost = true;
     }
 
     /// Returns the number of terms that had a leader.
@@ -178,9 +198,24 @@ impl Checker {
         self.now = at;
         let view = node.view();
         let mut changed_from = usize::MAX;
+        self.slot_mut(view.id);
         for (_, fact) in facts {
-            if let Fact::Raft(Event::Appended { first: from, .. } | Event::Truncated { from, .. }) = fact {
-                changed_from = changed_from.min(from.0 as usize - 1);
+            let (Fact::Raft(event), slot) = (fact, &mut self.slots[place(view.id)]) else {
+                continue;
+            };
+            match event {
+                Event::Appended { first: from, .. } | Event::Truncated { from, .. } => {
+                    changed_from = changed_from.min(from.0 as usize - 1);
+                }
+                Event::BecameLeader { .. } => slot.admitted.clear(),
+                Event::Membership(MembershipEvent::ConfigurationAdopted { .. }) => slot.matched.clear(),
+                Event::Membership(MembershipEvent::RejoinAdmitted { node, .. }) => {
+                    slot.admitted.insert(*node);
+                }
+                Event::Membership(MembershipEvent::RejoinEnded(RejoinEnd::NewCluster | RejoinEnd::Unsupported)) => {
+                    self.rejoined.remove(&view.id);
+                }
+                _ => {}
             }
         }
         self.log_changed(&view, changed_from)?;
@@ -188,10 +223,7 @@ impl Checker {
             let slot = &mut self.slots[place(view.id)];
             slot.writes.push_back(PendingWrite {
                 write,
-                hard_state: HardState {
-                    term: view.term,
-                    voted_for: view.voted_for,
-                },
+                hard_state: to_store(&view),
                 base: slot.base,
                 keep: slot.unwritten_from,
                 from: slot.unwritten_from.max(slot.log.first()),
@@ -235,15 +267,22 @@ impl Checker {
                 format!("{id} committed entries that its log lacks, or applied entries that are not committed"),
             );
         }
-        let fell = |(progress, before): (&Progress, &LogIndex)| progress.match_index < *before;
-        if !began_to_lead && view.progress.iter().zip(&slot.matched).any(fell) {
+        // A leader forgets a removed node, and starts from nothing if that node asks again.
+        let is_followed =
+            |follower| !slot.admitted.contains(&follower) && self.voters_of(id).members.contains(&follower);
+        let fell = |now: &Progress| {
+            let before = slot.matched.iter().find(|(follower, _)| *follower == now.id);
+            before.is_some_and(|(_, before)| now.match_index < *before) && is_followed(now.id)
+        };
+        if !began_to_lead && view.progress.iter().any(fell) {
             let detail = format!("{id} leads {} and lowered the match index of a follower", view.term);
             return self.violated(Property::Monotonic, Some(id), detail);
         }
         let slot = &mut self.slots[place(id)];
         slot.matched.clear();
         slot.matched
-            .extend(view.progress.iter().map(|progress| progress.match_index));
+            .extend(view.progress.iter().map(|progress| (progress.id, progress.match_index)));
+        slot.to_store = to_store(&view);
         (slot.term, slot.vote, slot.leads) = (view.term, view.voted_for, view.role == Role::Leader);
         (slot.commit_index, slot.last_applied) = (view.commit_index, view.last_applied);
         if began_to_lead {
@@ -284,6 +323,7 @@ impl Checker {
         self.digests.release_before(base);
         self.leaders = self.leaders.split_off(&term);
         self.votes = self.votes.split_off(&(term, NodeId(0)));
+        self.unstored_votes.retain(|(_, of)| *of >= term);
         self.voted_twice.retain(|(_, of)| *of >= term);
         // Lost data explains nothing once all others are in later terms and the member has the committed entries again.
         let (slots, committed) = (&self.slots, &self.committed);
@@ -294,7 +334,8 @@ impl Checker {
                 .filter(|(slot, other)| NodeId(*other) != id && !slot.lost);
             let is_committed = |index: &usize| committed.get(*index).map(|known| &known.link) == log.get(*index);
             let last = (log.first()..log.end().min(committed.end())).rev().find(is_committed);
-            let lacks = last.is_some_and(|last| slots[place(id)].disk.log.get(last) != log.get(last));
+            let lacks =
+                last.is_some_and(|last| slots.get(place(id)).and_then(|slot| slot.disk.log.get(last)) != log.get(last));
             lacks || others.any(|(slot, _)| slot.disk.hard_state.term <= term)
         });
     }

@@ -170,6 +170,9 @@ fn settings(seed: u64, tape: &Tape, node: Option<&Node>) -> Settings {
         fault_interval: Duration::default(),
         rules,
         compact_after,
+        features: raft_core::Features::NONE,
+        priorities: Vec::new(),
+        spares: 0,
     }
 }
 

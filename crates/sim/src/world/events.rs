@@ -1,5 +1,7 @@
 //! Advances virtual time: finds the next event and carries it out.
 
+use cluster::admin::ADMIN_NUMBER;
+use cluster::client::number_of;
 use cluster::host::{Reply, Request, RequestId};
 use cluster::node::NodeInput;
 use raft_core::{Duration, Instant, NodeId, Term};
@@ -41,6 +43,10 @@ pub(super) enum Event {
     },
     FaultEnds {
         fault: usize,
+    },
+    /// The client that changes the members retries, unless its deadline has changed since.
+    AdminDue {
+        deadline: Instant,
     },
     /// A flapping link is cut or restored.
     Flap {
@@ -142,7 +148,11 @@ impl<'a> World<'a> {
         match event {
             Event::Frame { to, .. } | Event::Request { to, .. } => Touched::Node(place(*to)),
             Event::Reply { request, .. } => Touched::Client(self.caller_of(*request)),
-            Event::Leading { .. } | Event::Boot { .. } | Event::FaultEnds { .. } | Event::Flap { .. } => Touched::Many,
+            Event::AdminDue { .. }
+            | Event::Leading { .. }
+            | Event::Boot { .. }
+            | Event::FaultEnds { .. }
+            | Event::Flap { .. } => Touched::Many,
         }
     }
 
@@ -163,6 +173,16 @@ impl<'a> World<'a> {
                 self.input(place(to), NodeInput::Arrive { from, bytes })
             }
             Event::Request { to, request, body } => self.input(place(to), NodeInput::Request { request, body }),
+            Event::AdminDue { deadline } => {
+                if deadline == self.admin.deadline() {
+                    self.admin_works();
+                }
+                Ok(())
+            }
+            Event::Reply { from, request, reply } if number_of(request) == ADMIN_NUMBER => {
+                self.admin_receives(from, request, reply);
+                Ok(())
+            }
             Event::Reply { .. } if self.loses_answers => Ok(()),
             Event::Reply { from, request, reply } => {
                 let client = self.caller_of(request);

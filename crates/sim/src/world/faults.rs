@@ -152,8 +152,8 @@ impl World<'_> {
             }
             FaultSpec::NoRoom { .. } => {
                 self.set_full();
-                for node in 1..=self.scenario.settings.nodes {
-                    self.schedule(self.now, Event::Boot { node: NodeId(node) });
+                for node in self.ids() {
+                    self.schedule(self.now, Event::Boot { node });
                 }
             }
             FaultSpec::Crash { node, .. }
@@ -167,8 +167,8 @@ impl World<'_> {
                 self.schedule(self.now, Event::Boot { node });
             }
             FaultSpec::RestartAll { .. } => {
-                for node in 1..=self.scenario.settings.nodes {
-                    self.schedule(self.now, Event::Boot { node: NodeId(node) });
+                for node in self.ids() {
+                    self.schedule(self.now, Event::Boot { node });
                 }
             }
             FaultSpec::Pause { node } if !self.is_paused(node) => {
@@ -255,7 +255,7 @@ impl World<'_> {
 
     /// Updates all links from the present faults.
     pub(super) fn set_links(&mut self) {
-        let nodes = self.scenario.settings.nodes;
+        let nodes = self.slots.len() as u8;
         let heavy_tail = self.active().find_map(|fault| match fault.what {
             FaultSpec::HeavyTail { per_mille, least_us } => Some((per_mille, least_us)),
             _ => None,
@@ -264,7 +264,7 @@ impl World<'_> {
         for from in (1..=nodes).map(NodeId) {
             for to in (1..=nodes).map(NodeId) {
                 let settings = self.link_settings(from, to);
-                self.links[link_place(nodes, from, to)].set(settings);
+                self.links[link_place(nodes.into(), from, to)].set(settings);
             }
         }
     }
@@ -363,10 +363,10 @@ impl World<'_> {
         };
         self.due.is_stale = true;
         self.record_segment(place, TapeSegment::Ended { at: self.now });
+        let members = self.slots.len();
         let slot = &mut self.slots[place];
         slot.doomed = None;
         let id = slot.id;
-        let members = usize::from(self.scenario.settings.nodes);
         self.slow_disks.set(self.now, members, id, None);
         match slot.disk.crash(tail) {
             Harm::None => {}

@@ -328,7 +328,7 @@ impl World<'_> {
         if !(1..=self.slots.len()).contains(&usize::from(to.0)) {
             return Fate::Cut; // A node from an altered file may have peers that are not members.
         }
-        let link = link_place(self.scenario.settings.nodes, from, to);
+        let link = link_place(self.slots.len(), from, to);
         let mut fate = self.links[link].send(self.now.0);
         self.count_on_link(from, to, fate);
         if matches!(fate, Fate::Arrives { .. }) && self.is_unheard(&bytes) {

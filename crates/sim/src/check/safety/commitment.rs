@@ -30,16 +30,29 @@ impl Checker {
             }
             return Ok(());
         }
+        if index < self.committed.first() {
+            return Ok(()); // A node without data has received entries that the checker has released.
+        }
         // The leader counts acknowledgements. Some of their senders may have lost their data since.
-        if self.copies_acknowledged(index, link) * 2 <= self.slots.len() {
-            let copies = self.copies(index, link);
+        let suffices = |key: &_| {
+            self.voters_by(*key)
+                .is_majority(|id| self.has_acknowledged(id, index, link))
+        };
+        // It counts by its last configuration, which can follow this entry. None follows an uncommitted configuration.
+        let is_own_change = entry.configuration().is_some() && entry.term == term;
+        let following = self.slots[place(id)]
+            .log
+            .since(index)
+            .take(if is_own_change { 1 } else { usize::MAX });
+        let Some(by) = following.map(|(_, link)| link.configuration).find(suffices) else {
+            let (copies, voters) = self.copies_among(link.configuration, index, link);
             let detail = format!(
                 "{id} committed entry {} without a majority; it is on the disks of {copies} of {} members",
                 index + 1,
-                self.slots.len()
+                voters
             );
             return self.violated(Property::CommittedIsDurable, Some(id), detail);
-        }
+        };
         let later = (self.slots.iter().zip(1..))
             .find(|(slot, _)| slot.leads && slot.term > term && slot.log.get(index) != Some(&link));
         if let Some((slot, other)) = later {
@@ -48,13 +61,17 @@ impl Checker {
                 index + 1,
                 slot.term
             );
-            self.excuse_missing_entry(index, link);
+            self.excuse_missing_entry(NodeId(other), index, link);
             return self.violated(Property::LeaderCompleteness, Some(id), detail);
         }
         if let Payload::Command(command) = &entry.payload {
             self.commands.push((LogIndex(index as u64 + 1), command.clone()));
         }
-        self.committed.push(Committed { link, known_in: term });
+        self.committed.push(Committed {
+            link,
+            known_in: term,
+            by,
+        });
         Ok(())
     }
 

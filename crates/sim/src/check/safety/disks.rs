@@ -5,7 +5,9 @@ use ftqueue::Command;
 use raft_core::{Entry, HardState, Instant, NodeId};
 
 use super::logs::{Link, chained};
+use super::members::{ConfigurationKey, to_store};
 use super::{Checker, NodeSlot, place};
+use crate::check::voters::Voters;
 use crate::check::window::Window;
 use crate::check::{Property, Violation};
 
@@ -50,10 +52,8 @@ impl Checker {
     pub fn booted(&mut self, at: Instant, node: &Node) -> Result<(), Violation> {
         self.now = at;
         let view = node.view();
-        let hard_state = HardState {
-            term: view.term,
-            voted_for: view.voted_for,
-        };
+        self.meet(node);
+        let hard_state = to_store(&view);
         let base = view.snapshot_index().0 as usize;
         let slot = &mut self.slots[place(view.id)];
         let mut disk = std::mem::take(&mut slot.disk);
@@ -98,8 +98,8 @@ impl Checker {
     /// it did not know of it, because it was not committed yet when the write was sent.
     pub fn flushed(&mut self, at: Instant, id: NodeId, write: WriteId) -> Result<(), Violation> {
         self.now = at;
+        self.slot_mut(id).unflushed.take_if(|found| found.write <= write);
         let slot = &mut self.slots[place(id)];
-        slot.unflushed.take_if(|found| found.write <= write);
         let mut dropped = None;
         while let Some(done) = slot.writes.pop_front_if(|pending| pending.write <= write) {
             let held = slot.disk.log.since(done.keep);
@@ -113,15 +113,16 @@ impl Checker {
             slot.disk.apply(done);
         }
         let Some(index) = dropped else { return Ok(()) };
-        let Some(link) = self.committed.get(index).map(|committed| committed.link) else {
+        let Some((link, by)) = self.committed.get(index).map(|known| (known.link, known.by)) else {
             return Ok(());
         };
-        let copies = self.copies(index, link);
-        if self.copies_acknowledged(index, link) * 2 <= self.slots.len() {
+        let suffices = |voters: &Voters| voters.is_majority(|id| self.has_acknowledged(id, index, link));
+        if !suffices(self.voters_by(by)) && !suffices(self.committed_voters()) {
+            let (copies, voters) = self.copies_among(by, index, link);
             let detail = format!(
                 "{id} deleted the committed entry {} from its disk; {copies} of {} members still have it",
                 index + 1,
-                self.slots.len()
+                voters
             );
             return self.violated(Property::CommittedIsDurable, Some(id), detail);
         }
@@ -135,10 +136,7 @@ impl Checker {
         slot.unflushed = None;
         slot.unwritten_from = slot.log.end();
         slot.disk = Disk {
-            hard_state: HardState {
-                term: slot.term,
-                voted_for: slot.vote,
-            },
+            hard_state: slot.to_store,
             base: slot.base,
             log: slot.log.clone(),
         };
@@ -146,7 +144,8 @@ impl Checker {
 
     /// Records that a member lost its data.
     pub fn lost_data(&mut self, at: Instant, id: NodeId) {
-        let slot = std::mem::take(&mut self.slots[place(id)]);
+        self.rejoined.remove(&id);
+        let slot = std::mem::take(self.slot_mut(id));
         self.storage_loss.add(id, at, slot.disk.hard_state.term, slot.disk.log);
     }
 
@@ -160,21 +159,23 @@ impl Checker {
         self.violated(Property::RecoveredWhole, Some(id), detail)
     }
 
-    /// Returns the number of disks that have an entry and everything before it. The disk of a lost member counts with
-    /// its last contents.
-    pub(super) fn copies(&self, index: usize, link: Link) -> usize {
-        self.slots
-            .iter()
-            .filter(|slot| slot.disk.log.get(index) == Some(&link))
-            .count()
+    /// Reports whether a disk has an entry and everything before it. The disk of a lost member counts with its last
+    /// contents.
+    pub(super) fn has_copy(&self, id: NodeId, index: usize, link: Link) -> bool {
+        self.slot(id)
+            .is_some_and(|slot| slot.disk.log.get(index) == Some(&link))
     }
 
-    /// Returns the number of members that acknowledged an entry: those that have it, and those that have lost it.
-    pub(super) fn copies_acknowledged(&self, index: usize, link: Link) -> usize {
-        let held = |(slot, id): &(&NodeSlot, u8)| {
-            slot.disk.log.get(index) == Some(&link) || self.storage_loss.held(NodeId(*id), index, &link)
-        };
-        self.slots.iter().zip(1..).filter(held).count()
+    /// Reports whether a node has an entry, or had it before it lost its data.
+    pub(super) fn has_acknowledged(&self, id: NodeId, index: usize, link: Link) -> bool {
+        self.has_copy(id, index, link) || self.storage_loss.held(id, index, &link)
+    }
+
+    /// Returns the number of copies of an entry in a group of voters that has too few, and the size of this group.
+    pub(super) fn copies_among(&self, key: ConfigurationKey, index: usize, link: Link) -> (usize, usize) {
+        self.voters_by(key)
+            .shortfall(|id| self.has_copy(id, index, link))
+            .unwrap_or_default()
     }
 }
 

@@ -25,7 +25,10 @@ impl Checker {
                     term,
                     voted_for: Some(to),
                 };
-                if disk.hard_state != kept && disk.hard_state.term <= term {
+                if (disk.hard_state.term, disk.hard_state.voted_for) == (term, Some(NodeId::NOBODY)) {
+                    // This mark keeps the node from giving another vote in the term after a restart.
+                    self.unstored_votes.insert((from, term));
+                } else if disk.hard_state != kept && disk.hard_state.term <= term {
                     return self.violated(
                         Property::AcknowledgedIsDurable,
                         Some(from),
@@ -72,6 +75,10 @@ impl Checker {
                 self.voted_twice.insert((voter, term));
                 Ok(())
             }
+            // A node that has rejoined takes the elected leader as its vote.
+            Some(_) if self.unstored_votes.contains(&(voter, term)) && self.leaders.get(&term) == Some(&choice) => {
+                Ok(())
+            }
             Some(earlier) if earlier != choice => self.violated(
                 Property::OneVoteATerm,
                 Some(voter),
@@ -85,7 +92,7 @@ impl Checker {
     ///
     /// That can violate a guarantee only if no majority remembers a later term.
     fn check_earlier_term(&mut self, id: NodeId, term: Term) {
-        let Some(until) = self.storage_loss.term(id).filter(|until| term < *until) else {
+        let Some(until) = self.forgotten_term(id).filter(|until| term < *until) else {
             return;
         };
         let later = Term(term.0 + 1);
@@ -97,9 +104,8 @@ impl Checker {
         if !voted.into_iter().any(counted) {
             return;
         }
-        let others = self.slots.iter().zip(1..).filter(|(_, other)| NodeId(*other) != id);
-        let remember = others.filter(|(slot, _)| slot.disk.hard_state.term > term).count();
-        if !self.meets_every_majority(remember) {
+        let remembers = |other| other != id && self.slot(other).is_some_and(|slot| slot.disk.hard_state.term > term);
+        if !self.committed_voters().meets_every_majority(remembers) {
             self.storage_loss.set_excuse(self.now, || {
                 format!("{id} takes part in {term}, although it was already in {until} before it lost its data")
             });
@@ -112,13 +118,17 @@ impl Checker {
             self.elections += 1;
             id
         });
-        if led_before && self.storage_loss.term(id).is_some_and(|until| term <= until) {
+        if led_before && self.forgotten_term(id).is_some_and(|until| term <= until) {
             self.storage_loss.set_excuse(self.now, || {
                 format!("{id} leads {term} for the second time, because it lost its data after the first")
             });
         }
         if leader != id {
-            if let Some((voter, _)) = self.voted_twice.iter().find(|(_, of)| *of == term) {
+            if let Some((voter, _)) = self
+                .voted_twice
+                .iter()
+                .find(|(voter, of)| *of == term && !self.rejoined.contains(voter))
+            {
                 self.storage_loss.set_excuse(self.now, || {
                     format!("{voter} voted twice in {term}, because it lost its first vote")
                 });
@@ -136,7 +146,7 @@ impl Checker {
                 let lacks = |(index, known): &(usize, &Committed)| log.get(*index) != Some(&known.link);
                 let first = committed.since(log.first()).find(lacks);
                 if let Some((index, link)) = first.map(|(index, known)| (index, known.link)) {
-                    self.excuse_missing_entry(index, link);
+                    self.excuse_missing_entry(id, index, link);
                 }
                 let detail = format!(
                     "{id} leads {term} without the committed entry {}, or without one before it",
@@ -152,9 +162,15 @@ impl Checker {
     ///
     /// Nodes that have the entry do not vote for a candidate without it. So lost data explains the election only if too
     /// few nodes still have the entry to prevent it, and enough had acknowledged it.
-    pub(super) fn excuse_missing_entry(&mut self, index: usize, link: Link) {
-        let (copies, acknowledged) = (self.copies(index, link), self.copies_acknowledged(index, link));
-        if !self.meets_every_majority(copies) && self.meets_every_majority(acknowledged) {
+    /// A node that came back as a learner must prevent it too, as long as any copy remains.
+    pub(super) fn excuse_missing_entry(&mut self, leader: NodeId, index: usize, link: Link) {
+        let has = |id| self.has_copy(id, index, link);
+        let had = |id| self.has_acknowledged(id, index, link);
+        let voters = self.voters_of(leader);
+        let copies = voters.members.iter().filter(|id| has(**id)).count();
+        let acknowledged = voters.members.iter().filter(|id| had(**id)).count();
+        let objects = |id| has(id) || (copies > 0 && had(id) && self.rejoined.contains(&id));
+        if !voters.meets_every_majority(objects) && voters.meets_every_majority(had) {
             self.storage_loss.set_excuse(self.now, || {
                 format!(
                     "entry {} was acknowledged by {acknowledged} members, and {} of them lost it",
@@ -165,8 +181,8 @@ impl Checker {
         }
     }
 
-    /// Reports whether every majority has at least one of this many members.
-    fn meets_every_majority(&self, count: usize) -> bool {
-        count >= self.slots.len() - self.slots.len() / 2
+    /// Returns the latest term that a node was in before it lost its data, unless it came back as a learner.
+    fn forgotten_term(&self, id: NodeId) -> Option<Term> {
+        self.storage_loss.term(id).filter(|_| !self.rejoined.contains(&id))
     }
 }

@@ -5,6 +5,7 @@ use cluster::Replica;
 use ftqueue::{Command, Write};
 use raft_core::{Entry, NodeId, Payload, Role, Term, View};
 
+use super::members::{ConfigurationKey, key_of};
 use super::{Checker, place};
 use crate::check::{Property, Violation};
 use crate::hash;
@@ -18,6 +19,8 @@ const CHECKS_BETWEEN_FULL: usize = 1024;
 pub(super) struct Link {
     pub(super) term: Term,
     pub(super) chain: u64,
+    /// The last configuration up to this entry.
+    pub(super) configuration: ConfigurationKey,
 }
 
 impl Checker {
@@ -81,7 +84,9 @@ impl Checker {
         } else {
             before
         };
-        added.extend(chained(behind, &view.log[keep.max(base) - base..]));
+        let changed = &view.log[keep.max(base) - base..];
+        added.extend(chained(behind, changed));
+        self.learn(changed.iter().filter_map(Entry::configuration));
         for (link, index) in added.iter().zip(keep..) {
             self.log_matching(id, *link, index)?;
         }
@@ -167,12 +172,14 @@ impl Checker {
 
 /// Returns the links of entries that follow `before`.
 pub(super) fn chained(before: Link, entries: &[Entry<Command>]) -> Vec<Link> {
-    let mut chain = before.chain;
+    let (mut chain, mut configuration) = (before.chain, before.configuration);
     let link = |entry: &Entry<Command>| {
         chain = hash::of_words(&[chain, entry.term.0, payload_hash(&entry.payload)]);
+        configuration = entry.configuration().map_or(configuration, key_of);
         Link {
             term: entry.term,
             chain,
+            configuration,
         }
     };
     entries.iter().map(link).collect()
@@ -180,11 +187,7 @@ pub(super) fn chained(before: Link, entries: &[Entry<Command>]) -> Vec<Link> {
 
 fn payload_hash(payload: &Payload<Command>) -> u64 {
     match payload {
-        Payload::Configuration(configuration) => {
-            let mut hash = hash::Hash::new();
-            hash.bytes(&cluster::codec::encode(configuration));
-            hash.value()
-        }
+        Payload::Configuration(configuration) => key_of(configuration),
         Payload::NoOp => 0,
         Payload::Command(Command::OpenSession { nonce }) => hash::of_words(&[1, *nonce]),
         Payload::Command(Command::OpenKeyedSession { nonce, key, elapsed_ms }) => {

@@ -1,10 +1,11 @@
 //! Starts to check a cluster that already runs.
 
 use cluster::node::Node;
-use raft_core::{HardState, Instant, NodeId, Role};
+use raft_core::{Entry, Instant, NodeId, Role};
 
 use super::disks::{Disk, Unflushed};
 use super::logs::{Link, chained};
+use super::members::{FOUNDERS, comparable, key_of, to_store};
 use super::{Checker, Committed, NodeSlot, place};
 use crate::check::window::Window;
 use crate::hash;
@@ -39,6 +40,7 @@ impl Checker {
             .map(|link| Committed {
                 link: *link,
                 known_in: view.term,
+                by: link.configuration,
             })
             .collect();
         self.committed.extend(committed);
@@ -48,7 +50,8 @@ impl Checker {
     /// Reports whether this node can be a known one that continued unobserved: its term did not decrease.
     pub fn may_have_gone_on(&self, node: &Node) -> bool {
         let view = node.view();
-        view.term >= self.slots[place(view.id)].disk.hard_state.term
+        self.slot(view.id)
+            .is_none_or(|slot| view.term >= slot.disk.hard_state.term)
     }
 
     fn find(&mut self, node: &Node) -> Result<(), &'static str> {
@@ -56,9 +59,11 @@ impl Checker {
             "a member started with a snapshot, and no other member still has the entries that it replaces";
         let view = node.view();
         let base = view.snapshot_index().0 as usize;
+        self.meet(node);
+        self.learn(view.log.iter().filter_map(Entry::configuration));
         let nothing_known = self.entries.end() == 0;
         let before = match view.snapshot {
-            None if self.entries.first() > 0 => return Err(UNCONNECTED),
+            None if self.entries.first() > 0 && !view.log.is_empty() => return Err(UNCONNECTED),
             None => Link::default(),
             Some(snapshot) => {
                 let term = snapshot.last_included_term;
@@ -67,12 +72,23 @@ impl Checker {
                     Some(link) => *link,
                     None if nothing_known => {
                         let chain = hash::of_words(&[base as u64, term.0]);
-                        let link = Link { term, chain };
+                        let included = snapshot.contents().and_then(|(included, _)| Some(included?.1));
+                        self.learn(included.iter());
+                        let configuration = included.as_ref().map_or(FOUNDERS, key_of);
+                        let link = Link {
+                            term,
+                            chain,
+                            configuration,
+                        };
                         self.entries = Window::starting_at(base - 1);
                         self.entries.push(vec![link]);
                         self.digests = Window::starting_at(base);
                         self.committed = Window::starting_at(base - 1);
-                        self.committed.push(Committed { link, known_in: term });
+                        self.committed.push(Committed {
+                            link,
+                            known_in: term,
+                            by: configuration,
+                        });
                         link
                     }
                     None => return Err(UNCONNECTED),
@@ -89,10 +105,11 @@ impl Checker {
                 return Err("the members started with logs that contradict each other");
             }
         }
-        let hard_state = HardState {
-            term: view.term,
-            voted_for: view.voted_for,
-        };
+        let hard_state = to_store(&view);
+        let may_have_admitted = view
+            .progress
+            .iter()
+            .filter(|_| node.options().features.rejoin_as_learner);
         if let Some(choice) = view.voted_for {
             self.votes.insert((view.term, view.id), choice);
         }
@@ -103,7 +120,13 @@ impl Checker {
             term: view.term,
             vote: view.voted_for,
             leads: view.role == Role::Leader,
-            matched: view.progress.iter().map(|progress| progress.match_index).collect(),
+            matched: view
+                .progress
+                .iter()
+                .map(|progress| (progress.id, progress.match_index))
+                .collect(),
+            admitted: may_have_admitted.map(|progress| progress.id).collect(),
+            to_store: hard_state,
             commit_index: view.commit_index.min(view.last_applied),
             last_applied: view.last_applied,
             base,
@@ -117,7 +140,7 @@ impl Checker {
             unflushed: node.awaited().map(|write| Unflushed {
                 write,
                 from: view.durable_index.0 as usize,
-                hard_state: view.durable_hard_state,
+                hard_state: comparable(view.durable_hard_state),
             }),
             ..NodeSlot::default()
         };
@@ -127,6 +150,7 @@ impl Checker {
     /// Takes over the losses of data that an earlier checker recorded up to an instant.
     pub fn inherit_losses(&mut self, before: &Checker, at: Instant) {
         self.storage_loss = before.storage_loss.until(at);
+        self.rejoined.clone_from(&before.rejoined);
         self.voted_twice.clone_from(&before.voted_twice);
     }
 }

@@ -1,0 +1,102 @@
+//! Derives the members from the logs. Each [`Link`] names the last configuration up to its entry.
+
+use cluster::Replica;
+use cluster::node::Node;
+use raft_core::{Configuration, EmptyDisk, HardState, NodeId, Term, View};
+
+use super::logs::Link;
+use super::{Checker, NodeSlot, place};
+use crate::check::voters::Voters;
+use crate::hash::Hash;
+
+/// The hash of a configuration.
+pub(super) type ConfigurationKey = u64;
+
+/// Stands for the founders, whose configuration is in no log.
+pub(super) const FOUNDERS: ConfigurationKey = 0;
+
+pub(super) fn key_of(configuration: &Configuration) -> ConfigurationKey {
+    let mut hash = Hash::new();
+    hash.bytes(&cluster::codec::encode(configuration));
+    hash.value()
+}
+
+impl Checker {
+    /// Returns the voters of the last committed configuration; of a joint one, the old and the new.
+    pub fn voters(&self) -> Vec<NodeId> {
+        let voters = self.committed_voters();
+        voters.members.iter().copied().filter(|id| voters.has(*id)).collect()
+    }
+
+    /// Returns the last committed configuration.
+    pub(crate) fn committed_voters(&self) -> &Voters {
+        self.voters_at(self.committed.last().map(|committed| &committed.link))
+    }
+
+    /// Returns the last configuration in the log of a node.
+    pub(crate) fn voters_of(&self, id: NodeId) -> &Voters {
+        self.voters_at(self.slot(id).and_then(|slot| slot.log.last()))
+    }
+
+    pub(super) fn voters_at(&self, link: Option<&Link>) -> &Voters {
+        self.voters_by(link.map_or(FOUNDERS, |link| link.configuration))
+    }
+
+    pub(super) fn voters_by(&self, key: ConfigurationKey) -> &Voters {
+        self.configurations.get(&key).unwrap_or(&self.founders)
+    }
+
+    pub(super) fn learn<'a>(&mut self, configurations: impl Iterator<Item = &'a Configuration>) {
+        for configuration in configurations {
+            self.configurations
+                .entry(key_of(configuration))
+                .or_insert_with(|| Voters::of(configuration));
+        }
+    }
+
+    /// Returns the state of a node. A configuration can name a node that has never run.
+    pub(super) fn slot(&self, id: NodeId) -> Option<&NodeSlot> {
+        self.slots.get(usize::from(id.0).checked_sub(1)?)
+    }
+
+    /// Returns the state of a node, and creates it for a new one.
+    pub(super) fn slot_mut(&mut self, id: NodeId) -> &mut NodeSlot {
+        if self.slots.len() <= place(id) {
+            self.slots.resize_with(place(id) + 1, NodeSlot::default);
+        }
+        &mut self.slots[place(id)]
+    }
+
+    /// Records the founders that a starting node names, and whether it knows that it has lost its data.
+    pub(super) fn meet(&mut self, node: &Node) {
+        let (view, options) = (node.view(), node.options());
+        self.slot_mut(view.id);
+        self.founders = Voters::founders(node.members());
+        let was_told = view.term == Term(0) && options.empty_disk == EmptyDisk::Wiped;
+        if view.is_rejoining || (was_told && options.features.rejoin_as_learner) {
+            self.rejoined.insert(view.id);
+        }
+    }
+}
+
+/// Returns the term and vote that a node must store.
+pub(super) fn to_store(view: &View<'_, Replica>) -> HardState {
+    let voted_for = if view.is_rejoining {
+        Some(NodeId::NOBODY)
+    } else {
+        view.voted_for
+    };
+    comparable(HardState {
+        term: view.term,
+        voted_for,
+    })
+}
+
+/// Drops the vote of term 0. A node that rejoins stores it during its boot, before the checker sees the node.
+pub(super) fn comparable(hard_state: HardState) -> HardState {
+    if hard_state.term == Term(0) {
+        HardState::default()
+    } else {
+        hard_state
+    }
+}

@@ -1,0 +1,98 @@
+//! Adds nodes to the world, and runs the client that changes the members or the leader.
+
+use cluster::host::{AdminRequest, Reply, RequestId, WORKERS_MAX};
+use netem::LinkSettings;
+use raft_core::{EmptyDisk, Instant, NodeId, Refusal};
+
+use super::{Event, NodeSlot, World, link_place, new_link};
+use crate::disk::Disk;
+
+impl World<'_> {
+    /// Adds a node with the next id, an empty disk and the settings of the others. It does not run yet, and is no
+    /// member. Returns `None` if the world already has [`WORKERS_MAX`] nodes.
+    pub fn add_slot(&mut self) -> Option<NodeId> {
+        let before = self.slots.len();
+        // A branch does not know the settings of a lost node.
+        let model = self
+            .slots
+            .iter()
+            .min_by_key(|slot| slot.lost)
+            .filter(|_| before < WORKERS_MAX)?;
+        let id = NodeId(before as u8 + 1);
+        let mut config = model.config.clone();
+        (config.raft.id, config.epoch, config.options.empty_disk) = (id, self.epoch, EmptyDisk::New);
+        let usual = config
+            .links
+            .first()
+            .map(|(_, link)| LinkSettings { cut: false, ..*link });
+        config.links = self.slots.iter().filter_map(|slot| Some((slot.id, usual?))).collect();
+        self.slots.push(NodeSlot {
+            disk: Disk::new(&config.raft.rules),
+            config,
+            ..NodeSlot::new(id, &[], &self.scenario.settings)
+        });
+        let ids = self.ids();
+        for &from in &ids {
+            for &to in ids.iter().filter(|to| from == id || **to == id) {
+                let (place, number) = (
+                    link_place(ids.len(), from, to),
+                    u64::from(from.0) << 8 | u64::from(to.0),
+                );
+                self.links.insert(place, new_link(self.scenario.settings.seed, number));
+                self.latest_us.insert(place, 0);
+            }
+        }
+        self.set_links();
+        for caller in &mut self.callers {
+            caller.set_members(&ids);
+            if self.scenario.settings.clients_are_told {
+                caller.client.node_down(self.now, id);
+            }
+        }
+        self.due.is_stale = true;
+        Some(id)
+    }
+
+    /// Sends a request to the leader after the earlier ones have ended, and retries it until the leader has carried it
+    /// out or refused it.
+    pub fn submit_admin(&mut self, request: AdminRequest) {
+        self.admin.submit(request);
+        self.admin_works();
+    }
+
+    /// Gives up the requests of [`World::submit_admin`] that have not ended. The first may still take effect.
+    pub fn cancel_admin(&mut self) {
+        self.admin.cancel();
+    }
+
+    /// Returns the requests of [`World::submit_admin`] that have ended, oldest first: when, and with which result.
+    pub fn admin_results(&self) -> &[(Instant, AdminRequest, Result<(), Refusal>)] {
+        &self.admin_results
+    }
+
+    /// Returns the ids of all nodes, members or not.
+    pub(super) fn ids(&self) -> Vec<NodeId> {
+        self.slots.iter().map(|slot| slot.id).collect()
+    }
+
+    pub(super) fn admin_receives(&mut self, from: NodeId, request: RequestId, reply: Reply) {
+        if let Some((ended, result)) = self.admin.receive(self.now, from, request, reply) {
+            self.admin_results.push((self.now, ended, result));
+        }
+        self.admin_works();
+    }
+
+    pub(super) fn admin_works(&mut self) {
+        // A node that is down refuses the connection at once.
+        let running: Vec<NodeId> = self.nodes().map(|node| node.view().id).collect();
+        if let Some((to, request, body)) = self.admin.poll(self.now, &running)
+            && let Some(at) = self.client_way()
+        {
+            self.schedule(at, Event::Request { to, request, body });
+        }
+        let deadline = self.admin.deadline();
+        if deadline != Instant::NEVER {
+            self.schedule(deadline, Event::AdminDue { deadline });
+        }
+    }
+}
