@@ -10,7 +10,7 @@
 //! no earlier candidate has, so no election that the node has forgotten can still be won.
 //!
 //! If the members with data are no majority, there is no leader to ask. The node then waits for the answers of *all* members. It moves past
-//! their terms, and votes only for a log that is as up to date as each of theirs.
+//! their terms, and votes only for a log that is as up to date as that of each voter.
 
 use rand::RngExt;
 use serde::{Deserialize, Serialize};
@@ -38,7 +38,26 @@ pub(super) struct Rejoining {
 impl Rejoining {
     /// Reports whether the node may vote for a candidate whose log ends at this term and index.
     pub(super) fn may_vote_for(&self, end: (Term, LogIndex)) -> bool {
-        self.knows_all && self.answers.iter().all(|(_, answer)| end_of(answer) <= end)
+        // A learner can be ahead of all voters, and never stands. Its log matters only if no voter has kept its data.
+        let has_data = |id| self.answer_of(id).is_some_and(|answer| !answer.is_rejoining);
+        let voters_suffice = self
+            .best_answer()
+            .is_some_and(|best| best.configuration.voters().any(has_data));
+        let matters =
+            |from, answer: &RejoinReply| !voters_suffice || answer.configuration.standing(from) == Standing::Voter;
+        self.knows_all
+            && self
+                .answers
+                .iter()
+                .all(|(from, answer)| end_of(answer) <= end || !matters(*from, answer))
+    }
+
+    /// Returns the answer with the most up-to-date log.
+    fn best_answer(&self) -> Option<&RejoinReply> {
+        self.answers
+            .iter()
+            .map(|(_, answer)| answer)
+            .max_by_key(|answer| end_of(answer))
     }
 
     fn answer_of(&self, id: NodeId) -> Option<&RejoinReply> {
@@ -252,12 +271,8 @@ impl<M: Machine> Raft<M> {
             return false;
         };
         let own_end = (self.log.last_term(), self.log.last_index());
-        let best = rejoining
-            .answers
-            .iter()
-            .map(|(_, answer)| answer)
-            .max_by_key(|answer| end_of(answer));
-        let configuration = best
+        let configuration = rejoining
+            .best_answer()
             .filter(|best| end_of(best) > own_end)
             .map_or(&self.members.in_force, |best| &best.configuration);
         configuration.standing(self.config.id) == Standing::Voter

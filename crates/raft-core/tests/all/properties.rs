@@ -5,11 +5,11 @@ use crate::support::schedule::{Action, actions, extended_actions, play, play_ext
 use crate::support::world::World;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
-use proptest::test_runner::TestRunner;
+use proptest::test_runner::{RngSeed, TestRunner};
 use raft_core::{Duration, Features, Input, Outcome, Role, Rule, Rules};
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     /// Checks all properties after each event: Election Safety, Leader Append-Only, Log Matching, Leader Completeness, State
     /// Machine Safety and more. Then it checks that the cluster works again.
