@@ -21,6 +21,10 @@ use crate::{
     RejoinReply, Standing, Term,
 };
 
+/// A node waits this many election timeouts before it believes that it is alone, or that all data is lost. The cluster may have grown, and
+/// the node learns of the new members only from their messages.
+const LONELY_TIMEOUTS: u8 = 4;
+
 /// The state of a node that rejoins.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Rejoining {
@@ -33,6 +37,8 @@ pub(super) struct Rejoining {
     knows_all: bool,
     /// Whether an election timeout has passed since the first answer, in which further members could answer.
     has_waited: bool,
+    /// How often the node has asked all members since a message from an unknown node. It asks at its boot and at each election timeout.
+    rounds: u8,
 }
 
 impl Rejoining {
@@ -86,6 +92,7 @@ impl<M: Machine> Raft<M> {
                 admitted: None,
                 knows_all: false,
                 has_waited: false,
+                rounds: 0,
             }));
             out.events.push(Event::Membership(MembershipEvent::RejoinStarted));
             self.ask_to_rejoin();
@@ -103,6 +110,7 @@ impl<M: Machine> Raft<M> {
     pub(super) fn ask_to_rejoin(&mut self) {
         let Some(rejoining) = &mut self.rejoining else { return };
         rejoining.has_waited = !rejoining.answers.is_empty();
+        rejoining.rounds = rejoining.rounds.saturating_add(1);
         let mut nodes: Vec<NodeId> = self.members.in_force.ids().collect();
         for id in rejoining
             .answers
@@ -113,6 +121,19 @@ impl<M: Machine> Raft<M> {
         }
         for to in nodes {
             self.send_rejoin(to);
+        }
+    }
+
+    /// Asks the sender of a message, if it has not answered. It may be a member that this node has forgotten.
+    #[cold]
+    pub(super) fn ask_stranger(&mut self, from: NodeId) {
+        if let Some(rejoining) = self
+            .rejoining
+            .as_mut()
+            .filter(|rejoining| rejoining.answer_of(from).is_none())
+        {
+            rejoining.rounds = 0;
+            self.send_rejoin(from);
         }
     }
 
@@ -245,6 +266,7 @@ impl<M: Machine> Raft<M> {
         let is_new = self.options.empty_disk == EmptyDisk::Unknown
             && self.log.last_index() == LogIndex::ZERO
             && self.leader.is_none()
+            && (founders.members.len() > 1 || rejoining.rounds > LONELY_TIMEOUTS)
             && rejoining
                 .answers
                 .iter()
@@ -275,7 +297,11 @@ impl<M: Machine> Raft<M> {
             .best_answer()
             .filter(|best| end_of(best) > own_end)
             .map_or(&self.members.in_force, |best| &best.configuration);
-        configuration.standing(self.config.id) == Standing::Voter
+        let has_found_data = rejoining
+            .best_answer()
+            .is_some_and(|best| best.last_log_index > LogIndex::ZERO);
+        (has_found_data || rejoining.rounds > LONELY_TIMEOUTS)
+            && configuration.standing(self.config.id) == Standing::Voter
             && configuration
                 .ids()
                 .all(|id| id == self.config.id || rejoining.answer_of(id).is_some())
