@@ -33,7 +33,11 @@ async fn open() -> Result<(), String> {
         settings.nodes = nodes;
     }
     let found = slot.find_epoch(settings.nodes).await;
+    let last_stored = slot.last_stored_node(settings.nodes).await;
     let app = App::open(slot, settings)?;
+    if let Some(last) = last_stored.filter(|_| !settings.are_processes) {
+        app.expect_logs(settings.nodes.max(last));
+    }
     ring_canvas::show();
     catch_up_on_return();
     app.touch();

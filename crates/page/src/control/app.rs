@@ -4,6 +4,7 @@
 //!
 //! - [`acts`]: what a person does to nodes, links and settings
 //! - [`lessons`]: the gallery, lessons, and playing the past
+//! - [`members`]: changes of the members and of the leader
 //! - [`operations`]: from a command to its answer
 //! - [`node_messages`]: messages from the nodes
 //! - [`recording`]: messages to and from the recorder
@@ -18,6 +19,7 @@
 
 mod acts;
 mod lessons;
+mod members;
 mod node_messages;
 mod operations;
 mod own_lessons;
@@ -32,7 +34,7 @@ use std::sync::Arc;
 
 use cluster::clock::{Clock, ClockSetting};
 use leptos::prelude::*;
-use raft_core::{Instant, NodeId};
+use raft_core::{EmptyDisk, Instant, NodeId, Options};
 use trace::protocol::{Request, ViewRequest};
 use web_sys::OffscreenCanvas;
 
@@ -95,6 +97,7 @@ pub(crate) struct App {
     /// The canvas of the timeline, until the recorder takes it.
     pub(crate) timeline: RefCell<Option<OffscreenCanvas>>,
     rollback: RollbackState,
+    changes: members::Changes,
     timers: Timers,
     frames: Frames,
 }
@@ -176,7 +179,7 @@ impl App {
             slot,
             live: RefCell::new(Cluster::new(members.iter().copied())),
             past: RefCell::new(None),
-            fleet: RefCell::new(Fleet::new(&members, settings.link(), Rc::clone(&clock), listener)),
+            fleet: RefCell::new(Fleet::new(members.len(), settings.link(), Rc::clone(&clock), listener)),
             clients: RefCell::new(Clients::new(members.clone())),
             recorder: RefCell::default(),
             clock,
@@ -200,9 +203,11 @@ impl App {
             },
             timeline: RefCell::default(),
             rollback: RollbackState::default(),
+            changes: members::Changes::default(),
             timers: Timers::default(),
             frames: Frames::default(),
         });
+        app.live.borrow_mut().options = settings.extensions.options();
         APP.with(|cell| cell.set(app.clone()))
             .map_err(|_| "the page was opened twice".to_owned())?;
         Ok(app)
@@ -225,6 +230,31 @@ impl App {
     pub(crate) fn show(&self, past: Option<Cluster>) {
         previous_page::set_shows_past(past.is_some());
         *self.past.borrow_mut() = past;
+        self.count_shown_nodes();
+    }
+
+    /// Adds or drops nodes of the live cluster, so that their numbers are 1 to `count`. Dropped nodes must not run.
+    fn set_node_count(&self, count: usize) {
+        self.live.borrow_mut().set_node_count(count);
+        self.fleet
+            .borrow_mut()
+            .set_node_count(count, self.signals.settings.get_untracked().link());
+        self.clients.borrow_mut().set_nodes(self.members());
+        self.count_shown_nodes();
+    }
+
+    /// Prepares a cluster of an earlier visit, which had so many nodes. A node without data may have lost it since.
+    pub(crate) fn expect_logs(&self, count: usize) {
+        self.set_node_count(count);
+        self.live.borrow_mut().forget_configuration();
+        for id in self.members() {
+            self.live
+                .borrow_mut()
+                .set(id, |node| node.empty_disk = EmptyDisk::Unknown);
+        }
+    }
+
+    fn count_shown_nodes(&self) {
         let count = self.shown().nodes().count();
         let Signals {
             shown_members,
@@ -262,7 +292,17 @@ impl App {
         past.unwrap_or_else(|| self.now())
     }
 
-    /// Returns all members of the live cluster in ascending order.
+    /// Returns the extensions of Raft and the priorities at the shown instant.
+    pub(crate) fn options(&self) -> Options {
+        self.shown().options.clone()
+    }
+
+    /// Returns the number of nodes that founded the live cluster. It is part of the cluster's name, and never changes.
+    pub(crate) fn founders(&self) -> usize {
+        self.signals.settings.get_untracked().nodes
+    }
+
+    /// Returns all nodes of the live cluster in ascending order, also removed ones.
     pub(crate) fn members(&self) -> Vec<NodeId> {
         self.live.borrow().members()
     }

@@ -169,6 +169,16 @@ impl Clients {
         }
     }
 
+    /// Sets the nodes that clients may ask.
+    pub(crate) fn set_nodes(&mut self, nodes: Vec<NodeId>) {
+        for slot in &mut self.slots {
+            slot.client.set_members(nodes.clone());
+        }
+        let added = nodes.iter().filter(|node| !self.members.contains(node));
+        self.down.extend(added);
+        self.members = nodes;
+    }
+
     /// Marks a node as running.
     pub(crate) fn node_up(&mut self, now: Instant, node: NodeId) {
         self.down.retain(|&down| down != node);

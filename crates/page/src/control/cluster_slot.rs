@@ -154,7 +154,7 @@ impl ClusterSlot {
         format!("settings-{slot}")
     }
 
-    /// Returns the name of the cluster.
+    /// Returns the name of the cluster that so many nodes have founded.
     pub(crate) fn cluster(&self, nodes: usize) -> String {
         match &self.beside {
             Some((name, _)) => name.clone(),
@@ -172,6 +172,18 @@ impl ClusterSlot {
     /// Returns the directory of the logs of the current epoch. `None` if the logs are in memory.
     pub(crate) fn directory(&self, nodes: usize) -> Option<String> {
         Some(directory_of(&self.root(nodes)?, self.epoch.get()))
+    }
+
+    /// Returns the highest number of a node with a log file, or `None` if the cluster is new.
+    pub(crate) async fn last_stored_node(&self, founders: usize) -> Option<usize> {
+        let place = directory(&self.directory(founders)?).await.ok()?;
+        for number in (1..=WORKERS_MAX).rev() {
+            let [name, _] = file_names(NodeId(number as u8));
+            if JsFuture::from(place.get_file_handle(&name)).await.is_ok() {
+                return Some(number);
+            }
+        }
+        None
     }
 
     /// Reads the current epoch of the cluster from its epoch record.

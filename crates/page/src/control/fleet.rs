@@ -38,8 +38,12 @@ pub(crate) struct Fleet {
     clock: Rc<RefCell<Clock>>,
     /// The code of the nodes. It is the page's own module, so nothing has to be fetched or compiled again.
     module: JsValue,
-    /// One for each member, in ascending order. For so few, a list takes less code than a map.
+    /// One for each node that the cluster has had, in ascending order. For so few, a list takes less code than a map.
     slots: Vec<NodeSlot>,
+    /// The number of slots in use. A rollback can undo the later ones, which then only remember their boots.
+    count: usize,
+    /// The number of nodes that founded the cluster.
+    founders: usize,
     /// The settings of each direction of each link.
     links: Vec<((NodeId, NodeId), LinkSettings)>,
     /// The rules of Raft with which nodes start.
@@ -68,24 +72,62 @@ struct Running {
 
 impl Fleet {
     /// Returns a fleet without running Workers.
-    pub(crate) fn new(members: &[NodeId], link: LinkSettings, clock: Rc<RefCell<Clock>>, listener: Listener) -> Fleet {
-        let mut links = Vec::new();
-        for &from in members {
-            links.extend(members.iter().filter(|&&to| to != from).map(|&to| ((from, to), link)));
-        }
-        Fleet {
+    pub(crate) fn new(founders: usize, link: LinkSettings, clock: Rc<RefCell<Clock>>, listener: Listener) -> Fleet {
+        let mut fleet = Fleet {
             listener,
             clock,
             module: wasm_bindgen::module(),
-            slots: members.iter().map(|&id| NodeSlot::empty(id)).collect(),
-            links,
+            slots: Vec::new(),
+            count: 0,
+            founders,
+            links: Vec::new(),
             rules: Rules::default(),
-        }
+        };
+        fleet.set_node_count(founders, link);
+        fleet
     }
 
-    /// Returns all members in ascending order.
+    /// Adds or drops nodes, so that their numbers are 1 to `count`. New links get the settings `link`.
+    pub(crate) fn set_node_count(&mut self, count: usize, link: LinkSettings) {
+        self.links
+            .retain(|((from, to), _)| usize::from(from.0.max(to.0)) <= count);
+        for place in self.count..count {
+            let id = NodeId(place as u8 + 1);
+            if place == self.slots.len() {
+                self.slots.push(NodeSlot::empty(id));
+            }
+            for peer in (1..id.0).map(NodeId) {
+                self.links.push(((id, peer), link));
+                self.links.push(((peer, id), link));
+                self.send(
+                    peer,
+                    ToNode::SetLink {
+                        peer: id,
+                        settings: link,
+                    },
+                );
+            }
+        }
+        self.count = count;
+    }
+
+    /// Returns all nodes in ascending order.
     pub(crate) fn members(&self) -> Vec<NodeId> {
-        self.slots.iter().map(|slot| slot.id).collect()
+        (1..=self.count as u8).map(NodeId).collect()
+    }
+
+    /// Returns the latest boot of each node that the cluster has had.
+    pub(crate) fn boots(&self) -> Vec<(NodeId, u32)> {
+        self.slots.iter().map(|slot| (slot.id, slot.boot)).collect()
+    }
+
+    /// Sends a node its links to added nodes. It ignores these while its members are fixed.
+    pub(crate) fn send_added_links(&self, id: NodeId) {
+        for &((from, peer), settings) in &self.links {
+            if from == id && usize::from(peer.0) > self.founders {
+                self.send(id, ToNode::SetLink { peer, settings });
+            }
+        }
     }
 
     /// Reports whether the node has a Worker.
@@ -96,7 +138,7 @@ impl Fleet {
     /// Starts a Worker for a node. Returns the number of the boot.
     pub(crate) fn start(&mut self, id: NodeId) -> Result<u32, String> {
         let module = self.module.clone();
-        let members = self.slots.len();
+        let members = self.count;
         let (forward_message, forward_error) = (Rc::clone(&self.listener), Rc::clone(&self.listener));
         let slot = self.slot_mut(id).ok_or_else(|| no_such_node(id, members))?;
         if slot.running.is_some() {
@@ -194,6 +236,7 @@ impl Fleet {
         }
         boot.boot = self.slot(id).map_or(0, |slot| slot.boot);
         boot.members = self.members();
+        boot.members.truncate(self.founders);
         boot.rules = self.rules;
         boot.links = self
             .links
@@ -211,6 +254,7 @@ impl Fleet {
             }
             let _ = running.worker.post_message_with_transfer(&parcel, &transferred);
         }
+        self.send_added_links(id);
         let cut_towards: Vec<NodeId> = self
             .links
             .iter()
@@ -332,7 +376,7 @@ impl Fleet {
     }
 
     fn slot_mut(&mut self, id: NodeId) -> Option<&mut NodeSlot> {
-        self.slots.iter_mut().find(|slot| slot.id == id)
+        self.slots[..self.count].iter_mut().find(|slot| slot.id == id)
     }
 }
 

@@ -6,10 +6,10 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
-use cluster::host::{Arriving, QueueSummary, RequestId, Status, Storage, ToNode};
+use cluster::host::{AdminRequest, Arriving, QueueSummary, RequestId, Status, Storage, ToNode};
 use js_sys::{Array, Object, Promise, Reflect};
 use leptos::prelude::GetUntracked;
-use raft_core::{Duration, Instant, LogIndex, NodeId};
+use raft_core::{Change, Configuration, Duration, Feature, Instant, LogIndex, NodeId, Standing};
 use trace::protocol::{LIVE, Question};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, future_to_promise};
@@ -32,13 +32,25 @@ const LATE_MS: f64 = 5_000.0;
 pub(crate) fn install() {
     let api = Object::new();
     type Call = fn(JsValue) -> Promise;
-    let calls: [(&str, Call); 9] = [
+    let calls: [(&str, Call); 12] = [
         ("status", |_| {
             Promise::resolve(&cluster_object(&app(), &app().live.borrow()))
         }),
         ("submit", submit),
         ("crash", crash),
         ("restart", restart),
+        ("addNode", |options| administer(&|| add_request(&options))),
+        ("removeNode", |number| {
+            administer(&|| {
+                Ok(AdminRequest::ChangeMembers(Change::of(
+                    node(&number)?,
+                    Standing::Outside,
+                )))
+            })
+        }),
+        ("makeLeader", |number| {
+            administer(&|| Ok(AdminRequest::TransferLeadership(Some(node(&number)?))))
+        }),
         ("trace", |_| app().ask_recorder(Question::Trace)),
         ("look", look),
         ("past", |_| past()),
@@ -123,8 +135,12 @@ fn cluster_object(app: &App, cluster: &Cluster) -> JsValue {
         app.signals.settings.get_untracked().rate
     };
     let leader = cluster.leader();
+    let features = object([]);
+    for feature in Feature::ALL {
+        put(&features, feature.name(), cluster.options.features.has(*feature).into());
+    }
     object([
-        ("cluster", app.slot.cluster(app.members().len()).into()),
+        ("cluster", app.slot.cluster(app.founders()).into()),
         ("epoch", number(app.slot.epoch.get().0)),
         ("run", place.map_or(LIVE, |place| place.run).0.into()),
         ("name", place.map_or("Live", |place| &place.name).into()),
@@ -139,7 +155,19 @@ fn cluster_object(app: &App, cluster: &Cluster) -> JsValue {
         ("term", number(leader.map_or(cluster.term(), Node::term).0)),
         ("commit_index", number(cluster.commit_index().0)),
         ("storage", storage.into()),
+        ("configuration", configuration_object(cluster.configuration())),
+        ("features", features),
         ("nodes", list(cluster.nodes().map(|node| node_object(cluster, node)))),
+    ])
+}
+
+fn configuration_object(configuration: &Configuration) -> JsValue {
+    let numbers = |nodes: &mut dyn Iterator<Item = NodeId>| list(nodes.map(|id| id.0.into()));
+    object([
+        ("voters", numbers(&mut configuration.voters())),
+        ("next_voters", numbers(&mut configuration.next_voters())),
+        ("learners", numbers(&mut configuration.learners())),
+        ("joint", configuration.is_joint.into()),
     ])
 }
 
@@ -171,6 +199,20 @@ fn node_object(cluster: &Cluster, node: &Node) -> JsValue {
         ("last_index", index(|status| status.last_index)),
         ("durable_index", index(|status| status.durable_index)),
         ("disk_bytes", number(status.map_or(0, |status| status.disk_bytes))),
+        (
+            "configuration",
+            or_null(status, |status| configuration_object(&status.configuration)),
+        ),
+        ("configuration_index", index(|status| status.configuration_index)),
+        ("rejoining", node.is_rejoining().into()),
+        (
+            "stretch",
+            status
+                .map_or(1.0, |status| f64::from(status.stretch_tenths) / 10.0)
+                .into(),
+        ),
+        ("priority", cluster.options.priority(node.id).into()),
+        ("deaf", cluster.is_deaf(node.id).into()),
         ("boot", node.boot.into()),
         ("paused", node.paused.into()),
         ("isolated", cluster.is_isolated(node.id).into()),
@@ -318,6 +360,27 @@ fn restart(number: JsValue) -> Promise {
         }
         Err(why) => rejected(&why),
     }
+}
+
+/// Sends a request about the members or the leader to the live cluster.
+fn administer(request: &dyn Fn() -> Result<AdminRequest, String>) -> Promise {
+    if app().shows_past() {
+        return rejected("the page shows the past or a branch. Call ftqueue.look() to show the present");
+    }
+    request()
+        .and_then(|request| app().administer_and_wait(request))
+        .unwrap_or_else(|why| rejected(&why))
+}
+
+fn add_request(options: &JsValue) -> Result<AdminRequest, String> {
+    let is_learner = if options.is_undefined() {
+        Some(false)
+    } else {
+        browser::get(options, "learner").as_bool()
+    };
+    let is_learner = is_learner.ok_or("addNode expects nothing, or an object whose field learner is true or false")?;
+    let goal = if is_learner { Standing::Learner } else { Standing::Voter };
+    Ok(AdminRequest::ChangeMembers(Change::of(app().next_node()?, goal)))
 }
 
 /// Parses an instant: a number or a text with a number; without one, the present.

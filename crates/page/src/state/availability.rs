@@ -1,8 +1,9 @@
 //! Decides whether the cluster can commit anything. It checks which nodes can reach each other, not only how many run.
 
-use raft_core::Role;
+use raft_core::{Role, Standing};
 
 use super::cluster::{Cluster, Node};
+use super::quorum::Tally;
 
 /// Whether writes can be committed, with the reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,18 +17,35 @@ pub struct Availability {
 /// Returns what nodes and links allow: some node must reach a majority in both directions, itself included (§5.2,
 /// §5.3).
 pub fn availability(cluster: &Cluster) -> Availability {
-    let all = cluster.nodes().count();
-    let needed = all / 2 + 1;
-    let running: Vec<&Node> = cluster.nodes().filter(|node| takes_part(node)).collect();
-    let runs = running.len();
+    let Tally {
+        count: runs,
+        needed,
+        all,
+    } = cluster.tally(&takes_part);
+    let may_lead =
+        |node: &&Node| takes_part(node) && (node.standing == Standing::Voter || node.role() == Some(Role::Leader));
+    let running: Vec<&Node> = cluster.nodes().filter(may_lead).collect();
     let has_majority = |node: &&Node| {
-        running
-            .iter()
-            .filter(|other| cluster.are_linked(node.id, other.id))
-            .count()
-            >= needed
+        cluster
+            .tally(&|other| takes_part(other) && cluster.are_linked(node.id, other.id))
+            .is_enough()
     };
-    let (is_available, text) = if runs < needed {
+    let hidden = cluster
+        .configuration()
+        .voters()
+        .filter(|id| cluster.node(*id).is_none())
+        .count();
+    let (is_available, text) = if hidden > 0 {
+        (
+            runs + hidden >= needed,
+            format!("{runs} of {all} run, {hidden} not shown, {needed} needed"),
+        )
+    } else if runs < needed && cluster.nodes().any(Node::is_rejoining) {
+        (
+            false,
+            format!("unavailable: {runs} of {all} run with their data, {needed} needed"),
+        )
+    } else if runs < needed {
         (
             false,
             format!("unavailable: {runs} of {all} run, {needed} needed; pushes wait"),
@@ -50,7 +68,7 @@ pub fn availability(cluster: &Cluster) -> Availability {
 
 /// Reports whether a node can acknowledge anything.
 fn takes_part(node: &Node) -> bool {
-    node.is_up() && !node.paused && node.lacks_room.is_none()
+    node.is_up() && !node.paused && node.lacks_room.is_none() && !node.is_rejoining()
 }
 
 /// Describes a node that leads beside the leader: it does not know a later term yet, or both were elected in one term.
@@ -70,8 +88,8 @@ pub fn deposed_leader(cluster: &Cluster) -> Option<String> {
     }
     let also = if leads.is_some() { "also " } else { "" };
     let would_follow =
-        |node: &&Node| takes_part(node) && node.term() <= old.term() && cluster.are_linked(old.id, node.id);
-    let outlook = if cluster.nodes().filter(would_follow).count() * 2 > cluster.nodes().count() {
+        |node: &Node| takes_part(node) && node.term() <= old.term() && cluster.are_linked(old.id, node.id);
+    let outlook = if cluster.tally_for(old, &would_follow).is_enough() {
         "a majority may still follow it"
     } else {
         "it can commit nothing"

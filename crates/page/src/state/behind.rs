@@ -25,7 +25,7 @@ pub fn behind(cluster: &Cluster) -> Option<LaggingNode> {
     // Under load, a working follower is always slightly late. It catches up soon.
     let follows = |node: &Node| is_reached(cluster, leader, node) && node.last_index() >= leader.snapshot_index;
     let last = cluster
-        .nodes()
+        .members_only()
         .filter(|node| !follows(node))
         .max_by_key(|node| lacks(node))?;
     (lacks(last) >= LACKS_MIN).then(|| LaggingNode {

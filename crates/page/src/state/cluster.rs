@@ -4,6 +4,7 @@
 //! the past, in a branch, in an opened file) the recorder sends it complete, and [`Cluster::at`] converts it. Views
 //! need not know which of the two they draw.
 
+mod standing;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
@@ -12,10 +13,14 @@ pub(crate) use tests::example;
 use cluster::host::{Arriving, Fact, LogPatch, QueuesSummary, Recovery, Report, Status, Storage};
 use cluster::slow_disks::{SlowDisks, SlowMajority};
 use ftqueue::Command;
-use raft_core::{CommitHold, Duration, Entry, Event, Instant, LogIndex, NodeId, Role, Term};
+use raft_core::{
+    CommitHold, Configuration, Duration, EmptyDisk, Entry, Event, Instant, LogIndex, NodeId, Options, Role, Standing,
+    Term,
+};
 use trace::protocol::{RunId, Shown, ShownNode};
 
 use super::flights::{Flight, Flights};
+use super::quorum::Tally;
 
 /// How long the disks must be too slow for the timers before the page reports it. A single slow flush is no reason.
 const SLOW_FOR: Duration = Duration::from_millis(1_000);
@@ -25,7 +30,12 @@ const SLOW_FOR: Duration = Duration::from_millis(1_000);
 pub struct Cluster {
     /// The run and its instant. `None` for the present of the live run.
     pub place: Option<Place>,
+    /// All nodes that the run has had so far, also removed ones.
     nodes: Vec<Node>,
+    /// The members, as the leader or the node with the best log has reported them.
+    configuration: Configuration,
+    /// The extensions of Raft that the nodes use, and their priorities.
+    pub options: Options,
     /// The messages in flight.
     pub flights: Flights,
     /// The nodes whose flushes take longer than the election timers.
@@ -60,6 +70,10 @@ pub struct Node {
     pub id: NodeId,
     /// Whether it runs.
     pub power: RunState,
+    /// Its part in the configuration of the cluster. The node itself may not know this yet.
+    pub standing: Standing,
+    /// What it means if its disk is empty at its next start. Known only in the present.
+    pub empty_disk: EmptyDisk,
     /// The number of its latest boot.
     pub boot: u32,
     /// Where its log is, once it has reported this.
@@ -110,8 +124,11 @@ pub enum RunState {
 impl Cluster {
     /// Returns a cluster of these members that has not reported anything yet.
     pub fn new(members: impl IntoIterator<Item = NodeId>) -> Cluster {
+        let members: Vec<NodeId> = members.into_iter().collect();
         Cluster {
             place: None,
+            configuration: Configuration::of_voters(&members),
+            options: Options::default(),
             nodes: members.into_iter().map(Node::new).collect(),
             flights: Flights::default(),
             slow_disks: SlowDisks::default(),
@@ -153,6 +170,7 @@ impl Cluster {
             note: shown.note,
             calls: shown.calls,
         });
+        cluster.follow_configuration();
         cluster
     }
 
@@ -162,7 +180,7 @@ impl Cluster {
         self.nodes().any(is_process)
     }
 
-    /// Returns all members in ascending order.
+    /// Returns the numbers of all nodes in ascending order, also of removed ones.
     pub fn members(&self) -> Vec<NodeId> {
         self.nodes().map(|node| node.id).collect()
     }
@@ -187,6 +205,12 @@ impl Cluster {
         self.node(id).is_some_and(|node| node.isolated) || is_cut_by_hand()
     }
 
+    /// Reports whether no message reaches a node, although some of its own leave.
+    pub fn is_deaf(&self, id: NodeId) -> bool {
+        let peers = || self.nodes().filter(|peer| peer.id != id);
+        peers().all(|peer| self.is_cut(peer.id, id)) && peers().any(|peer| !self.is_cut(id, peer.id))
+    }
+
     /// Returns all nodes in ascending order.
     pub fn nodes(&self) -> impl Iterator<Item = &Node> {
         self.nodes.iter()
@@ -194,7 +218,12 @@ impl Cluster {
 
     /// Returns one node.
     pub fn node(&self, id: NodeId) -> Option<&Node> {
-        self.nodes.iter().find(|node| node.id == id)
+        // Nodes are usually numbered without gaps.
+        let direct = self
+            .nodes
+            .get(usize::from(id.0).wrapping_sub(1))
+            .filter(|node| node.id == id);
+        direct.or_else(|| self.nodes.iter().find(|node| node.id == id))
     }
 
     /// Returns the running leader that a majority follows; without one, the leader with the highest term, and then with
@@ -203,19 +232,18 @@ impl Cluster {
     /// A node that still believes that it leads does not count when a majority knows of a later term: it can commit
     /// nothing (§5.1).
     pub fn leader(&self) -> Option<&Node> {
-        let majority = self.nodes().count() / 2 + 1;
         let leaders = self.nodes().filter(|node| node.role() == Some(Role::Leader));
         let leader = leaders.max_by_key(|node| {
             let followers = self.followers(node);
-            (followers >= majority, node.term(), followers)
+            (followers.is_enough(), node.term(), followers.count)
         })?;
-        let know_later = self.nodes().filter(|node| node.term() > leader.term()).count();
-        (know_later < majority).then_some(leader)
+        let know_later = self.tally_for(leader, &|node| node.term() > leader.term());
+        (!know_later.is_enough()).then_some(leader)
     }
 
-    /// Returns the number of running nodes that follow this leader and reach it.
-    fn followers(&self, leader: &Node) -> usize {
-        let follows = |node: &&Node| {
+    /// Counts the running voters that follow this leader and reach it.
+    pub fn followers(&self, leader: &Node) -> Tally {
+        let follows = |node: &Node| {
             let known = node
                 .status
                 .as_ref()
@@ -223,7 +251,7 @@ impl Cluster {
                 .and_then(|status| status.leader);
             known == Some(leader.id) && node.term() == leader.term() && self.are_linked(node.id, leader.id)
         };
-        self.nodes().filter(follows).count()
+        self.tally_for(leader, &follows)
     }
 
     /// Returns the term of the leader; without a leader, the highest term that any node has reported.
@@ -267,6 +295,9 @@ impl Cluster {
         node.snapshot_index = LogIndex::ZERO;
         node.hold = None;
         node.status = None;
+        if matches!(storage, Storage::Memory { .. }) {
+            node.empty_disk = EmptyDisk::Wiped;
+        }
         node.storage = Some(storage);
         node.lacks_room = None;
         node.recovery = Some(recovery);
@@ -281,7 +312,7 @@ impl Cluster {
         node.power = failure.map_or(RunState::Off, RunState::Failed);
         node.lacks_room = None;
         node.paused = false;
-        self.slow_disks.set(at, self.nodes.len(), id, None);
+        self.slow_disks.set(at, self.configuration.voters().count(), id, None);
     }
 
     /// Forgets everything that a node has reported, because its disk has changed.
@@ -290,6 +321,8 @@ impl Cluster {
             *node = Node {
                 boot: node.boot,
                 isolated: node.isolated,
+                standing: node.standing,
+                empty_disk: node.empty_disk,
                 cut: std::mem::take(&mut node.cut),
                 ..Node::new(id)
             };
@@ -324,9 +357,18 @@ impl Cluster {
             self.flights.record(at, &fact, |node| up.contains(&node));
         }
         has_changed |= held_or_refused(node) != before;
+        if report.status.term > Term(0) {
+            node.empty_disk = EmptyDisk::Wiped;
+        }
+        let flushed = flushed.map(|took| took.filter(|_| node.standing == Standing::Voter));
+        let has_other_members = report.status.configuration != self.configuration;
         node.status = Some(report.status);
+        if has_other_members {
+            self.follow_configuration();
+        }
         if let Some(took) = flushed.filter(|_| report.now >= self.slow_from) {
-            self.slow_disks.set(report.now, self.nodes.len(), id, took);
+            self.slow_disks
+                .set(report.now, self.configuration.voters().count(), id, took);
         }
         has_changed
     }
@@ -343,7 +385,10 @@ impl Cluster {
     /// Returns the slow disks if they stop the cluster from working, and have done so for at least a second.
     pub fn standstill(&self, now: Instant, election_min: Duration) -> Option<SlowMajority> {
         let since = self.slow_disks.since().filter(|since| now.since(*since) >= SLOW_FOR);
-        since.and_then(|_| self.slow_disks.seen(now, self.nodes.len(), election_min))
+        since.and_then(|_| {
+            self.slow_disks
+                .seen(now, self.configuration.voters().count(), election_min)
+        })
     }
 
     /// Changes what is known about a node.
@@ -351,6 +396,7 @@ impl Cluster {
         if let Some(node) = self.node_mut(id) {
             set(node);
         }
+        self.follow_configuration();
     }
 
     fn node_mut(&mut self, id: NodeId) -> Option<&mut Node> {
@@ -364,6 +410,8 @@ impl Node {
         Node {
             id,
             power: RunState::Off,
+            standing: Standing::Voter,
+            empty_disk: EmptyDisk::New,
             boot: 0,
             storage: None,
             lacks_room: None,
@@ -427,6 +475,9 @@ impl Node {
     pub fn role_name(&self) -> &'static str {
         match (&self.power, self.role()) {
             (RunState::On, Some(Role::Leader)) => "leader",
+            _ if self.is_removed() => "removed",
+            _ if !self.is_member() => "joining",
+            _ if self.is_rejoining() || (self.runs() && self.standing == Standing::Learner) => "learner",
             (RunState::On, Some(Role::PreCandidate)) => "pre-candidate",
             (RunState::On, Some(Role::Candidate)) => "candidate",
             (RunState::On | RunState::Starting, _) => "follower",

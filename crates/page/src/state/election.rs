@@ -1,8 +1,9 @@
 //! Explains an election: which nodes voted for a leader or candidate, and why the others did not.
 
-use raft_core::{LogIndex, NodeId, Term};
+use raft_core::{LogIndex, NodeId, Standing, Term};
 
 use super::cluster::{Cluster, Node};
+use super::quorum::Tally;
 
 /// The vote of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,7 +19,7 @@ pub struct Vote {
     pub why: String,
 }
 
-/// Returns the votes of all nodes for `candidate` in its current term. Empty if the node is neither leader nor
+/// Returns the votes of all voters for `candidate` in its current term. Empty if the node is neither leader nor
 /// candidate.
 pub fn votes(cluster: &Cluster, candidate: NodeId) -> Vec<Vote> {
     let stands = cluster
@@ -40,12 +41,25 @@ pub fn votes(cluster: &Cluster, candidate: NodeId) -> Vec<Vote> {
             },
         }
     };
-    cluster.nodes().map(vote).collect()
+    let counts =
+        |voter: &&Node| status.configuration.standing(voter.id) == Standing::Voter || status.votes.contains(&voter.id);
+    cluster.nodes().filter(counts).map(vote).collect()
+}
+
+/// Counts the votes for a leader or candidate. Returns `None` if the members may have changed since its election.
+pub fn tally(candidate: &Node) -> Option<Tally> {
+    let status = candidate.status.as_ref()?;
+    let is_older = status.configuration_index == LogIndex::ZERO
+        || status.role != raft_core::Role::Leader
+        || candidate
+            .entry(status.configuration_index)
+            .is_some_and(|entry| entry.term < status.term);
+    is_older.then(|| Tally::of(&status.configuration, &|id| status.votes.contains(&id)))
 }
 
 fn voted(candidate: &Node, voter: &Node) -> String {
     if voter.id == candidate.id {
-        "voted for itself when its timer ran out".to_owned()
+        "voted for itself when it became a candidate".to_owned()
     } else {
         "had not voted yet, and its own log is not newer".to_owned()
     }
@@ -58,6 +72,7 @@ fn did_not(candidate: &Node, voter: &Node) -> String {
         .as_ref()
         .and_then(|status| status.durable_hard_state.voted_for);
     match choice {
+        Some(NodeId::NOBODY) => "has lost its disk, and may not vote yet".to_owned(),
         _ if voter.term() < term && !voter.is_up() => format!("is down and does not know {term}"),
         _ if voter.term() < term => format!("does not know {term} yet"),
         _ if voter.term() > term => format!("is already in {}", voter.term()),
@@ -65,6 +80,7 @@ fn did_not(candidate: &Node, voter: &Node) -> String {
         Some(other) if other == voter.id => "voted for itself".to_owned(),
         Some(other) => format!("voted for {other}"),
         None if log_end(voter) > log_end(candidate) => "its own log is newer".to_owned(),
+        None if tally(candidate).is_none() => "gave no vote in this term".to_owned(),
         None => "has not answered".to_owned(),
     }
 }
@@ -102,7 +118,7 @@ mod tests {
         assert_eq!(
             said,
             [
-                "voted for itself when its timer ran out",
+                "voted for itself when it became a candidate",
                 "had not voted yet, and its own log is not newer",
                 "voted for itself",
                 "does not know term 3 yet",

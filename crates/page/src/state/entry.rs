@@ -1,7 +1,7 @@
 //! Describes log entries: in a word for the picture of the logs, and in full for the inspector.
 
 use ftqueue::{Command, Sequence, SessionId, Write, shortened};
-use raft_core::{Entry, LogIndex, Payload};
+use raft_core::{Configuration, Entry, LogIndex, Payload};
 
 use super::cluster::{Cluster, Node};
 
@@ -11,6 +11,8 @@ const LETTERS_MAX: usize = 11;
 /// Returns an entry in one or two words.
 pub fn short(entry: &Entry<Command>) -> String {
     let text = match &entry.payload {
+        Payload::Configuration(members) if members.is_joint => return "joint".to_owned(),
+        Payload::Configuration(members) if members.is_changing() => return "plan".to_owned(),
         Payload::Configuration(_) => return "members".to_owned(),
         Payload::NoOp => return "no-op".to_owned(),
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. }) => {
@@ -100,12 +102,32 @@ fn about_entry(cluster: &Cluster, node: &Node, index: LogIndex, entry: &Entry<Co
                 .to_owned(),
         );
     }
+    if let Payload::Configuration(configuration) = &entry.payload {
+        lines.push(purpose(configuration).to_owned());
+        if node
+            .status
+            .as_ref()
+            .is_some_and(|status| status.configuration_index == index)
+        {
+            lines.push("This configuration is in force on this node: it is the last one in its log (§6).".to_owned());
+        }
+    }
     if let Some(first) = repeated(node, index) {
         lines.push(format!(
             "The client got no answer and sent this write again. It is the same write as entry {first}, and counts once (§8)."
         ));
     }
     (format!("Entry {index} of {}", node.id), lines)
+}
+
+fn purpose(configuration: &Configuration) -> &'static str {
+    if configuration.is_joint {
+        "Step 2 of a change: elections and commits need a majority of the old voters and one of the new voters (§6)."
+    } else if configuration.is_changing() {
+        "Step 1 of a change: the plan. New members catch up as learners, and do not count yet."
+    } else {
+        "The end of a change: from this entry on, only these voters count."
+    }
 }
 
 #[cfg(test)]

@@ -53,6 +53,9 @@ impl Flight {
             MessageSummary::RequestVote { .. }
                 | MessageSummary::Heartbeat { .. }
                 | MessageSummary::Append { .. }
+                | MessageSummary::PreVote { .. }
+                | MessageSummary::TimeoutNow { .. }
+                | MessageSummary::Rejoin { .. }
                 | MessageSummary::Snapshot { .. }
         )
     }

@@ -11,7 +11,7 @@ use ftqueue::Label;
 use super::cluster::Cluster;
 use super::panel::Panel;
 use answers::Watch;
-pub use steps::{Step, step, wants_entries};
+pub use steps::{Offer, Step, step, wants_entries};
 
 /// Something to try.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

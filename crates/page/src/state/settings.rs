@@ -1,15 +1,19 @@
 //! The settings: their names, ranges and defaults, and how they are read from an address or from the browser's storage.
 
+mod extensions;
+
 use std::fmt::Write;
 
 use cluster::host::WORKERS_MAX;
 use netem::LinkSettings;
 use raft_core::{COMPACT_AFTER_ENTRIES, Duration, TIMEOUT_MAX, Timing};
 
+pub use extensions::Extensions;
+
 /// The settings of the page.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Settings {
-    /// The number of nodes.
+    /// The number of nodes that found the cluster.
     pub nodes: usize,
     /// Whether the nodes start when the page opens.
     pub start_all: bool,
@@ -29,6 +33,8 @@ pub struct Settings {
     pub rate: f64,
     /// Whether keys that type a character do anything.
     pub single_keys: bool,
+    /// The extensions of Raft, and the priorities of nodes.
+    pub extensions: Extensions,
     /// Whether the nodes are server processes. Their `cluster.toml` allows more than the page lets a person choose, and the page must not change
     /// these values: the processes would run with other timers than their file says.
     pub are_processes: bool,
@@ -233,6 +239,7 @@ impl Default for Settings {
             rate: 1.0,
             single_keys: true,
             are_processes: false,
+            extensions: Extensions::default(),
         }
     }
 }
@@ -272,6 +279,9 @@ impl Settings {
             (choice.write)(self, text == on);
             return Ok(());
         }
+        if let Some(outcome) = self.extensions.set(name, text) {
+            return outcome;
+        }
         match OTHERS.iter().find(|(known, _)| *known == name) {
             Some((_, words)) if words.is_empty() || words.contains(&text) => Ok(()),
             Some((_, words)) => Err(format!("it must be {}", words.join(" or "))),
@@ -293,6 +303,7 @@ impl Settings {
         for known in &NUMBERS {
             let _ = write!(text, "&{}={}", known.name, (known.read)(self));
         }
+        self.extensions.write_fields(&mut text);
         text
     }
 
@@ -358,7 +369,7 @@ fn known_names() -> impl Iterator<Item = &'static str> {
     let numbers = NUMBERS.iter().map(|known| known.name);
     let choices = CHOICES.iter().map(|choice| choice.name);
     let others = OTHERS.iter().map(|(name, _)| *name).filter(|name| *name != "down");
-    numbers.chain(choices).chain(others)
+    numbers.chain(choices).chain(extensions::names()).chain(others)
 }
 
 /// Returns the names of all settings, for a message about an unknown name.
@@ -435,6 +446,7 @@ mod tests {
             rate: 0.1,
             single_keys: false,
             are_processes: false,
+            extensions: Extensions::default(),
         };
         assert_eq!(settings, expected);
         assert_eq!(settings.corrected(), (expected, None));
@@ -448,10 +460,10 @@ mod tests {
     #[test]
     fn what_is_out_of_range_is_named_with_what_holds_and_what_may_be() {
         for (query, holds, range) in [
-            ("nodes=99", "9", "a whole number from 1 to 9"),
-            ("nodes=0", "1", "a whole number from 1 to 9"),
-            ("nodes=-1", "1", "a whole number from 1 to 9"),
-            ("nodes=2.5", "2", "a whole number from 1 to 9"),
+            ("nodes=99", "15", "a whole number from 1 to 15"),
+            ("nodes=0", "1", "a whole number from 1 to 15"),
+            ("nodes=-1", "1", "a whole number from 1 to 15"),
+            ("nodes=2.5", "2", "a whole number from 1 to 15"),
             ("speed=1e99", "10", "a number from 0.001 to 10"),
             ("speed=0", "0.001", "a number from 0.001 to 10"),
             ("speed=1e-9", "0.001", "a number from 0.001 to 10"),
@@ -464,7 +476,7 @@ mod tests {
             ("election_min=0", "10", "a whole number from 10 to 60000 ms"),
             ("election_max=1e12", "120000", "a whole number from 10 to 120000 ms"),
             // A text that is not a number changes nothing.
-            ("nodes=many", "5", "a whole number from 1 to 9"),
+            ("nodes=many", "5", "a whole number from 1 to 15"),
             ("jitter=", "4", "a number from 0 to 10000 ms"),
             ("loss=NaN", "0", "a number from 0 to 100 %"),
         ] {
@@ -527,6 +539,10 @@ mod tests {
                 "there is no such setting; the settings are nodes, election_min",
             ),
             ("start=al", "it must be all or none"),
+            ("prevote=maybe", "it must be on or off"),
+            ("priorities=1:90,2:101", "from 0 to 100"),
+            ("priorities=high", "like 1:90"),
+            ("checkquorum=0", "check_quorum"),
             ("keys=no", "it must be on or off"),
             ("record=yes", "it must be no"),
             ("theme=pink", "it must be light or dark or auto"),
@@ -604,6 +620,18 @@ mod tests {
         let (corrected, changed) = parse_address("heartbeat=400").0.corrected();
         assert_eq!(corrected.heartbeat_ms, 50);
         assert!(changed.is_some_and(|changed| changed.contains("a heartbeat comes every 400 ms")));
+    }
+
+    #[test]
+    fn extensions_are_read_from_the_address_and_stored() {
+        let (settings, refused) = parse_address("prevote=0&check_quorum=off&change_members=1&priorities=15:0,2:90");
+        let options = settings.extensions.options();
+        assert!(!options.features.pre_vote && !options.features.check_quorum && options.features.change_members);
+        assert_eq!(
+            [1, 2, 15].map(|id| options.priority(raft_core::NodeId(id))),
+            [50, 90, 0]
+        );
+        assert_eq!(parse_address(&settings.fields()), (settings, refused));
     }
 
     #[test]

@@ -1,10 +1,11 @@
 //! Explains why an entry is committed, or why it is not yet. The explanation uses only what the nodes have reported.
 
 use cluster::host::Status;
-use raft_core::{CommitHold, Instant, LogIndex, NodeId, Progress, Term};
+use raft_core::{CommitHold, Instant, LogIndex, NodeId, Progress, Standing, Term};
 
 use super::availability::availability;
 use super::cluster::{Cluster, Node};
+use super::quorum::Tally;
 
 /// How old a refusal may be to explain a held entry, in virtual microseconds.
 const REFUSAL_US_MAX: u64 = 2_000_000;
@@ -98,7 +99,7 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<LogIndex>) -> Optio
         } else {
             format!(
                 "They stay on the disks. A new entry cannot be committed until {} nodes work and reach each other.",
-                cluster.nodes().count() / 2 + 1
+                cluster.tally(&Node::is_up).needed
             )
         };
         return Some(CommitExplanation {
@@ -121,8 +122,11 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<LogIndex>) -> Optio
         }
         CommitHold::OlderTerm { .. } => format!("{}: {reason}.", leader.id),
     };
+    if status.configuration.is_joint {
+        text.push_str(" The old and the new voters each need a majority.");
+    }
     text.push_str(&down(cluster));
-    for node in cluster.nodes().filter(|node| node.is_up()) {
+    for node in voters(cluster).filter(|node| node.is_up()) {
         text.push_str(&lacking(node, status, index, now));
     }
     Some(CommitExplanation {
@@ -195,14 +199,23 @@ fn committed(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex)
     }
 }
 
+fn voters(cluster: &Cluster) -> impl Iterator<Item = &Node> {
+    cluster.nodes().filter(|node| node.standing == Standing::Voter)
+}
+
+/// Reports whether the leader knows that a node has an entry on its disk.
+fn is_stored(leader: &Node, status: &Status, id: NodeId, index: LogIndex) -> bool {
+    if id == leader.id {
+        return status.durable_index >= index;
+    }
+    status
+        .progress
+        .iter()
+        .any(|progress| progress.id == id && progress.match_index >= index)
+}
+
 fn copies(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -> Vec<(NodeId, Copy)> {
-    let is_counted = |node: &Node| {
-        if node.id == leader.id {
-            return status.durable_index >= index;
-        }
-        let mut known = status.progress.iter().filter(|progress| progress.id == node.id);
-        known.any(|progress| progress.match_index >= index)
-    };
+    let is_counted = |node: &Node| is_stored(leader, status, node.id, index) && !node.is_rejoining();
     let has_it = |node: &Node| index <= node.snapshot_index || node.entry(index) == leader.entry(index);
     let copy = |node: &Node| match node {
         node if is_counted(node) => Copy::Counted,
@@ -210,20 +223,35 @@ fn copies(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) ->
         node if has_it(node) => Copy::There,
         _ => Copy::Missing,
     };
-    cluster.nodes().map(|node| (node.id, copy(node))).collect()
+    voters(cluster).map(|node| (node.id, copy(node))).collect()
 }
 
 /// Explains why there is no leader.
 fn leaderless(cluster: &Cluster) -> CommitExplanation {
-    let (all, up) = (
-        cluster.nodes().count(),
-        cluster.nodes().filter(|node| node.is_up()).count(),
-    );
-    let majority = all / 2 + 1;
+    let Tally {
+        count: up,
+        needed: majority,
+        all,
+    } = cluster.tally(&Node::is_up);
+    let mut followed = voters(cluster)
+        .filter(|node| node.is_up())
+        .filter_map(|node| node.status.as_ref()?.leader);
+    if let Some(leader) = followed.find(|id| cluster.node(*id).is_none()) {
+        return CommitExplanation {
+            held: true,
+            term: cluster.term(),
+            title: format!("{leader} leads, and this page does not observe it."),
+            text: "Operations from this page wait. “ftq client members transfer” makes another node leader.".to_owned(),
+            paper: "Raft §6",
+            copies: Vec::new(),
+        };
+    }
     let text = if up < majority {
         format!(
             "Only {up} of {all} nodes run, and a leader needs the votes of {majority}. Without a leader, a push makes no entry and waits in the console."
         )
+    } else if !cluster.tally(&|node| node.is_up() && !node.is_rejoining()).is_enough() {
+        "Too few voters run with their data. The nodes that have lost their disks vote again when all members have answered them.".to_owned()
     } else if !availability(cluster).is_available {
         format!(
             "A leader needs the votes of {majority} nodes, but no node can reach so many. Without a leader, a push makes no entry and waits in the console."
@@ -243,9 +271,10 @@ fn leaderless(cluster: &Cluster) -> CommitExplanation {
 
 /// Returns the reason that the leader would report for an entry: too few copies that it knows of, or an older term.
 fn counted(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -> CommitHold {
-    let needed = cluster.nodes().count() / 2 + 1;
-    let copies = copies(cluster, leader, status, index);
-    let copies = copies.iter().filter(|(_, copy)| *copy == Copy::Counted).count();
+    let counts = |id| is_stored(leader, status, id, index) && !cluster.node(id).is_some_and(Node::is_rejoining);
+    let Tally {
+        count: copies, needed, ..
+    } = Tally::of(&status.configuration, &counts);
     match leader.entry(index).map(|entry| entry.term) {
         Some(term) if copies >= needed && term < status.term => CommitHold::OlderTerm { term },
         _ => CommitHold::LacksCopies {
@@ -258,8 +287,7 @@ fn counted(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -
 /// Names the nodes that are down and those that are paused, one sentence each.
 fn down(cluster: &Cluster) -> String {
     let those = |is_so: fn(&Node) -> bool, what: &str| {
-        let so: Vec<String> = cluster
-            .nodes()
+        let so: Vec<String> = voters(cluster)
             .filter(|node| is_so(node))
             .map(|node| node.id.to_string())
             .collect();

@@ -1,7 +1,7 @@
 //! Names the marks of the page by their keys in the glossary. A test looks up every text of this file there.
 
 use ftqueue::{Command, Write};
-use raft_core::{LogIndex, Payload};
+use raft_core::{LogIndex, Payload, Role, Standing};
 use trace::protocol::LIVE;
 
 use super::cluster::{Cluster, Node};
@@ -51,6 +51,7 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: Part) -> Ve
     };
     let kind = match &entry.payload {
         _ if repeated(node, index).is_some() => "repeat",
+        Payload::Configuration(members) if members.is_joint => "joint",
         Payload::Configuration(_) => "configuration",
         Payload::NoOp => "no-op",
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. }) => "session",
@@ -73,6 +74,12 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: Part) -> Ve
 pub fn node(node: &Node) -> &'static str {
     if node.paused {
         "paused"
+    } else if node.is_removed() {
+        "removed"
+    } else if node.is_rejoining() {
+        "rejoin"
+    } else if node.role() == Some(Role::Follower) && node.standing != Standing::Voter {
+        "learner"
     } else {
         trace::words::role(node.role())
     }

@@ -3,7 +3,8 @@
 use std::cell::{Cell, RefCell};
 
 use leptos::prelude::*;
-use raft_core::Rule;
+use raft_core::{Feature, Rule};
+use trace::UserAction;
 use trace::protocol::LIVE;
 
 use super::widgets::{act, flag, text};
@@ -12,7 +13,7 @@ use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::control::load::{LABEL, toggle};
 use crate::control::site_storage::Store;
-use crate::state::hints::{Hints, Measured, Seen, TASKS, Task, step, wants_entries};
+use crate::state::hints::{Hints, Measured, Offer, Seen, TASKS, Task, step, wants_entries};
 use crate::state::selection::{Selection, SideTab};
 
 /// The key under which the browser stores that a person wants no hints.
@@ -37,7 +38,7 @@ struct Shown {
     /// The answer, or the next step.
     sentences: Vec<String>,
     is_done: bool,
-    offers_load: bool,
+    offer: Option<Offer>,
 }
 
 impl Shown {
@@ -49,7 +50,7 @@ impl Shown {
                 question,
                 sentences,
                 is_done: true,
-                offers_load: false,
+                offer: None,
             };
         }
         let step = with_seen(app, |seen| step(task, seen));
@@ -57,7 +58,7 @@ impl Shown {
             question,
             sentences: vec![step.text],
             is_done: false,
-            offers_load: step.offers_load,
+            offer: step.offer,
         }
     }
 
@@ -111,15 +112,23 @@ pub(crate) fn TryNext() -> impl IntoView {
                     <span class="sr-only">"Things to try"</span><span>{text(|_| progress())}</span>
                 </button>
                 <button aria-label="No more hints" title="No more hints" on:click=act(|| set_dismissed(true))>"×"</button>
-                <button class="on" data-do="hint-action" hidden=flag(move |_| shown.with(|shown| !shown.is_done && !shown.offers_load))
+                <button class="on" data-do="hint-action" hidden=flag(move |_| shown.with(|shown| !shown.is_done && shown.offer.is_none()))
                     on:click=act(move || {
-                        if shown.get_untracked().is_done { change(Hints::go_on) } else { fill_log() }
+                        match shown.get_untracked().offer {
+                            None => change(Hints::go_on),
+                            Some(Offer::FillLog) => fill_log(),
+                            Some(Offer::KeepLeader) => app().act(UserAction::SetFeatures(app().options().features.with(Feature::CheckQuorum, false))),
+                        }
                         // The button is about to disappear.
                         if let Some(hint) = browser::find(".try-next:focus-within") {
                             let _ = hint.focus();
                         }
                     })>
-                    {text(move |_| if shown.get().is_done { "Next hint" } else { "Fill the log" }.to_owned())}
+                    {text(move |_| match shown.get().offer {
+                        None => "Next hint",
+                        Some(Offer::FillLog) => "Fill the log",
+                        Some(Offer::KeepLeader) => "Switch it off",
+                    }.to_owned())}
                 </button>
             </div>
             <div aria-live="polite">

@@ -9,9 +9,10 @@ use super::instant::InstantPanel;
 use super::widgets::{act, text};
 use crate::control::app::{App, app};
 use crate::state::cluster::{Node, RunState};
-use crate::state::election::{Vote, votes};
-use crate::state::entry;
+use crate::state::election::{Vote, tally, votes};
+use crate::state::quorum::Tally;
 use crate::state::selection::{Selection, SideTab};
+use crate::state::{entry, members};
 
 /// Names and their values.
 type Pairs = Vec<(&'static str, String)>;
@@ -25,6 +26,7 @@ struct Shown {
     is_up: bool,
     /// The votes for it.
     votes: Vec<Vote>,
+    tally: Option<Tally>,
     /// The node, if it is a leader.
     winner: Option<NodeId>,
     /// For each other node, the sentences that say why it did not win.
@@ -128,6 +130,7 @@ impl Shown {
             halves: status.map(|status| (durable(status, node), volatile(node, status, now))),
             is_up: node.is_up(),
             votes: votes(&cluster, id),
+            tally: tally(node),
             winner: leads.map(|_| id),
             losers: leads
                 .and(election)
@@ -153,6 +156,13 @@ fn durable(status: &Status, node: &Node) -> Pairs {
         "log",
         format!("{} to {}", status.snapshot_index.next(), status.durable_index),
     ));
+    pairs.push(("configuration", status.configuration.to_string()));
+    if status.configuration_index > LogIndex::ZERO {
+        pairs.push(("in force since", format!("entry {}", status.configuration_index)));
+    }
+    if status.is_rejoining {
+        pairs.push(("lost its disk", "acts as a learner until it has caught up".to_owned()));
+    }
     let behind = status.last_index.0.saturating_sub(status.durable_index.0);
     pairs.push((
         "being written",
@@ -191,9 +201,21 @@ fn volatile(node: &Node, status: &Status, now: Instant) -> Pairs {
         let left_ms = status.deadline.since(now).0 / 10_000 * 10;
         pairs.push((timer, format!("{left_ms} of {} ms", status.timeout.0 / 1_000)));
     }
+    pairs.push((
+        "timeout factor",
+        members::stretch(node).unwrap_or_else(|| "×1".to_owned()),
+    ));
+    pairs.extend(status.transfer_to.map(|to| ("hands over to", to.to_string())));
     if !status.votes.is_empty() {
         let votes: Vec<String> = status.votes.iter().map(|voter| voter.0.to_string()).collect();
-        pairs.push(("votes from", votes.join(", ")));
+        pairs.push((
+            if status.role == Role::PreCandidate {
+                "pre-votes from"
+            } else {
+                "votes from"
+            },
+            votes.join(", "),
+        ));
     }
     pairs.push(("sessions", status.sessions.to_string()));
     pairs.push(("unreadable messages", status.bad_frames.to_string()));
@@ -215,7 +237,8 @@ fn recovered(found: &Recovery) -> String {
 }
 
 fn someone(node: Option<NodeId>) -> String {
-    node.map_or("none".to_owned(), |node| node.to_string())
+    node.filter(|node| *node != NodeId::NOBODY)
+        .map_or("none".to_owned(), |node| node.to_string())
 }
 
 fn body(shown: Shown) -> impl IntoView {
@@ -243,7 +266,7 @@ fn body(shown: Shown) -> impl IntoView {
                 {half("Volatile", lost, "volatile", volatile)}
             </div>
         })}
-        {(!shown.votes.is_empty()).then(|| election(shown.votes))}
+        {(!shown.votes.is_empty()).then(|| election(shown.votes, shown.tally))}
         {(!shown.followers.is_empty()).then(|| view! {
             <h3>"Followers " <small>"as the leader knows them (figure 2)"</small></h3>
             <table>
@@ -262,11 +285,13 @@ fn body(shown: Shown) -> impl IntoView {
 }
 
 /// A table of all votes, with reasons.
-fn election(votes: Vec<Vote>) -> impl IntoView {
-    let count = votes.iter().filter(|vote| vote.is_for).count();
-    let needed = votes.len() / 2 + 1;
+fn election(votes: Vec<Vote>, tally: Option<Tally>) -> impl IntoView {
+    let result = match tally {
+        Some(Tally { count, needed, all }) => format!("{count} of {all} votes, {needed} needed (§5.2, §5.4.1)"),
+        None => "by the voters of that time".to_owned(),
+    };
     view! {
-        <h3>"Election " <small>{format!("{count} of {} votes, {needed} needed (§5.2, §5.4.1)", votes.len())}</small></h3>
+        <h3>"Election " <small>{result}</small></h3>
         <table>
             <tr><th>"node"</th><th>"vote"</th><th>"last entry now"</th><th>"why"</th></tr>
             {votes.into_iter().map(|vote| view! {

@@ -117,6 +117,9 @@ fn Messages() -> impl IntoView {
                 <option value="">"fire the timer of…"</option>
                 {panel_list(|panel| panel.timeline.members.iter().copied().map(widgets::node_option).collect())}
             </select>
+            <p class="hint" hidden=flag(|app| !app.options().features.pre_vote && !app.options().features.check_quorum)>
+                "A fired timer elects nobody while the other nodes hear a leader: they refuse their votes. To change the leader, choose Make leader in the menu of a node."
+            </p>
         </div>
     }
 }

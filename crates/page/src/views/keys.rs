@@ -157,7 +157,7 @@ fn toggle(id: NodeId) -> bool {
         {
             focus(&format!("[data-node=\"{}\"]", id.0));
         }
-        app().toggle(id);
+        super::node_menu::press(id);
     }
     known
 }

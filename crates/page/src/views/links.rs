@@ -51,7 +51,10 @@ fn partitions(count: usize) -> Vec<(String, Reach)> {
 /// The list of partitions.
 #[component]
 pub(crate) fn Partitions() -> impl IntoView {
-    let shown = app().signals.shown_members;
+    let shown = Memo::new(|_| {
+        app().signals.version.track();
+        app().shown().configuration().voters().count()
+    });
     let choices = move || {
         let choices = partitions(shown.get()).into_iter().map(|(name, reach)| {
             view! {
@@ -70,12 +73,21 @@ pub(crate) fn Partitions() -> impl IntoView {
 
 /// Cuts every link between nodes that must not reach each other, and repairs all others.
 fn divide(app: &std::rc::Rc<App>, reach: Reach) {
-    let members = app.shown().members();
+    let nodes = app.shown().members();
+    let members: Vec<NodeId> = app.shown().configuration().voters().collect();
     let leader = app.shown().leader().map(|leader| leader.id);
     let leader = leader
         .and_then(|id| members.iter().position(|member| *member == id))
         .unwrap_or(0);
-    set_cuts(app, |one, other| Some(!reach(one, other, members.len(), leader)));
+    // Only voters decide which part has a majority. All other nodes stay with the voter before the leader.
+    let count = members.len().max(1);
+    let place = |seat: usize| {
+        members
+            .iter()
+            .position(|id| *id == nodes[seat])
+            .unwrap_or((leader + count - 1) % count)
+    };
+    set_cuts(app, |one, other| Some(!reach(place(one), place(other), count, leader)));
 }
 
 /// Cuts or repairs links in both directions. For the places of two nodes in the ring, `wanted` returns whether their

@@ -99,7 +99,7 @@ pub(crate) fn Logs() -> impl IntoView {
             </h2>
             <p class="sr-only">{widgets::text(summary)}</p>
             <div class="logs-view" tabindex="0" role="group" aria-label="Entries of the logs" node_ref=handle.scroller
-                data-word="log" data-marks="entry no-op session applied commit-index disk-only snapshot"
+                data-word="log" data-marks="entry no-op session applied commit-index disk-only snapshot configuration"
                 on:scroll=widgets::on(move |_: Event| handle.scrolled())>
                 <div class="logs-spacer" style:width=width>
                     <canvas node_ref=handle.canvas aria-hidden="true" on:click=widgets::on(move |event: MouseEvent| handle.click(&event))></canvas>
@@ -294,7 +294,11 @@ struct Span {
 impl Span {
     /// Returns all entries that are in any log, and one column before them if a snapshot replaces earlier ones.
     fn of(model: &Cluster) -> Span {
-        let first = model.nodes().map(|node| node.snapshot_index.0).min().unwrap_or(0);
+        let first = model
+            .members_only()
+            .map(|node| node.snapshot_index.0)
+            .min()
+            .unwrap_or(0);
         let end = model.nodes().map(|node| node.last_index().0).max().unwrap_or(0);
         Span {
             first: first.saturating_sub(1),
@@ -366,7 +370,12 @@ impl Painter<'_> {
         let context = self.context;
         for (row, node) in model.nodes().enumerate() {
             let y = TOP + row as f64 * ROW + CELL_HEIGHT / 2.0;
-            self.badge(node.id, node.role(), self.palette.term(node.term()), y);
+            self.badge(
+                node.id,
+                node.role().filter(|_| !node.is_removed()),
+                self.palette.term(node.term()),
+                y,
+            );
             let leads = node.role() == Some(Role::Leader);
             context.set_font(if leads {
                 "650 11px system-ui, sans-serif"
@@ -374,12 +383,12 @@ impl Painter<'_> {
                 "11px system-ui, sans-serif"
             });
             context.set_fill_style_str(if leads { &self.palette.ink } else { &self.palette.dim });
-            let role = if node.role().is_some() {
+            let role = if node.role().is_some() || node.is_removed() {
                 node.role_name()
             } else {
                 "disk only"
             };
-            let _ = context.fill_text(&translated(role), 31.0, y + 0.5);
+            let _ = context.fill_text_with_max_width(&translated(role), 31.0, y + 0.5, LEFT - 33.0);
         }
         if self.span.end == 0 {
             let _ = self.context.fill_text(&translated("The logs are empty."), LEFT, 11.0);
@@ -473,6 +482,16 @@ impl Painter<'_> {
                 self.context.stroke();
                 dashes(self.context, &[]);
                 self.context.set_fill_style_str(colour);
+            }
+            // A frame marks the configuration in force.
+            if node
+                .status
+                .as_ref()
+                .is_some_and(|status| status.configuration_index.0 == index)
+            {
+                self.context.set_stroke_style_str(&self.palette.ink);
+                self.context
+                    .stroke_rect(x - 1.0, y - 1.0, cell_px() + 2.0, CELL_HEIGHT + 2.0);
             }
             let write = &writes[(place - base) as usize];
             let is_repeat = write.is_some() && writes[..(place - base) as usize].contains(write);

@@ -31,15 +31,24 @@ pub(crate) fn place_menu(id: &str) {
 }
 
 fn place_at(id: &str, x: f64, y: f64) {
-    /// The approximate size of a menu. It has no size before it is visible.
-    const SIZE: (f64, f64) = (180.0, 190.0);
+    /// The room for a menu whose items arrive after it has opened.
+    const SIZE_MIN: (f64, f64) = (180.0, 190.0);
     const MARGIN: f64 = 8.0;
     let Some(menu) = popover(id) else { return };
+    // A closed menu has no size, so it is laid out for a moment.
+    let _ = menu.style().set_property("display", "flex");
+    let _ = menu.style().set_property("left", "0");
+    let own = menu.get_bounding_client_rect();
+    let _ = menu.style().remove_property("display");
     let size =
         |value: Result<wasm_bindgen::JsValue, _>| value.ok().and_then(|value| value.as_f64()).unwrap_or(f64::MAX);
     let window = browser::window();
-    let left = x.min(size(window.inner_width()) - SIZE.0 - MARGIN).max(MARGIN);
-    let top = y.min(size(window.inner_height()) - SIZE.1 - MARGIN).max(MARGIN);
+    let left = x
+        .min(size(window.inner_width()) - own.width().max(SIZE_MIN.0) - MARGIN)
+        .max(MARGIN);
+    let top = y
+        .min(size(window.inner_height()) - own.height().max(SIZE_MIN.1) - MARGIN)
+        .max(MARGIN);
     let _ = menu.style().set_property("left", &format!("{left}px"));
     let _ = menu.style().set_property("top", &format!("{top}px"));
 }

@@ -1,10 +1,12 @@
 //! The actions on a node, and its menu.
 
+use cluster::host::AdminRequest;
 use leptos::prelude::*;
-use raft_core::NodeId;
+use raft_core::{NodeId, Role, Standing};
+use trace::UserAction;
 
 use super::widgets::{self, act, flag, text};
-use super::{menu, questions};
+use super::{members, menu, questions};
 use crate::control::app::{App, app};
 use crate::state::cluster::Node;
 use crate::state::selection::Selection;
@@ -15,25 +17,21 @@ pub(super) struct NodeAct {
     pub(super) label: fn(&App, NodeId) -> &'static str,
     /// Carries it out.
     pub(super) does: fn(NodeId),
-    /// Whether the node must run.
-    needs_running: bool,
-    /// Whether it changes files in the browser, which server processes do not have.
-    needs_files: bool,
+    /// Reports whether the state of the node allows it.
+    is_possible: fn(&App, &Node) -> bool,
 }
 
 /// Crashes or restarts the node.
 pub(super) const CRASH: NodeAct = NodeAct {
     label: |app, id| if runs(app, id) { "Crash" } else { "Restart" },
     does: |id| app().toggle(id),
-    needs_running: false,
-    needs_files: false,
+    is_possible: |_, node| node.runs() || node.is_member(),
 };
 /// Pauses or resumes the node.
 pub(super) const PAUSE: NodeAct = NodeAct {
     label: |app, id| if is_paused(app, id) { "Resume" } else { "Pause" },
     does: |id| app().toggle_paused(id),
-    needs_running: true,
-    needs_files: false,
+    is_possible: |_, node| node.runs(),
 };
 /// Cuts or repairs all its links.
 pub(super) const ISOLATE: NodeAct = NodeAct {
@@ -45,48 +43,112 @@ pub(super) const ISOLATE: NodeAct = NodeAct {
         }
     },
     does: |id| app().toggle_isolated(id),
-    needs_running: false,
-    needs_files: false,
+    is_possible: |_, _| true,
 };
 const INSPECT: NodeAct = NodeAct {
     label: |_, _| "Inspect",
     does: |id| app().select(Selection::Node(id)),
-    needs_running: false,
-    needs_files: false,
+    is_possible: |_, _| true,
+};
+const MAKE_LEADER: NodeAct = NodeAct {
+    label: |_, _| "Make leader",
+    does: |id| app().act(UserAction::Admin(AdminRequest::TransferLeadership(Some(id)))),
+    is_possible: |_, node| node.standing == Standing::Voter && node.role().is_some_and(|role| role != Role::Leader),
+};
+const MAKE_LEARNER: NodeAct = NodeAct {
+    label: |app, id| {
+        if stays_learner(app, id) {
+            "Make voter"
+        } else {
+            "Make learner"
+        }
+    },
+    does: |id| {
+        members::change(
+            id,
+            if stays_learner(&app(), id) {
+                Standing::Voter
+            } else {
+                Standing::Learner
+            },
+        )
+    },
+    is_possible: |_, _| true,
+};
+const REMOVE: NodeAct = NodeAct {
+    label: |app, id| if is_removed(app, id) { "Add again" } else { "Remove" },
+    does: |id| {
+        members::change(
+            id,
+            if is_removed(&app(), id) {
+                Standing::Voter
+            } else {
+                Standing::Outside
+            },
+        )
+    },
+    is_possible: |_, _| true,
+};
+const MAKE_DEAF: NodeAct = NodeAct {
+    label: |app, id| {
+        if app.shown().is_deaf(id) {
+            "Let it hear again"
+        } else {
+            "Make deaf"
+        }
+    },
+    does: |id| app().toggle_deaf(id),
+    is_possible: |app, node| app.shown().nodes().count() > 1 && !app.shown().is_isolated(node.id),
 };
 const WIPE: NodeAct = NodeAct {
     label: |_, _| "Wipe disk…",
     does: questions::ask_to_wipe,
-    needs_running: false,
-    needs_files: true,
+    // Server processes have no files in the browser. In the past and in branches, every node is simulated.
+    is_possible: |app, _| app.shows_past() || !app.live.borrow().are_processes(),
 };
 const DOWNLOAD_STATE: NodeAct = NodeAct {
     label: |_, _| "Download state",
     does: |id| app().download_state(id),
-    needs_running: true,
-    needs_files: false,
+    is_possible: |_, node| node.runs(),
 };
 const DOWNLOAD_ACTIVITY: NodeAct = NodeAct {
     label: |_, _| "Download activity log",
     does: |id| app().download_activity(id),
-    needs_running: false,
-    needs_files: false,
+    is_possible: |_, _| true,
 };
 
 impl NodeAct {
     /// Reports whether the action is possible for the node as it is now.
-    ///
-    /// In the past and in branches, every node is simulated, so files can always be changed there.
     pub(super) fn can_be_done(&self, app: &App, id: NodeId) -> bool {
-        let has_files = app.shows_past() || !app.live.borrow().are_processes();
-        (!self.needs_running || runs(app, id)) && (!self.needs_files || has_files)
+        app.shown().node(id).is_some_and(|node| (self.is_possible)(app, node))
+    }
+}
+
+/// Handles a press on a node: crashes it, starts it, or adds it again if it was removed.
+pub(super) fn press(id: NodeId) {
+    if is_removed(&app(), id) {
+        members::change(id, Standing::Voter);
+    } else {
+        app().toggle(id);
     }
 }
 
 /// The menu of a node, closed.
 #[component]
 pub(super) fn NodeMenu(id: NodeId, menu_id: String) -> impl IntoView {
-    let items = [CRASH, PAUSE, ISOLATE, INSPECT, WIPE, DOWNLOAD_STATE, DOWNLOAD_ACTIVITY];
+    let items = [
+        CRASH,
+        PAUSE,
+        ISOLATE,
+        INSPECT,
+        MAKE_LEADER,
+        MAKE_LEARNER,
+        MAKE_DEAF,
+        REMOVE,
+        WIPE,
+        DOWNLOAD_STATE,
+        DOWNLOAD_ACTIVITY,
+    ];
     view! {
         <div id=menu_id popover="auto" role="menu" class="menu" aria-label=format!("Menu of {id}")
             on:toggle=widgets::on(|event| menu::focus_menu(&event)) on:keydown=widgets::on(|event| menu::move_in_menu(&event))>
@@ -109,4 +171,12 @@ fn runs(app: &App, id: NodeId) -> bool {
 
 fn is_paused(app: &App, id: NodeId) -> bool {
     app.shown().node(id).is_some_and(|node| node.paused)
+}
+
+fn is_removed(app: &App, id: NodeId) -> bool {
+    app.shown().node(id).is_some_and(Node::is_removed)
+}
+
+fn stays_learner(app: &App, id: NodeId) -> bool {
+    app.shown().configuration().goal(id) == Standing::Learner
 }

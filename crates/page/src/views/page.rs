@@ -12,6 +12,7 @@ use super::lasso::Lasso;
 use super::lesson::LessonPanel;
 use super::links::Partitions;
 use super::logs::Logs;
+use super::members::{AddButtons, CancelChange, FixedMembersDialog, Memberships};
 use super::messages::MessageMenu;
 use super::places::Places;
 use super::promises::Promises;
@@ -45,9 +46,9 @@ pub(crate) fn mount() {
         (".cluster h2", || {
             view! { <Partitions /><StartAll /><RulesButton /> }.into_any()
         }),
-        (".ring-stage", || view! { <Lasso /><Ring /> }.into_any()),
-        (".ring-space", || view! { <RingNotes /> }.into_any()),
-        (".ring-foot", || view! { <RingFoot /> }.into_any()),
+        (".ring-stage", || view! { <Memberships /><Lasso /><Ring /> }.into_any()),
+        (".ring-space", || view! { <AddButtons /><RingNotes /> }.into_any()),
+        (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
         (".middle", || view! { <Logs /><Queues /> }.into_any()),
         (".side", || view! { <Side /> }.into_any()),
         (".bar", || view! { <Toolbar /> }.into_any()),
@@ -59,7 +60,7 @@ pub(crate) fn mount() {
             view! { <LessonPanel /><LessonEditor /><Gallery /><Splitters /> }.into_any()
         }),
         ("#page", || {
-            view! { <Settings /><KeyHelp /><Promises /><RulesDialog /><MessageMenu /><Questions /><FileToOpen /><EmbedDialog /> }
+            view! { <Settings /><KeyHelp /><Promises /><RulesDialog /><MessageMenu /><Questions /><FixedMembersDialog /><FileToOpen /><EmbedDialog /> }
                 .into_any()
         }),
     ];
@@ -72,6 +73,7 @@ pub(crate) fn mount() {
     focus::keep_in_panels();
     canvas::follow_system_colours();
     app().start_recorder();
+    app().follow_members();
     history::follow();
     embedding::start();
     gallery::start();

@@ -103,7 +103,10 @@ impl Shown {
         };
         let queue = |summary: &QueueSummary| Queue {
             coming: coming(node, summary.qid),
-            nodes: cluster.nodes().map(|other| (other.id, holds(other, summary))).collect(),
+            nodes: cluster
+                .members_only()
+                .map(|other| (other.id, holds(other, summary)))
+                .collect(),
             summary: summary.clone(),
         };
         Shown {

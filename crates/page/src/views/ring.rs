@@ -7,12 +7,12 @@ use std::cell::{Cell, RefCell};
 
 use js_sys::Math;
 use leptos::prelude::*;
-use raft_core::{Instant, NodeId, Role, Term};
+use raft_core::{Instant, LogIndex, NodeId, Term};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event};
 
 use super::glossary::{self, Spot};
-use super::node_menu::NodeMenu;
+use super::node_menu::{NodeMenu, press};
 use super::ring_canvas::{ASPECT, DRAWN_MAX, GAP_MAX, LARGE_MAX, message_at, node_radius, place};
 use super::widgets::{self, act, flag, text};
 use super::{canvas, menu};
@@ -21,13 +21,15 @@ use crate::control::browser;
 use crate::state::availability::deposed_leader;
 use crate::state::behind::{SnapshotWatch, behind};
 use crate::state::cluster::{Cluster, Node, RunState};
-use crate::state::words;
+use crate::state::{members, words};
 
 /// How a node looks.
 struct NodeLook {
     name: String,
     role: &'static str,
-    shape: &'static str,
+    tag: &'static str,
+    stretch: String,
+    is_removed: bool,
     word: &'static str,
     sign: String,
     letter: String,
@@ -70,14 +72,18 @@ fn word_at(x: f64, y: f64) -> Option<&'static str> {
 /// The button *Start all* in the head of the panel.
 #[component]
 pub(crate) fn StartAll() -> impl IntoView {
-    let all_run = flag(|app| app.shown().nodes().all(Node::runs));
+    let all_run = flag(|app| app.shown().members_only().all(Node::runs));
     view! { <button disabled=all_run on:click=act(|| app().start_all())>"Start all"</button> }
 }
 
-/// The line below the ring. It counts the messages in flight, unless there is an outdated leader or a lagging node.
+/// The line below the ring. It counts the messages in flight, unless there is a change in progress, an outdated
+/// leader or a lagging node. Once the members have changed, it names them.
 #[component]
 pub(crate) fn RingFoot() -> impl IntoView {
     let sentence = |app: &App| {
+        if let Some(progress) = app.change_progress() {
+            return progress;
+        }
         let cluster = app.shown();
         let at = app.shown_at();
         // In the present, the ring also shows messages of the last moment.
@@ -92,16 +98,31 @@ pub(crate) fn RingFoot() -> impl IntoView {
         deposed_leader(&cluster)
             .filter(|_| behind(&cluster).is_none())
             .or_else(lagging)
+            .or_else(|| have_changed(&cluster).then(|| cluster.configuration().to_string()))
             .unwrap_or_else(|| cluster.flights.counted(since, at))
     };
     view! {
         <span class=text(|app| {
             let cluster = app.shown();
-            let class = if behind(&cluster).is_some() { "lags" } else if deposed_leader(&cluster).is_some() { "warn" } else { "" };
+            let class = match deposed_leader(&cluster) {
+                _ if app.change_progress().is_some() => "lags changing",
+                _ if behind(&cluster).is_some() => "lags",
+                Some(_) => "warn",
+                None if have_changed(&cluster) => "lags",
+                None => "",
+            };
             class.to_owned()
         })>{text(sentence)}</span>
         <span class="legend" data-word="message">"● request ○ reply"</span>
     }
+}
+
+/// Reports whether the members have changed since the cluster was founded.
+fn have_changed(cluster: &Cluster) -> bool {
+    cluster
+        .nodes()
+        .filter_map(|node| node.status.as_ref())
+        .any(|status| status.configuration_index > LogIndex::ZERO)
 }
 
 /// Describes the node that lacks many entries. For a while after it has caught up, says that it was sent a snapshot.
@@ -162,9 +183,10 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
     let class = seen(|look| {
         let paused = if look.paused { " paused" } else { "" };
         let failed = if look.failure.is_some() { " failed" } else { "" };
-        format!("node {}{paused}{failed}", look.shape)
+        format!("node {}{paused}{failed}", look.role)
     });
     let title = seen(|look| match look {
+        NodeLook { is_removed: true, .. } => "It is not a member. Click to add it again.".to_owned(),
         NodeLook { failure: Some(why), .. } => format!("It failed: {why}. Click to restart it."),
         NodeLook { up: true, .. } => "Click to crash it. It loses everything that it has not flushed.".to_owned(),
         _ => "Click to start it from its disk.".to_owned(),
@@ -173,6 +195,9 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
         |look| if look.paused { "paused · " } else { "" }.to_owned()
     } else {
         |look| {
+            if look.is_removed {
+                return look.role.to_owned();
+            }
             let star = if look.role == "leader" { "★ " } else { "" };
             let paused = if look.paused { " (paused)" } else { "" };
             format!("{star}{}{paused} · ", look.role)
@@ -181,7 +206,7 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
     // The second half of a double click would undo the first before anybody could see it.
     let toggle = widgets::on(move |event: web_sys::MouseEvent| {
         if event.detail() < 2 {
-            app().toggle(id);
+            press(id);
         }
     });
     let menu_id = format!("menu-{}", id.0);
@@ -193,7 +218,7 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
     view! {
         <div class=seat style:left=left style:top=top style:--node=(2.0 * node_radius(count)).to_string() style:--c=seen(|look| canvas::term_variable(look.term))>
             <button class=class aria-label=seen(|look| look.name) title=title
-                data-node=id.0.to_string() data-word=seen(|look| look.word.to_owned()) data-marks="timer heartbeat" on:click=toggle
+                data-node=id.0.to_string() data-word=seen(|look| look.word.to_owned()) data-marks="timer heartbeat stretch configuration" on:click=toggle
                 on:contextmenu=widgets::on(move |event: web_sys::MouseEvent| {
                     event.prevent_default();
                     menu::open_menu(&format!("menu-{}", id.0));
@@ -201,6 +226,10 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
                 <span aria-hidden="true">{seen(|look| look.sign)}</span>
                 <span class="letter" aria-hidden="true">{seen(|look| look.letter)}</span>
             </button>
+            <div class="node-tags" aria-hidden="true">
+                <span>{seen(|look| look.stretch)}</span>
+                <span>{seen(|look| look.tag.to_owned())}</span>
+            </div>
             <div class="node-text" aria-hidden="true">
                 <span class="role">{description}</span>
                 <span class="term">{seen(|look| look.term.to_string())}</span>
@@ -253,6 +282,11 @@ fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
             name(app)
         )
     });
+    let is_unused = flag(move |app| {
+        [one, other]
+            .iter()
+            .any(|id| app.shown().node(*id).is_some_and(Node::is_removed))
+    });
     let turn = act(move || {
         let app = app();
         let (there, back) = match cut(&app) {
@@ -264,7 +298,7 @@ fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
         app.cut_link(one, other, there, back);
     });
     view! {
-        <button class=class prop:style=style data-word="link" aria-label=text(name) title=title on:click=turn>
+        <button class=class prop:style=style hidden=is_unused data-word="link" aria-label=text(name) title=title on:click=turn>
             <span aria-hidden="true">{sign}</span>
         </button>
     }
@@ -276,15 +310,16 @@ fn look(app: &App, id: NodeId) -> NodeLook {
     let unknown = Node::new(id);
     let node = cluster.node(id).unwrap_or(&unknown);
     let up = node.runs();
-    let letter = match node.role() {
-        Some(Role::Leader) => "L",
-        Some(Role::PreCandidate) => "P",
-        Some(Role::Candidate) => "C",
-        _ => "F",
+    let letter = match node.role_name() {
+        "leader" => "L",
+        "pre-candidate" => "P",
+        "candidate" => "C",
+        "follower" => "F",
+        _ => "",
     };
     let number = id.0.to_string();
     // A node that is down has a cross in the middle, and its number in place of the role's letter.
-    let (sign, letter) = if up {
+    let (sign, letter) = if up || node.is_removed() {
         (number, letter.to_owned())
     } else {
         ("✕".to_owned(), number)
@@ -293,7 +328,9 @@ fn look(app: &App, id: NodeId) -> NodeLook {
         name: node.label(),
         role: node.role_name(),
         word: words::node(node),
-        shape: if up { node.role_name() } else { "crashed" },
+        tag: members::tag(&cluster, node),
+        stretch: members::stretch(node).unwrap_or_default(),
+        is_removed: node.is_removed(),
         sign,
         letter,
         term: node.term(),

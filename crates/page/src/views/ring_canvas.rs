@@ -147,8 +147,9 @@ fn paint_with(context: &CanvasRenderingContext2d, width: f64, palette: &Palette,
         let (x, y) = place(id, members.len());
         (x * width, y * width)
     };
-    for &one in members.iter().filter(|_| members.len() <= DRAWN_MAX) {
-        for &other in members.iter().filter(|&&other| other > one) {
+    let linked = || cluster.nodes().filter(|node| !node.is_removed()).map(|node| node.id);
+    for one in linked().filter(|_| members.len() <= DRAWN_MAX) {
+        for other in linked().filter(|&other| other > one) {
             let cut = cluster.is_cut(one, other) || cluster.is_cut(other, one);
             context.set_stroke_style_str(if cut { &palette.faint } else { &palette.line });
             context.set_line_width(1.4);
@@ -158,7 +159,7 @@ fn paint_with(context: &CanvasRenderingContext2d, width: f64, palette: &Palette,
     }
     canvas::dashes(context, &[]);
     for node in cluster.nodes() {
-        let Some(status) = node.status.as_ref().filter(|_| node.is_up()) else {
+        let Some(status) = node.status.as_ref().filter(|_| node.is_up() && !node.is_removed()) else {
             continue;
         };
         let (x, y) = at(node.id);
@@ -226,6 +227,8 @@ fn paint_flights(
         .flights
         .between(before, now)
         .filter(|flight| flight.ends > flight.sent)
+        // Server processes can have peers that the page does not show.
+        .filter(|flight| usize::from(flight.to.0.max(flight.id.from.0)) <= members)
         .take(FLIGHTS_SHOWN_MAX)
         .collect();
     context.set_font("10.5px system-ui, sans-serif");

@@ -4,6 +4,7 @@ use cluster::host::WORKERS_MAX;
 use leptos::prelude::*;
 
 use super::dialog::{SETTINGS, close};
+use super::extensions::ExtensionSettings;
 use super::field;
 use super::language_choice::LanguageChoice;
 use super::widgets::{self, act, flag, text};
@@ -37,6 +38,7 @@ pub(crate) fn Settings() -> impl IntoView {
             <Number name="delay" />
             <Number name="jitter" />
             <Number name="loss" />
+            <ExtensionSettings />
             <h3>"Keys"</h3>
             <label class="row"><span>"Single-letter keys"</span>
                 <input type="checkbox" aria-label="Single-letter keys" prop:checked=move || settings.with(|settings| settings.single_keys)
@@ -48,10 +50,7 @@ pub(crate) fn Settings() -> impl IntoView {
             <p class="hint">"When off, keys that type a character do nothing, although the hints of buttons name them. Arrows, Enter, Space and Escape still work."</p>
             <p class="notice settings-warning" role="status" hidden=flag(move |_| warning().is_none())>{text(move |_| warning().unwrap_or_default())}</p>
             <div class="dialog-buttons">
-                <button on:click=act(|| app().change_settings(|settings| {
-                    let Chosen { nodes, start_all, single_keys, are_processes, .. } = *settings;
-                    *settings = Chosen { nodes, start_all, single_keys, are_processes, ..Chosen::default() };
-                }))>"Defaults"</button>
+                <button on:click=act(restore_defaults)>"Defaults"</button>
                 // A field that loses the focus can show a warning, which would move this button away before the click ends.
                 <button on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default()) on:click=act(|| {
                     browser::find(":focus").map(|field| field.blur());
@@ -65,7 +64,7 @@ pub(crate) fn Settings() -> impl IntoView {
 #[component]
 fn ClusterSettings() -> impl IntoView {
     let settings = app().signals.settings;
-    let here = app().members().len();
+    let here = app().founders();
     let chosen = RwSignal::new(here);
     view! {
         <h3>"Cluster"</h3>
@@ -75,9 +74,9 @@ fn ClusterSettings() -> impl IntoView {
             })>
                 {(1..=WORKERS_MAX).map(|count| view! { <option value=count selected=count == here>{count}</option> }).collect_view()}
             </select>
-            <button disabled=flag(move |_| chosen.get() == here) on:click=act(move || app().change_members(chosen.get_untracked()))>"Change"</button>
+            <button disabled=flag(move |_| chosen.get() == here) on:click=act(move || app().change_founders(chosen.get_untracked()))>"Change"</button>
         </label>
-        <p class="hint">"A running cluster cannot grow or shrink. Each number of nodes has a cluster of its own. This cluster keeps its logs, and the page reloads."</p>
+        <p class="hint">"To grow or shrink this cluster, use Add node at the ring, and Remove in the menu of a node. Another number here opens another cluster, founded by so many nodes. This cluster keeps its logs, and the page reloads."</p>
         <label class="row"><span>"When the page opens"</span>
             <select aria-label="When the page opens" on:change=widgets::on(|event| {
                 let all = event_target_value(&event) == "all";
@@ -107,5 +106,25 @@ fn preset(election_ms: (u64, u64), heartbeat_ms: u64) {
     app().change_settings(|settings| {
         settings.election_ms = election_ms;
         settings.heartbeat_ms = heartbeat_ms;
+    });
+}
+
+fn restore_defaults() {
+    app().change_live_options(&|options| *options = raft_core::Options::default());
+    app().change_settings(|settings| {
+        let Chosen {
+            nodes,
+            start_all,
+            single_keys,
+            are_processes,
+            ..
+        } = *settings;
+        *settings = Chosen {
+            nodes,
+            start_all,
+            single_keys,
+            are_processes,
+            ..Chosen::default()
+        };
     });
 }

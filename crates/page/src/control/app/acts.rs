@@ -6,7 +6,7 @@ use cluster::host::{Remedy, ToNode};
 use js_sys::Promise;
 use leptos::prelude::*;
 use netem::LinkSettings;
-use raft_core::{Instant, NodeId};
+use raft_core::{EmptyDisk, Instant, NodeId, Options};
 use trace::UserAction;
 use trace::protocol::{Request, ToRecorder};
 
@@ -18,11 +18,11 @@ use crate::state::cluster::Node;
 use crate::state::settings::Settings;
 
 impl App {
-    /// Starts every node that is down at the shown instant.
+    /// Starts every member that is down at the shown instant.
     pub(crate) fn start_all(self: &Rc<Self>) {
         let down: Vec<NodeId> = {
             let cluster = self.shown();
-            let down = cluster.nodes().filter(|node| !node.runs());
+            let down = cluster.members_only().filter(|node| !node.runs());
             down.map(|node| node.id).collect()
         };
         for id in down {
@@ -44,7 +44,11 @@ impl App {
             UserAction::AlterMessage { to, message, surgery } => {
                 self.fleet.borrow().send(to, ToNode::AlterMessage { message, surgery });
             }
-            UserAction::Admin(_) | UserAction::SetFeatures(_) | UserAction::SetPriority(..) => {}
+            UserAction::Admin(request) => self.report(self.administer(request, Rc::default())),
+            UserAction::SetFeatures(features) => self.change_live_options(&|options| options.features = features),
+            UserAction::SetPriority(id, priority) => {
+                self.change_live_options(&|options| options.set_priority(id, priority))
+            }
             UserAction::FireTimer(id) => self.fleet.borrow().send(id, ToNode::FireTimer),
             UserAction::SetTiming(timing) => self.fleet.borrow().broadcast(&ToNode::SetTiming(timing)),
             UserAction::Submit(operation) => self.submit(operation, |_| {}),
@@ -56,6 +60,20 @@ impl App {
             // No control offers these for the real cluster.
             UserAction::Simulate(_) => {}
         }
+    }
+
+    /// Changes the extensions or priorities of the live cluster for this visit. Server processes keep theirs.
+    pub(crate) fn change_live_options(&self, change: &dyn Fn(&mut Options)) {
+        if browser::processes().is_some() {
+            return;
+        }
+        change(&mut self.live.borrow_mut().options);
+        let fleet = self.fleet.borrow();
+        for id in fleet.members() {
+            fleet.send(id, ToNode::SetOptions(Box::new(self.options_of(id))));
+            fleet.send_added_links(id);
+        }
+        self.touch();
     }
 
     /// Starts a node that is down.
@@ -106,7 +124,6 @@ impl App {
     }
 
     fn mark_crashed(&self, id: NodeId, failure: Option<(String, Remedy)>) {
-        self.arrived(id);
         let now = self.now();
         let text = match &failure {
             None => format!("{id} crashed"),
@@ -121,7 +138,13 @@ impl App {
             };
             self.notify(format!("{text}. {advice}"));
         }
-        let failure = failure.map(|(why, _)| why);
+        self.mark_stopped(id, now, failure.map(|(why, _)| why));
+        self.begin_fault(now, crash_key(id), text);
+    }
+
+    /// Tells the recorder, the clients and the views that the Worker of a node has ended.
+    pub(super) fn mark_stopped(&self, id: NodeId, now: Instant, failure: Option<String>) {
+        self.arrived(id);
         let why = failure
             .clone()
             .unwrap_or_else(|| format!("{id} was crashed before it had booted"));
@@ -135,7 +158,7 @@ impl App {
             boot,
             at: now,
         });
-        self.begin_fault(now, crash_key(id), text);
+
         self.end_fault(now, pause_key(id));
         self.fleet.borrow_mut().settle(id, Err(&why));
         self.recorder.borrow_mut().reject_for_node(id);
@@ -195,6 +218,22 @@ impl App {
         announcer::announce(&format!("{id} {}", if isolated { "isolated" } else { "rejoined" }));
     }
 
+    /// Cuts every link to a node, while its own messages still leave; or repairs these links.
+    pub(crate) fn toggle_deaf(self: &Rc<Self>, id: NodeId) {
+        let is_deaf = !self.shown().is_deaf(id);
+        let peers = self.shown().members();
+        for peer in peers {
+            if peer != id && !self.shown().node(peer).is_some_and(|peer| peer.isolated) {
+                self.act(self.link_act(peer, id, is_deaf));
+            }
+        }
+        announcer::announce(&if is_deaf {
+            format!("{id} is deaf")
+        } else {
+            format!("{id} hears again")
+        });
+    }
+
     /// Sets whether each direction of a link is cut. If one is open, neither node counts as isolated any more.
     pub(crate) fn cut_link(self: &Rc<Self>, one: NodeId, other: NodeId, there: bool, back: bool) {
         if !(there && back || self.shows_past()) {
@@ -214,7 +253,7 @@ impl App {
         UserAction::SetLink { from, to, settings }
     }
 
-    fn set_cut(&self, from: NodeId, to: NodeId, cut: bool) {
+    pub(super) fn set_cut(&self, from: NodeId, to: NodeId, cut: bool) {
         self.fleet.borrow_mut().set_cut(from, to, cut);
         self.links_changed(from);
         let now = self.now();
@@ -250,7 +289,7 @@ impl App {
         self.send_to_recorder(&ToRecorder::Fault { at, key, text });
     }
 
-    /// Crashes a node and deletes its log. It then starts as if it had never been a member, and may break guarantees.
+    /// Crashes a node and deletes its log. At its next start, it is told that it has lost its data.
     fn wipe(self: &Rc<Self>, id: NodeId) {
         if self.fleet.borrow().is_running(id) {
             self.report(self.crash(id));
@@ -258,7 +297,10 @@ impl App {
         if let Err(why) = self.check_no_rollback() {
             return self.notify(why);
         }
-        let directory = self.slot.directory(self.members().len());
+        self.live
+            .borrow_mut()
+            .set(id, |node| node.empty_disk = EmptyDisk::Wiped);
+        let directory = self.slot.directory(self.founders());
         let app = self.clone();
         browser::spawn(async move {
             let wiped = match directory {
@@ -291,9 +333,9 @@ impl App {
         self.save(Request::SaveActivity(id));
     }
 
-    /// Reloads the page with another number of nodes. This is another cluster with its own logs; the logs of this
+    /// Reloads the page with another number of founders. This is another cluster with its own logs; the logs of this
     /// cluster are kept.
-    pub(crate) fn change_members(&self, nodes: usize) {
+    pub(crate) fn change_founders(&self, nodes: usize) {
         let (settings, _) = Settings {
             nodes,
             ..self.signals.settings.get_untracked()

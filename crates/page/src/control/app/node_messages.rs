@@ -1,8 +1,10 @@
 //! Messages from the nodes.
 
+use cluster::admin::ADMIN_NUMBER;
+use cluster::client::number_of;
 use cluster::host::{Boot, Fact, FromNode, Recovery, Remedy, Report, Storage};
 use leptos::prelude::*;
-use raft_core::{Event, Instant, NodeId, Rules};
+use raft_core::{Event, Instant, NodeId, Options, Rules};
 use trace::protocol::Question;
 
 use super::App;
@@ -33,6 +35,7 @@ impl App {
                 if serves {
                     self.serve_clients();
                 }
+                self.changes.after_message.get()(self);
             }
             Err(why) => self.node_died(
                 id,
@@ -72,6 +75,9 @@ impl App {
             FromNode::Refused { why, remedy } => self.node_died(id, boot, why, remedy),
             FromNode::Died { message } => self.node_died(id, boot, message, Remedy::Restart),
             FromNode::Report(report) => self.node_reports(id, *report),
+            FromNode::Reply { request, reply } if number_of(request) == ADMIN_NUMBER => {
+                self.changes.replies.borrow_mut().push((id, request, reply));
+            }
             FromNode::Reply { request, reply } => {
                 let now = self.now();
                 self.clients.borrow_mut().receive(now, id, request, reply);
@@ -94,10 +100,19 @@ impl App {
         }
     }
 
+    /// Returns the options of one node of the live cluster.
+    pub(super) fn options_of(&self, id: NodeId) -> Options {
+        let live = self.live.borrow();
+        Options {
+            empty_disk: live.node(id).map(|node| node.empty_disk).unwrap_or_default(),
+            ..live.options.clone()
+        }
+    }
+
     fn boot_message(&self, id: NodeId) -> Boot {
         let settings = self.signals.settings.get_untracked();
         Boot {
-            options: raft_core::Options::BASIC,
+            options: self.options_of(id),
             id,
             members: Vec::new(),
             timing: settings.timing(),

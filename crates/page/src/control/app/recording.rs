@@ -228,7 +228,7 @@ impl App {
             clock,
             ahead_ms_least: of_worker_ms - clock.wall_ms,
             site: site_name(),
-            directory: self.slot.root(members.len()),
+            directory: self.slot.root(self.founders()),
             members,
             link: link(),
         };

@@ -71,8 +71,7 @@ impl App {
         for id in ran {
             self.report(self.crash(id));
         }
-        let boots = members.iter().map(|&id| (id, self.fleet.borrow().boot_number(id)));
-        let boots = boots.collect();
+        let boots = self.fleet.borrow().boots();
         self.send_to_recorder(&ToRecorder::Stopped { boots });
         for (answer, returned) in work.answers {
             answer(returned);
@@ -89,6 +88,12 @@ impl App {
         self.rollback.awaited.borrow_mut().clear();
         self.slot.epoch.set(epoch);
         self.set_time(at);
+        self.set_node_count(nodes.len());
+        // The last reports belong to undone history.
+        for id in self.members() {
+            self.live.borrow_mut().forget(id);
+        }
+        self.live.borrow_mut().forget_configuration();
         {
             // Links and rules are restored as they were, too.
             let members = self.members();
@@ -115,9 +120,6 @@ impl App {
                     self.fleet.borrow().send(id, ToNode::SetPaused(true));
                     self.live.borrow_mut().set(id, |node| node.paused = true);
                 }
-            } else {
-                // Its last report belongs to undone history.
-                self.live.borrow_mut().forget(id);
             }
         }
         self.run_unless_awaiting();
@@ -143,7 +145,7 @@ impl App {
         }
         browser::spawn(async {
             let app = super::app();
-            match app.slot.find_epoch(app.members().len()).await {
+            match app.slot.find_epoch(app.founders()).await {
                 Ok(()) => app.cancel_rollback(format!("The cluster continues in {}.", app.slot.epoch.get())),
                 Err(why) => app.notify(format!("The nodes were not started: {why}.")),
             }

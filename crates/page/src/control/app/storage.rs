@@ -68,7 +68,7 @@ impl App {
     /// If no node of the cluster has ever had a log, the whole cluster moves to memory. Otherwise this node fails:
     /// without its log, it would forget its vote.
     pub(super) fn handle_missing_files(&self, id: NodeId, boot: u32, why: String) {
-        let directory = self.slot.directory(self.members().len());
+        let directory = self.slot.directory(self.founders());
         browser::spawn(async move {
             let app = app();
             let keeps = |node: &Node| node.storage == Some(Storage::Opfs);
@@ -203,7 +203,7 @@ async fn watch_room() {
 /// Checks whether the log files of the running nodes still exist, and updates the notice about it.
 async fn look_for_files() {
     let app = app();
-    let Some(directory) = app.slot.directory(app.members().len()) else {
+    let Some(directory) = app.slot.directory(app.founders()) else {
         return;
     };
     let running = || -> Vec<(NodeId, u32)> {
@@ -222,7 +222,7 @@ async fn look_for_files() {
     // A node that was wiped or rolled back meanwhile has its files in another place.
     let still = running();
     gone.retain(|node| still.contains(node));
-    if app.slot.directory(app.members().len()).as_ref() != Some(&directory) {
+    if app.slot.directory(app.founders()).as_ref() != Some(&directory) {
         return;
     }
     if gone.is_empty() {
@@ -275,7 +275,7 @@ async fn storage(method: &str) -> Result<JsValue, JsValue> {
 /// Asks the recorder for the clusters that are not open in any tab, and updates the button that deletes them.
 async fn find_unused() {
     let app = app();
-    let own = app.slot.cluster(app.members().len());
+    let own = app.slot.cluster(app.founders());
     let answer = JsFuture::from(app.ask_recorder(Question::UnusedClusters { own })).await;
     let (mut names, mut bytes) = (Vec::new(), 0.0);
     for unused in answer.iter().flat_map(|list| Array::from(list).to_vec()) {
@@ -304,7 +304,7 @@ impl StorageWatch {
 /// Deletes the clusters that the question named.
 pub(crate) fn delete_doomed() {
     let app = app();
-    let own = app.slot.cluster(app.members().len());
+    let own = app.slot.cluster(app.founders());
     let names = app.storage.doomed.get_untracked();
     app.request(Request::DeleteUnused { own, names });
 }

@@ -21,10 +21,14 @@ const TWO: NodeId = NodeId(2);
 /// Returns a cluster of running nodes, each with its role and term.
 pub(crate) fn example(nodes: &[(Role, u64)]) -> Cluster {
     let mut cluster = Cluster::new((1..=nodes.len() as u8).map(NodeId));
+    let configuration = cluster.configuration().clone();
     for (id, (role, term)) in (1..).map(NodeId).zip(nodes) {
         cluster.set(id, |node| {
             node.power = RunState::On;
-            node.status = Some(status(*role, *term, 0, 0));
+            node.status = Some(Status {
+                configuration: configuration.clone(),
+                ..status(*role, *term, 0, 0)
+            });
         });
     }
     cluster
@@ -70,7 +74,7 @@ fn status(role: Role, term: u64, log: u64, commit: u64) -> Status {
         paused: false,
         sessions: 0,
         disk_bytes: 0,
-        configuration: raft_core::Configuration::default(),
+        configuration: Configuration::of_voters(&[ONE, TWO, NodeId(3)]),
         configuration_index: LogIndex(0),
         is_rejoining: false,
         stretch_tenths: 10,

@@ -7,6 +7,8 @@ use super::{Measured, Seen, Task};
 use crate::state::availability::availability;
 use crate::state::behind::SnapshotWatch;
 use crate::state::cluster::{Cluster, Node, RunState};
+use crate::state::election::tally;
+use crate::state::quorum::Tally;
 
 /// What was seen before.
 #[derive(Debug, Default)]
@@ -31,7 +33,7 @@ impl Watch {
                 Some(vec![format!("The oldest one: pop took {item} out of the queue.")])
             }
             Task::Crash => leader_crash::look(&mut self.committed, seen),
-            Task::Election => election(live, live.leader().filter(|_| seen.inspects_leader)?),
+            Task::Election => Some(election(live, live.leader().filter(|_| seen.inspects_leader)?)),
             // A cluster that has never worked is only starting.
             Task::Unavailable => self.committed.as_ref().and_then(|_| unavailable(live)),
             Task::Uncommitted => uncommitted(live),
@@ -75,7 +77,7 @@ impl Watch {
         self.links = seen.panel.links.0;
         self.load = seen.loads.first().map(|load| load.number);
         // A node that was never started has not crashed.
-        if live.nodes().any(|node| !node.runs() && node.status.is_some()) {
+        if live.members_only().any(|node| !node.runs() && node.status.is_some()) {
             self.missed = Some(live.leader().map_or(live.commit_index(), Node::last_index));
         } else if self.caught_up(live).is_some() {
             self.missed = None;
@@ -91,18 +93,14 @@ impl Watch {
         let missed = self.missed?;
         let (leader, _) = settled_leader(live)?;
         let applied = |node: &Node| Some(node.status.as_ref().filter(|_| node.is_up())?.last_applied);
-        let least = live.nodes().map(applied).min()??;
+        let least = live.members_only().map(applied).min()??;
         let agrees = |node: &Node| {
             node.entry(least)
                 .zip(leader.entry(least))
                 .is_none_or(|(own, leaders)| own == leaders)
         };
-        (least >= missed.min(leader.last_index()) && live.nodes().all(agrees)).then_some(least)
+        (least >= missed.min(leader.last_index()) && live.members_only().all(agrees)).then_some(least)
     }
-}
-
-fn majority(cluster: &Cluster) -> usize {
-    cluster.nodes().count() / 2 + 1
 }
 
 /// Returns the nodes that can confirm the entries of this leader, itself included.
@@ -113,12 +111,13 @@ fn supporters(cluster: &Cluster, leader: &Node) -> Vec<NodeId> {
     cluster.nodes().filter(supports).map(|node| node.id).collect()
 }
 
-fn election(cluster: &Cluster, leader: &Node) -> Option<Vec<String>> {
-    let (votes, all) = (leader.status.as_ref()?.votes.len(), cluster.nodes().count());
+fn election(cluster: &Cluster, leader: &Node) -> Vec<String> {
+    let (id, term) = (leader.id, leader.term());
+    let Some(Tally { count: votes, all, .. }) = tally(leader) else {
+        return vec![format!("{id} won {term} with a majority of the voters of that time.")];
+    };
     let mut answer = vec![format!(
-        "The timer of {} ran out, and it won {} with {votes} of {all} votes.",
-        leader.id,
-        leader.term()
+        "{id} asked for votes, and won {term} with {votes} of {all} votes."
     )];
     for node in cluster
         .nodes()
@@ -138,17 +137,16 @@ fn election(cluster: &Cluster, leader: &Node) -> Option<Vec<String>> {
         }
     }
     if answer.len() == 1 {
-        answer
-            .push("The others in this term never asked: they heard of it before their own timers ran out.".to_owned());
+        answer.push("The others in this term never asked: they heard of it before they became candidates.".to_owned());
     }
-    Some(answer)
+    answer
 }
 
 fn unavailable(cluster: &Cluster) -> Option<Vec<String>> {
     if availability(cluster).is_available || cluster.nodes().any(|node| node.power == RunState::Starting) {
         return None;
     }
-    let (needed, all) = (majority(cluster), cluster.nodes().count());
+    let Tally { needed, all, .. } = cluster.tally(&Node::is_up);
     Some(vec![format!(
         "When fewer than {needed} of the {all} nodes work and reach each other: that is no majority. The top line then says unavailable, and pushes wait."
     )])
@@ -160,7 +158,9 @@ fn uncommitted(cluster: &Cluster) -> Option<Vec<String>> {
     let index = cluster.commit_index().next();
     let stored = status.progress.iter().filter(|known| known.match_index >= index);
     let holders: Vec<NodeId> = stored.map(|known| known.id).chain([leader.id]).collect();
-    let (copies, needed) = (holders.len(), majority(cluster));
+    let Tally {
+        count: copies, needed, ..
+    } = cluster.tally(&|node| holders.contains(&node.id));
     // An entry that is still on its way to a node is not stuck.
     let is_stuck = status.durable_index >= index
         && copies < needed
@@ -178,7 +178,10 @@ fn two_leaders(seen: &Seen) -> Option<Vec<String>> {
         .live
         .nodes()
         .find(|node| node.role() == Some(Role::Leader) && node.id != new.id)?;
-    let (reached, needed) = (supporters(seen.live, old).len(), majority(seen.live));
+    let supporters = supporters(seen.live, old);
+    let Tally {
+        count: reached, needed, ..
+    } = seen.live.tally_for(old, &|node| supporters.contains(&node.id));
     let verdict = if old.term() == new.term() {
         "Yes, these are: both lead the same term, which Raft's rules forbid.".to_owned()
     } else if seen.panel.verdict.violation.is_some() {

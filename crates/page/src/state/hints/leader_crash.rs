@@ -44,11 +44,11 @@ pub(super) fn look(known: &mut Option<Committed>, seen: &Seen) -> Option<Vec<Str
         if !seen
             .live
             .node(before.leader)
-            .is_some_and(|node| node.is_up() && node.boot == before.boot)
+            .is_some_and(|node| node.is_removed() || (node.is_up() && node.boot == before.boot))
         {
             // A stale leader is no successor.
-            let follows = |node: &&Node| node.is_up() && node.term() == leader.term();
-            if seen.live.nodes().filter(follows).count() * 2 <= seen.live.nodes().count() {
+            let follows = |node: &Node| node.is_up() && node.term() == leader.term();
+            if !seen.live.tally(&follows).is_enough() {
                 return None;
             }
             answer = Some(before.judge(leader, seen));
@@ -120,8 +120,11 @@ impl Committed {
     }
 
     fn describe_copies(&self, leader: &Node, cluster: &Cluster) -> String {
-        let all = cluster.nodes().count();
-        let copies = cluster.nodes().filter(|node| node.is_up() && self.is_on(node)).count();
+        let all = cluster.members_only().count();
+        let copies = cluster
+            .members_only()
+            .filter(|node| node.is_up() && self.is_on(node))
+            .count();
         // A client may have taken items meanwhile.
         let queue = self
             .queue

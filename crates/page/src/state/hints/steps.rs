@@ -12,15 +12,24 @@ use crate::state::cluster::{Cluster, Node};
 pub struct Step {
     /// The instruction.
     pub text: String,
-    /// Whether it names the button *Fill the log*.
-    pub offers_load: bool,
+    /// The button that it names.
+    pub offer: Option<Offer>,
+}
+
+/// A button beside a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Offer {
+    /// Runs a fast load.
+    FillLog,
+    /// Switches check-quorum off for this visit.
+    KeepLeader,
 }
 
 impl<T: Into<String>> From<T> for Step {
     fn from(text: T) -> Step {
         Step {
             text: text.into(),
-            offers_load: false,
+            offer: None,
         }
     }
 }
@@ -30,14 +39,15 @@ pub fn step(task: Task, seen: &Seen) -> Step {
     let live = seen.live;
     let is_available = availability(live).is_available;
     let has_leader = live.leader().is_some();
-    let all_run = live.nodes().all(Node::runs);
+    let all_run = live.members_only().all(Node::runs);
     let text = match task {
         Task::Share => "Choose Share ▸ Copy link in the top line.",
         Task::Compare => compare(seen),
         _ if seen.shows_past => "First press Back to live in the top line.",
-        Task::Uncommitted | Task::TwoLeaders | Task::Snapshot if live.nodes().count() < 3 => {
-            "This needs at least three nodes. Choose more in Settings."
+        Task::Uncommitted | Task::TwoLeaders | Task::Snapshot if live.configuration().voters().count() < 3 => {
+            "This needs at least three nodes. Press Add node at the ring."
         }
+        Task::Uncommitted | Task::TwoLeaders if live.options.features.check_quorum => return keep_leader(live),
         Task::Uncommitted if has_leader && !is_available => {
             return format!(
                 "Enter push {} 45 in the console, and watch the logs.",
@@ -54,11 +64,11 @@ pub fn step(task: Task, seen: &Seen) -> Step {
         Task::Snapshot if is_available && !has_leader => "Let time run until a leader is elected.",
         Task::Snapshot if wants_entries(live) => return fill(seen),
         Task::Snapshot if is_available && behind(live).is_some() => return bring_back(live),
-        _ if live.nodes().any(|node| node.paused) => "First resume the paused nodes, in their menus (⋯).",
+        _ if live.members_only().any(|node| node.paused) => "First resume the paused nodes, in their menus (⋯).",
         Task::TwoLeaders if is_available && live.leader().is_some_and(|leader| live.is_isolated(leader.id)) => {
             "Let time run until a leader is elected."
         }
-        _ if live.nodes().any(|node| !node.cut.is_empty()) => {
+        _ if live.members_only().any(|node| !node.cut.is_empty()) => {
             "First repair the network: choose Links ▸ All reach all above the ring."
         }
         _ if !has_leader => "Let time run until a leader is elected.",
@@ -78,6 +88,9 @@ pub fn step(task: Task, seen: &Seen) -> Step {
         },
         Task::Crash => "Press the filled node with the ★ on the ring.",
         Task::Election => "Open the leader's menu (⋯) on the ring, and choose Inspect.",
+        Task::Unavailable if live.options.features.check_quorum => {
+            "Press followers to crash them, until the top line says unavailable."
+        }
         Task::Unavailable | Task::Uncommitted => {
             "Press followers to crash them, until the top line says unavailable. Leave the leader (★) running."
         }
@@ -97,7 +110,7 @@ pub fn step(task: Task, seen: &Seen) -> Step {
 pub fn wants_entries(live: &Cluster) -> bool {
     // An election under load only interrupts the entries.
     live.leader()
-        .is_none_or(|leader| !live.nodes().all(|node| is_reached(live, leader, node)))
+        .is_none_or(|leader| !live.members_only().all(|node| is_reached(live, leader, node)))
         && availability(live).is_available
         && !behind(live).is_some_and(|behind| behind.needs_snapshot)
 }
@@ -124,13 +137,22 @@ fn compare(seen: &Seen) -> &'static str {
     }
 }
 
+/// Says how a leader without a majority stays long enough for a person to watch it.
+fn keep_leader(live: &Cluster) -> Step {
+    Step {
+        text: "With check-quorum, a leader without a majority steps down too fast to watch. Switch it off first."
+            .to_owned(),
+        offer: (!live.are_processes()).then_some(Offer::KeepLeader),
+    }
+}
+
 fn fill(seen: &Seen) -> Step {
     if seen.is_filling {
         return "Wait until the leader deletes old entries. The line below the ring counts what the node lacks.".into();
     }
     Step {
         text: "Press Fill the log. It runs a fast load until the leader deletes old entries.".to_owned(),
-        offers_load: true,
+        offer: Some(Offer::FillLog),
     }
 }
 

@@ -133,6 +133,8 @@ fn an_entry_is_stuck_only_with_a_leader_and_without_a_majority() {
     let mut visit = Visit::new();
     visit.crash(&[3, 4, 5]);
     visit.says(Task::Unavailable, "fewer than 3 of the 5");
+    visit.says(Task::Uncommitted, "With check-quorum");
+    visit.live.options.features.check_quorum = false;
     for (matched, said) in [(3, "push 3 45"), (4, "Entry 4 is on 2 of the 3 disks")] {
         visit.live.set(NodeId(1), |node| {
             let status = node.status.as_mut().unwrap();
@@ -238,7 +240,7 @@ fn a_cut_off_leader_keeps_its_gap_until_it_needs_a_snapshot() {
     assert_eq!(crate::state::behind::behind(&visit.live).unwrap().node, NodeId(1));
     let mut under_load = seen(&visit.live, &visit.panel);
     under_load.is_loading = true;
-    assert!(step(Task::Snapshot, &under_load).offers_load);
+    assert_eq!(step(Task::Snapshot, &under_load).offer, Some(Offer::FillLog));
     visit.live.set(NodeId(3), |node| node.snapshot_index = LogIndex(50));
     visit.says(Task::Snapshot, "Node 1 lacks. Now choose Links");
 }
