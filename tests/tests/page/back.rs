@@ -34,7 +34,7 @@ FileSystemFileHandle.prototype.createSyncAccessHandle = async function () {
 };
 ";
 
-fn epoch(page: &Page) -> u64 {
+pub(crate) fn epoch(page: &Page) -> u64 {
     page.eval("return (await ftqueue.status()).epoch").as_u64().unwrap()
 }
 
@@ -64,7 +64,7 @@ fn asks_to_go_back(page: &Page, at_us: u64) {
 }
 
 /// Rolls the cluster back to an instant and waits for a leader.
-fn goes_back(page: &Page, at_us: u64) {
+pub(crate) fn goes_back(page: &Page, at_us: u64) {
     let before = epoch(page);
     asks_to_go_back(page, at_us);
     eventually(20.0, "another epoch", || (epoch(page) > before).then_some(()));
@@ -73,7 +73,7 @@ fn goes_back(page: &Page, at_us: u64) {
 }
 
 /// Returns an instant that every node's clock has passed.
-fn instant(page: &Page) -> u64 {
+pub(crate) fn instant(page: &Page) -> u64 {
     let then = now_us(page);
     eventually(10.0, "a little time", || (now_us(page) > then + 200_000).then_some(()));
     then

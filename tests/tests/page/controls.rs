@@ -38,6 +38,10 @@ fn names_that_others_rely_on() {
             "Pause",
             "Isolate",
             "Inspect",
+            "Make leader",
+            "Make learner",
+            "Make deaf",
+            "Remove",
             "Wipe disk…",
             "Download state",
             "Download activity log"
@@ -231,7 +235,7 @@ fn timers_that_never_elect_are_changed_and_the_page_says_so() {
 #[test]
 fn disks_that_are_too_slow_for_the_timers_are_told_of_in_a_notice() {
     drive(
-        "?speed=10&election_min=10&election_max=12&heartbeat=1&delay=0&jitter=0",
+        "?speed=10&election_min=10&election_max=12&heartbeat=1&delay=0&jitter=0&stretch_timeouts=0",
         |page| {
             let notice = eventually(20.0, "a notice", || {
                 Some(page.text(".notices")).filter(|text| text.contains("Disks are too slow for the timers"))
@@ -270,7 +274,8 @@ fn the_shortest_timers_at_the_highest_speed_leave_every_node_able_to_hear() {
           return flushed;
         };";
     let site = Site::with_worker_script("two-ms", script);
-    let query = "?speed=10&election_min=10&election_max=12&heartbeat=1";
+    // The extensions would end the storm of elections that this test needs.
+    let query = "?speed=10&election_min=10&election_max=12&heartbeat=1&prevote=0&check_quorum=0&stretch_timeouts=0&leave_stalled_disk=0";
     drive_site(&site, query, |page| {
         let report = |seconds_max: f64, page: &Page| {
             let before = page.status();

@@ -94,7 +94,8 @@ fn hidden_tab() {
 
 #[test]
 fn isolated_leader_serves_no_stale_read() {
-    drive("", |page| {
+    // With check-quorum, the old leader would step down before the reads.
+    drive("?check_quorum=0", |page| {
         let old = page.leader_within(ELECTION_SECONDS_MAX);
         let qid = page.value_of("create_queue 7");
         page.value_of(&format!("push {qid} 1"));

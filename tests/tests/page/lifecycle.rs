@@ -27,7 +27,7 @@ fn elsewhere(page: &Page) -> String {
 }
 
 /// Starts so many clients, which each submit one operation after the other. Every answer is stored with its time.
-fn begin_clients(page: &Page, chains: u32) {
+pub(crate) fn begin_clients(page: &Page, chains: u32) {
     page.eval(&format!(
         "window.asked = 0;
          window.answers = [];
@@ -44,14 +44,14 @@ fn begin_clients(page: &Page, chains: u32) {
     answers_go_on(page);
 }
 
-fn answers_go_on(page: &Page) {
+pub(crate) fn answers_go_on(page: &Page) {
     let answered = || page.eval("return window.answers.length").as_u64().unwrap();
     let before = answered();
     eventually(10.0, "further answers", || (answered() > before + 20).then_some(()));
 }
 
 /// Ends the clients, and checks that every operation succeeded and that every item is there once.
-fn end_clients(page: &Page) {
+pub(crate) fn end_clients(page: &Page) {
     let bad = page.eval(
         "window.running = false;
          await window.chains;

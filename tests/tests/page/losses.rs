@@ -43,7 +43,7 @@ fn a_lost_push_from_before_a_reload_is_named() {
 
 #[test]
 fn a_lost_push_is_red_and_names_the_wiped_disk() {
-    drive("?nodes=3", |page| {
+    drive("?nodes=3&rejoin_as_learner=0", |page| {
         recorder_is_there(page);
         page.value_of("create_queue 7");
         is_checked(page);

@@ -142,7 +142,9 @@ fn addresses_for_release_e68f273_open_with_their_settings() {
         let addresses = page.eval(&format!("{ADDRESSES}\nreturn addresses.map(([address]) => address);"));
         for (place, address) in addresses.as_array().unwrap().iter().enumerate() {
             let address = address.as_str().unwrap();
-            page.go(address);
+            // That script recognizes lost messages by rising terms, which pre-vote prevents.
+            let more = if address.contains("loss=100") { "&prevote=0" } else { "" };
+            page.go(&format!("{address}{more}"));
             assert_eq!(refused(page, address), Vec::<&str>::new());
             eventually(SECONDS_MAX, address, || {
                 let takes_effect = page.eval(&format!("{ADDRESSES}\nreturn await addresses[{place}][1]();"));

@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 use recorder::ReplayedRun;
 use tests::{Page, drive, eventually};
 
+use crate::members::{becomes, shows};
 use crate::opening::recorder_is_there;
 use crate::time::is_judged_safe;
 
@@ -159,6 +160,21 @@ fn a_click_kills_a_process_and_what_was_acknowledged_is_there() {
         // The recorded run has the same verdict, although pages came and went.
         page.load("about:blank");
         servers.is_kept_and_safe();
+    });
+}
+
+#[test]
+fn a_process_is_made_leader_and_another_is_removed() {
+    drive("?start=none", |page| {
+        let servers = Servers::start("members", 3);
+        attached(page, &servers);
+        let first = page.leader_within(30.0);
+        crate::extensions::make_leader(page, first % 3 + 1);
+        page.choose(first, "Remove");
+        becomes(page, first, "removed");
+        page.value_of("create_queue 7");
+        page.click("[data-do=add-node]");
+        shows(page, ".notices", "ftq node --join");
     });
 }
 

@@ -176,7 +176,7 @@ fn a_damaged_log_is_refused_with_the_place_and_can_be_wiped() {
 
         page.choose(follower, "Wipe disk…");
         let warning = page.text("dialog[open]");
-        assert!(warning.contains("stable storage"), "{warning}");
+        assert!(warning.contains("comes back as a learner"), "{warning}");
         page.click_text("dialog[open] button", "Wipe disk");
         eventually(10.0, "the wiped node starts and catches up", || {
             if page.status().node(follower).role == "crashed" {
@@ -219,7 +219,8 @@ fn over_plain_http_logs_are_in_memory_and_one_crash_loses_nothing() {
         eventually(10.0, "the restarted node has everything again", || {
             let status = page.status();
             let (back, leader) = (status.node(first), status.node(second));
-            (back.commit_index == leader.commit_index && back.queues == leader.queues).then_some(())
+            (back.commit_index == leader.commit_index && back.queues == leader.queues && back.role == "follower")
+                .then_some(())
         });
         is_judged_safe(page);
         // The restarted node counts again: together with one other node, it is a majority.

@@ -42,7 +42,7 @@ fn a_number_is_typed_digit_by_digit_while_time_runs() {
             type_slowly(page, name);
         }
         page.click_text("button", "Settings");
-        let names = page.names("dialog[open] input[type=number]");
+        let names = page.names("dialog[open] > label > input[type=number]");
         assert_eq!(names.len(), 7, "{names:?}");
         for name in &names {
             type_slowly(page, name);
@@ -148,7 +148,7 @@ fn an_address_that_asks_for_too_much_is_told_what_holds() {
                 Some(page.text(".notices")).filter(|text| !text.is_empty())
             });
             for said in [
-                "nodes=99: Nodes must be a whole number from 1 to 9; 9 is used.",
+                "nodes=99: Nodes must be a whole number from 1 to 15; 15 is used.",
                 "speed=1e99: Speed must be a number from 0.001 to 10; 10 is used.",
                 "snapshot=0: Snapshot after must be a whole number from 1 to 1000000 entries; 1 is used.",
                 "loss=150: Loss must be a number from 0 to 100 %; 100 is used.",
@@ -159,7 +159,7 @@ fn an_address_that_asks_for_too_much_is_told_what_holds() {
             ] {
                 assert!(notice.contains(said), "{said} is not in {notice}");
             }
-            assert_eq!(page.status().nodes.len(), 9);
+            assert_eq!(page.status().nodes.len(), 15);
             assert_eq!(page.status().rate, 10.0);
 
             page.go("?nodes=3&speed=1&snapshot=4096&loss=0&election_min=500&election_max=100");

@@ -254,7 +254,7 @@ impl Fleet {
             }
             let _ = running.worker.post_message_with_transfer(&parcel, &transferred);
         }
-        self.send_added_links(id);
+
         let cut_towards: Vec<NodeId> = self
             .links
             .iter()

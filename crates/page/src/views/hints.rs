@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 
 use leptos::prelude::*;
 use raft_core::{Feature, Rule};
-use trace::UserAction;
+
 use trace::protocol::LIVE;
 
 use super::widgets::{act, flag, text};
@@ -117,7 +117,7 @@ pub(crate) fn TryNext() -> impl IntoView {
                         match shown.get_untracked().offer {
                             None => change(Hints::go_on),
                             Some(Offer::FillLog) => fill_log(),
-                            Some(Offer::KeepLeader) => app().act(UserAction::SetFeatures(app().options().features.with(Feature::CheckQuorum, false))),
+                            Some(Offer::KeepLeader) => app().use_features(app().live_features().with(Feature::CheckQuorum, false)),
                         }
                         // The button is about to disappear.
                         if let Some(hint) = browser::find(".try-next:focus-within") {

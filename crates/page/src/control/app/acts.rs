@@ -6,7 +6,7 @@ use cluster::host::{Remedy, ToNode};
 use js_sys::Promise;
 use leptos::prelude::*;
 use netem::LinkSettings;
-use raft_core::{EmptyDisk, Instant, NodeId, Options};
+use raft_core::{EmptyDisk, Features, Instant, NodeId, Options};
 use trace::UserAction;
 use trace::protocol::{Request, ToRecorder};
 
@@ -45,7 +45,7 @@ impl App {
                 self.fleet.borrow().send(to, ToNode::AlterMessage { message, surgery });
             }
             UserAction::Admin(request) => self.report(self.administer(request, Rc::default())),
-            UserAction::SetFeatures(features) => self.change_live_options(&|options| options.features = features),
+            UserAction::SetFeatures(features) => self.use_features(features),
             UserAction::SetPriority(id, priority) => {
                 self.change_live_options(&|options| options.set_priority(id, priority))
             }
@@ -60,6 +60,16 @@ impl App {
             // No control offers these for the real cluster.
             UserAction::Simulate(_) => {}
         }
+    }
+
+    /// Returns the extensions of the live cluster.
+    pub(crate) fn live_features(&self) -> Features {
+        self.live.borrow().options.features
+    }
+
+    /// Replaces the extensions of the live cluster for this visit, whichever instant is shown.
+    pub(crate) fn use_features(&self, features: Features) {
+        self.change_live_options(&|options| options.features = features);
     }
 
     /// Changes the extensions or priorities of the live cluster for this visit. Server processes keep theirs.

@@ -1,0 +1,102 @@
+//! The extensions that keep a leader, move it, or protect against a lost disk; and their settings.
+
+use serde_json::json;
+use tests::{Page, Site, drive, drive_site, eventually};
+
+use crate::members::{becomes, shows};
+use crate::opening::recorder_is_there;
+use crate::time::is_judged_safe;
+
+/// Chooses *Make leader* until the node leads. On a busy machine, a transfer can miss its deadline.
+pub(crate) fn make_leader(page: &Page, id: u8) {
+    page.choose(id, "Make leader");
+    eventually(30.0, "the chosen leader", || {
+        if page.text(".notices").contains("in time") {
+            page.try_eval(&format!("await ftqueue.makeLeader({id})")).ok()?;
+        }
+        (page.status().leader == Some(id)).then_some(())
+    });
+}
+
+#[test]
+fn a_node_that_is_deaf_for_ten_seconds_deposes_nobody() {
+    // With these timers, a busy machine causes no election of its own.
+    drive(
+        "?nodes=3&election_min=1000&election_max=1500&priorities=3:100",
+        |page| {
+            let deaf = page.leader_within(20.0);
+            make_leader(page, deaf % 3 + 1);
+            page.value_of("create_queue 7");
+            page.choose(deaf, "Make deaf");
+            let before = page.status();
+            becomes(page, deaf, "pre-candidate");
+            eventually(60.0, "ten seconds", || {
+                (page.status().now_ms > before.now_ms + 10_000.0).then_some(())
+            });
+            page.choose(deaf, "Let it hear again");
+            becomes(page, deaf, "follower");
+            let after = page.status();
+            assert_eq!((after.leader, after.node(deaf).term), (before.leader, before.term));
+
+            page.choose(deaf, "Make deaf");
+            page.click_text("button", "Settings");
+            page.click("[data-feature=pre_vote]");
+            page.click("[data-feature=check_quorum]");
+            page.type_into(".priorities input", "\u{e010}\u{e003}\u{e007}"); // 50 becomes 5.
+            eventually(30.0, "the leader is deposed", || {
+                (page.status().term > before.term).then_some(())
+            });
+            page.go("");
+            let stored = "const { features, nodes } = await ftqueue.status(); return [features.pre_vote, nodes.map((node) => node.priority)]";
+            assert_eq!(page.eval(stored), json!([false, [5, 50, 100]]));
+        },
+    );
+}
+
+/// Without the extension, Node 2 would elect Node 3, which lacks the push.
+#[test]
+fn a_wiped_node_is_a_learner_until_it_has_caught_up_also_after_a_reload() {
+    drive("?nodes=3", |page| {
+        page.value_of("create_queue 7");
+        eventually(20.0, "Node 3 has the queue", || {
+            page.status().node(3).queues.first().map(drop)
+        });
+        page.crash(3);
+        page.value_of("push 1 99");
+        page.crash(1);
+        for reloads in [false, true] {
+            page.choose(2, "Wipe disk…");
+            page.click_text("dialog[open] button", "Wipe disk");
+            eventually(20.0, "an empty disk", || {
+                (page.status().node(2).disk_bytes == 0).then_some(())
+            });
+            if reloads {
+                page.go("?nodes=3&start=none");
+            }
+            page.restart(2);
+            page.restart(3);
+            becomes(page, 2, "learner");
+            shows(page, ".status", "1 of 3 run with their data");
+        }
+        page.restart(1);
+        assert_eq!(page.pop_all(1), [99]);
+        shows(page, ".status", "available: 3 of 3 run");
+        recorder_is_there(page);
+        is_judged_safe(page);
+    });
+}
+
+#[test]
+fn slow_disks_stretch_the_timeouts_visibly() {
+    let script = "const flush = FileSystemSyncAccessHandle.prototype.flush;
+        FileSystemSyncAccessHandle.prototype.flush = function () {
+          for (const until = performance.now() + 320; performance.now() < until;);
+          return flush.call(this);
+        };";
+    drive_site(&Site::with_worker_script("stretching", script), "?nodes=3", |page| {
+        let leader = page.leader_within(60.0);
+        shows(page, ".ring-stage", "×");
+        page.choose(leader, "Inspect");
+        shows(page, ".inspector", "timeout factor");
+    });
+}

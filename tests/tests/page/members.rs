@@ -1,0 +1,203 @@
+//! Members that change: live, in branches, and across reloads and rollbacks.
+
+use serde_json::{Value, json};
+use tests::{Page, drive, eventually};
+
+use crate::back::{epoch, goes_back, instant};
+use crate::fitting::is_whole;
+use crate::lifecycle::{answers_go_on, begin_clients, end_clients};
+use crate::opening::recorder_is_there;
+use crate::time::{is_judged_safe, look, past, presses};
+
+const ADD: &str = "[data-do=add-node]";
+
+#[track_caller]
+pub(crate) fn shows(page: &Page, selector: &str, text: &str) {
+    eventually(30.0, text, || page.text(selector).contains(text).then_some(()));
+}
+
+#[track_caller]
+pub(crate) fn becomes(page: &Page, id: u8, role: &str) {
+    let name = format!("[aria-label^='Node {id}, {role}, term ']");
+    eventually(30.0, &name, || page.names(&name).pop());
+}
+
+fn settled(voters: &[u8]) -> Value {
+    json!({ "voters": voters, "next_voters": voters, "learners": [], "joint": false })
+}
+
+/// Waits until exactly these nodes run, and each knows that they are the voters.
+#[track_caller]
+fn has_voters(page: &Page, voters: &[u8]) {
+    let expected: Value = voters.iter().map(|id| json!([id, settled(voters)])).collect();
+    eventually(60.0, &format!("the voters {voters:?}"), || {
+        let running = page.eval(
+            "const { nodes } = await ftqueue.status();
+             return nodes.filter((node) => node.up).map((node) => [node.id, node.configuration]);",
+        );
+        (running == expected).then_some(())
+    });
+}
+
+/// Moves through the shown branch until its configuration is as wanted.
+fn finds(page: &Page, step_us: usize, is_wanted: impl Fn(&Value) -> bool) {
+    let branch = eventually(20.0, "a branch", || {
+        Some(past(page)).filter(|past| past["run"].as_u64() > Some(0))
+    });
+    let instants = branch["at_us"].as_u64().unwrap()..branch["end_us"].as_u64().unwrap();
+    assert!(
+        instants
+            .step_by(step_us)
+            .any(|at| is_wanted(&look(page, at)["configuration"])),
+        "{}",
+        past(page)
+    );
+}
+
+#[test]
+fn three_become_five_and_three_again_under_load_with_a_crash() {
+    drive("?nodes=3&snapshot=20", |page| {
+        recorder_is_there(page);
+        page.value_of("create_queue 7");
+        begin_clients(page, 1);
+        let crashed = page.leader_within(20.0);
+        page.eval(&format!(
+            "window.added = Promise.all([ftqueue.addNode(), ftqueue.addNode()]);
+             while ((await ftqueue.status()).configuration.next_voters.length < 4) await new Promise((next) => setTimeout(next));
+             await ftqueue.crash({crashed});"
+        ));
+        assert_eq!(page.eval("return await added"), json!([4, 5]));
+        page.restart(crashed);
+        has_voters(page, &[1, 2, 3, 4, 5]);
+        shows(page, ".status", "5 of 5 run, 3 needed");
+
+        let leader = page.leader_within(20.0);
+        let removed = [leader, leader % 5 + 1];
+        for id in removed {
+            page.choose(id, "Remove");
+        }
+        has_voters(page, &(1..=5).filter(|id| !removed.contains(id)).collect::<Vec<_>>());
+        becomes(page, leader, "removed");
+        shows(page, ".status", "3 of 3 run, 2 needed");
+        answers_go_on(page);
+        end_clients(page);
+        is_judged_safe(page);
+    });
+}
+
+#[test]
+fn rollback_undo_and_reload_keep_the_members_of_their_instant() {
+    drive("?nodes=1", |page| {
+        recorder_is_there(page);
+        page.value_of("create_queue 7");
+        let alone = instant(page);
+        page.eval("await ftqueue.addNode(); await ftqueue.addNode(); await ftqueue.removeNode(1)");
+        page.value_of("push 1 42");
+        has_voters(page, &[2, 3]);
+        let without_founder = instant(page);
+
+        goes_back(page, alone);
+        has_voters(page, &[1]);
+        assert_eq!(page.status().nodes.len(), 1);
+        presses(page, "undo");
+        eventually(20.0, "the epoch before", || (epoch(page) == 0).then_some(()));
+        has_voters(page, &[2, 3]);
+        page.click(ADD);
+        has_voters(page, &[1, 2, 3]);
+        goes_back(page, without_founder);
+        has_voters(page, &[2, 3]);
+        is_judged_safe(page);
+
+        page.reload();
+        has_voters(page, &[2, 3]);
+        assert_eq!(page.status().cluster, "cluster-0-n1");
+        assert_eq!(page.pop_all(1), [42]);
+        is_judged_safe(page);
+    });
+}
+
+#[test]
+fn a_branch_of_a_fixed_cluster_grows_through_a_joint_configuration_and_goes_live() {
+    drive("?nodes=3&change_members=0", |page| {
+        recorder_is_there(page);
+        page.value_of("create_queue 7");
+        look(page, instant(page));
+        page.click(ADD);
+        page.click_text("dialog[open] button", "Switch it on and continue");
+        finds(page, 10_000, |configuration| configuration["joint"] == true);
+        shows(page, ".ring-foot", "old voters 1 2 3 and new voters 1 2 3 4");
+        let outlines =
+            "return [...document.querySelectorAll('.memberships path')].map((it) => it.getTotalLength() > 1)";
+        assert_eq!(page.eval(outlines), json!([true, true]));
+        assert_eq!(page.status().nodes.len(), 3, "the live cluster is not affected");
+
+        goes_back(page, past(page)["at_us"].as_u64().unwrap());
+        has_voters(page, &[1, 2, 3, 4]);
+        assert_eq!(
+            page.eval("return (await ftqueue.status()).features.change_members"),
+            true
+        );
+        is_judged_safe(page);
+    });
+}
+
+#[test]
+fn on_a_phone_a_change_is_refused_waits_and_is_cancelled() {
+    drive("?nodes=1", |page| {
+        page.become_phone();
+        page.leader_within(20.0);
+        page.choose(1, "Remove");
+        shows(page, ".notices", "no voter would remain");
+        page.tap("[data-do=add-learner]");
+        becomes(page, 2, "learner");
+        for (call, why) in [
+            ("makeLeader(2)", "not a voter"),
+            ("removeNode(3)", "from 1 to 2"),
+            ("addNode(3)", "learner"),
+        ] {
+            let error = page.try_eval(&format!("await ftqueue.{call}")).unwrap_err();
+            assert!(error.contains(why), "{call}: {error}");
+        }
+        page.crash(2);
+        page.choose(2, "Make voter");
+        shows(page, ".ring-foot", "waits for Node 2, which is down");
+        page.tap("[data-do=cancel-change]");
+        shows(page, ".ring-foot", "voters 1; learners 2");
+
+        page.crash(1);
+        page.tap(ADD);
+        shows(page, ".ring-foot", "Waits for a leader");
+        page.tap("[data-do=cancel-change]");
+        page.restart(1);
+        becomes(page, 3, "removed");
+        page.tap("[aria-label='Menu of Node 3']");
+        page.find("#menu-3:popover-open");
+        is_whole(page, "#menu-3");
+    });
+}
+
+#[test]
+fn fifteen_nodes_run_and_no_panel_moves_for_them() {
+    drive("?nodes=13&election_min=500&election_max=1500&heartbeat=150", |page| {
+        page.resize(1440, 900);
+        page.leader_within(60.0);
+        let panels = || {
+            page.eval(
+                "return [...document.querySelectorAll('.panel')].map((it) => it.getBoundingClientRect().toJSON())",
+            )
+        };
+        let before = panels();
+        (0..3).for_each(|_| page.click(ADD));
+        shows(page, ".notices", "at most 15 nodes");
+        has_voters(page, &(1..=15).collect::<Vec<_>>());
+        assert_eq!(panels(), before);
+        page.value_of("create_queue 7");
+        let covered = "return [...document.querySelectorAll('.node, .menu-button, .add-node')].filter((it) => {
+              const { x, y, width, height } = it.getBoundingClientRect();
+              return !it.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+            }).map((it) => it.ariaLabel)";
+        assert_eq!(page.eval(covered), json!([]));
+        page.become_phone();
+        assert_eq!(page.eval(covered), json!([]), "on a phone");
+    });
+}
