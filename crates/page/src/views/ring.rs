@@ -192,7 +192,16 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
         _ => "Click to start it from its disk.".to_owned(),
     });
     let description = seen(if count > LARGE_MAX {
-        |look| if look.paused { "paused · " } else { "" }.to_owned()
+        |look| {
+            if look.is_removed {
+                look.role
+            } else if look.paused {
+                "paused · "
+            } else {
+                ""
+            }
+            .to_owned()
+        }
     } else {
         |look| {
             if look.is_removed {
@@ -216,7 +225,8 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
         _ => "seat dot",
     };
     view! {
-        <div class=seat style:left=left style:top=top style:--node=(2.0 * node_radius(count)).to_string() style:--c=seen(|look| canvas::term_variable(look.term))>
+        <div class=seat style:left=left style:top=top style:--out-x=(x - 0.5).to_string() style:--out-y=(y - ASPECT / 2.0).to_string()
+            style:--node=(2.0 * node_radius(count)).to_string() style:--c=seen(|look| canvas::term_variable(look.term))>
             <button class=class aria-label=seen(|look| look.name) title=title
                 data-node=id.0.to_string() data-word=seen(|look| look.word.to_owned()) data-marks="timer heartbeat stretch configuration" on:click=toggle
                 on:contextmenu=widgets::on(move |event: web_sys::MouseEvent| {
@@ -227,7 +237,7 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
                 <span class="letter" aria-hidden="true">{seen(|look| look.letter)}</span>
             </button>
             <div class="node-tags" aria-hidden="true">
-                <span>{seen(|look| look.stretch)}</span>
+                <span class="stretch" data-word="stretch">{seen(|look| look.stretch)}</span>
                 <span>{seen(|look| look.tag.to_owned())}</span>
             </div>
             <div class="node-text" aria-hidden="true">

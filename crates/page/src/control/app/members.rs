@@ -151,6 +151,7 @@ impl App {
             waiter,
         });
         self.serve_admin();
+        announcer::announce(&self.change_progress().unwrap_or_default());
         self.touch();
         Ok(())
     }
