@@ -34,7 +34,7 @@ pub(crate) struct Section {
 /// Where the events come from.
 pub(crate) enum Source {
     /// The simulator runs this scenario again and reports all events.
-    World(Scenario),
+    World(Box<Scenario>),
     /// A replay of recorded node inputs.
     Tape(Box<TapeReplay>),
 }

@@ -476,7 +476,10 @@ impl Run {
     pub(crate) fn section(&self, from: Instant, until: Instant) -> Section {
         let (of, ends) = match &self.scenario {
             // The page can have run only its beginning, but the section contains all of it.
-            Some(scenario) => (Source::World(scenario.clone()), Instant(scenario.settings.duration.0)),
+            Some(scenario) => (
+                Source::World(Box::new(scenario.clone())),
+                Instant(scenario.settings.duration.0),
+            ),
             None => (self.tape_replay(from, until), self.end()),
         };
         Section {
