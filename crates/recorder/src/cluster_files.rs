@@ -56,12 +56,12 @@ pub(crate) async fn prepare(
     home: &str,
     record: EpochRecord,
     epoch: Epoch,
+    founders: &[NodeId],
     logs: Vec<(NodeId, Option<Vec<u8>>)>,
 ) -> Result<Vec<(NodeId, Vec<u8>)>, Failure> {
     write_epoch_record(home, record).await?;
     tidy(home, record).await;
     let (old, new) = (directory_of(home, record.present), directory_of(home, epoch));
-    let members: Vec<NodeId> = logs.iter().map(|(id, _)| *id).collect();
     let mut carried = Vec::new();
     for (id, log) in logs {
         let [first, second] = log_names(id);
@@ -70,7 +70,7 @@ pub(crate) async fn prepare(
             None => {
                 let files = [read(&old, &first).await?, read(&old, &second).await?];
                 let [one, two] = files.map(Option::unwrap_or_default);
-                let log = carry_over(&members, id, [&one, &two], record.present, epoch)?;
+                let log = carry_over(founders, id, [&one, &two], record.present, epoch)?;
                 carried.push((id, log.clone()));
                 log
             }
@@ -109,10 +109,11 @@ pub(crate) async fn begin(
     site: &str,
     title: &str,
     record: EpochRecord,
+    founders: u8,
     logs: Vec<(NodeId, Vec<u8>)>,
 ) -> Result<String, Failure> {
     for number in free_numbers(&names(site).await?) {
-        let cluster = format!("{BESIDE_PREFIX}{number}-n{}", logs.len());
+        let cluster = format!("{BESIDE_PREFIX}{number}-n{founders}");
         // Another tab can create one at the same time. Only one of them gets the lock for this name.
         let Some(lock) = Lock::acquire(site, &cluster).await else {
             continue;

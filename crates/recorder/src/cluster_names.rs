@@ -1,4 +1,4 @@
-//! The names of clusters that were started from opened runs: `beside-1-n7` is the first one, and has seven nodes.
+//! The names of clusters that were started from opened runs: `beside-1-n7` is the first one, and has seven founders.
 
 /// Starts the name of every such cluster.
 pub(crate) const BESIDE_PREFIX: &str = "beside-";

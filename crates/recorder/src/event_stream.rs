@@ -160,9 +160,9 @@ impl TapeReplay {
         if !self.chronicle.has_started() {
             self.chronicle.start_known_members(&mut see);
         }
-        while self.chronicle.replay_next(&mut see) {}
         let next = self.reader.earliest();
         self.is_over = next.is_none();
+        while self.chronicle.replay_next(&mut see) || self.is_over && self.chronicle.tape.skip_awaited_node() {}
         let waiting = self.chronicle.tape.earliest_pending().filter(|_| !self.is_over);
         let border = next.into_iter().chain(waiting).min();
         let is_before = |happening: &RunEvent| border.is_none_or(|border| happening.at < border);

@@ -79,8 +79,8 @@ fn described(id: NodeId, node: &Node) -> ShownNode {
 /// two compared runs.
 pub(crate) fn differences(one: Option<&ShownNode>, other: Option<&ShownNode>) -> Vec<(String, String, String)> {
     let (Some(one), Some(other)) = (one, other) else {
-        let text = |node: Option<&ShownNode>| if node.is_some() { "member" } else { "not a member" }.to_owned();
-        return vec![("membership".to_owned(), text(one), text(other))];
+        let text = |node: Option<&ShownNode>| if node.is_some() { "exists" } else { "missing" }.to_owned();
+        return vec![("node".to_owned(), text(one), text(other))];
     };
     if one.runs != other.runs {
         let text = |runs: bool| if runs { "running" } else { "down" }.to_owned();
@@ -98,6 +98,7 @@ pub(crate) fn differences(one: Option<&ShownNode>, other: Option<&ShownNode>) ->
             .collect::<Vec<_>>()
             .join(", "),
     };
+    let factor = |tenths: u8| format!("{}.{}", tenths / 10, tenths % 10);
     let fields = [
         ("role", a.role.to_string(), b.role.to_string()),
         ("term", a.term.to_string(), b.term.to_string()),
@@ -116,6 +117,14 @@ pub(crate) fn differences(one: Option<&ShownNode>, other: Option<&ShownNode>) ->
             b.commit_index.to_string(),
         ),
         ("applied up to", a.last_applied.to_string(), b.last_applied.to_string()),
+        (
+            "configuration",
+            a.configuration.to_string(),
+            b.configuration.to_string(),
+        ),
+        ("rejoining", yes_or_no(a.is_rejoining), yes_or_no(b.is_rejoining)),
+        ("successor", node_name(a.transfer_to), node_name(b.transfer_to)),
+        ("timeout factor", factor(a.stretch_tenths), factor(b.stretch_tenths)),
         ("paused", yes_or_no(a.paused), yes_or_no(b.paused)),
     ];
     let mut rows: Vec<(String, String, String)> = fields

@@ -13,6 +13,7 @@ mod learning;
 mod lesson_runs;
 mod lineage;
 mod live_tasks;
+mod members;
 mod missing_rule;
 mod opening;
 mod own_lessons;
@@ -72,7 +73,8 @@ const TEXT_BYTES_MAX: usize = 400;
 /// 4. After each call, send what [`Recorder::take_out`] returns to the page, carry out [`Recorder::take_file_commands`] in order, and
 ///    save the files of [`Recorder::take_parts`].
 pub struct Recorder {
-    members: Vec<NodeId>,
+    /// The founders of the page's cluster.
+    founders: Vec<NodeId>,
     clock: Clock,
     /// The virtual time at the last frame.
     now: Instant,
@@ -88,6 +90,8 @@ pub struct Recorder {
     bytes_max: usize,
     /// The number of calls of [`Recorder::judge`] since the live run started.
     judgements: u32,
+    /// The number of such calls for which the live run has waited for the inputs of an unknown node.
+    waits_for_node: u32,
     view: View,
     timeline: TimelineControl,
     playback: playback::Playback,
@@ -125,7 +129,7 @@ impl Recorder {
     pub fn keeping(members: Vec<NodeId>, clock: Clock, bytes_max: usize) -> Recorder {
         let live = Run::live(&members, bytes_max);
         Recorder {
-            members,
+            founders: members,
             clock,
             now: Instant(0),
             rate: 1.0,
@@ -134,6 +138,7 @@ impl Recorder {
             deleted: Vec::new(),
             bytes_max,
             judgements: 0,
+            waits_for_node: 0,
             view: View::default(),
             timeline: TimelineControl::new(),
             playback: playback::Playback::default(),
@@ -410,6 +415,7 @@ impl Recorder {
         if self.judgements == JUDGEMENTS_BEFORE_START {
             self.start_live_run();
         }
+        self.skip_unrecorded_node();
         self.save_for_next_visit();
         self.view.panel_is_stale = true;
     }

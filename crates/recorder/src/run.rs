@@ -229,7 +229,7 @@ impl Run {
     /// of more of them later, so a branch is always rebuilt with the frames of the first time.
     pub(crate) fn branch(parent: &Run, id: RunId, at: Instant, frames: Vec<InFlightFrame>, seed: u64) -> Run {
         let tape = &parent.chronicle.tape;
-        let members: Vec<NodeId> = tape.members().collect();
+        let members = tape.members_at(at);
         let name = format!("Branch {}", id.0);
         let mut run = Run::new(&members, id, name, BRANCH_BYTES_MAX);
         run.branched_from = Some((parent.id, at));
@@ -492,7 +492,7 @@ impl Run {
 
     /// Returns a replay of the tape between two instants.
     pub(crate) fn tape_replay(&self, from: Instant, until: Instant) -> Source {
-        let members: Vec<NodeId> = self.chronicle.tape.members().collect();
+        let members = self.chronicle.tape.members_at(from);
         let off_tape = self.off_tape.iter().filter(|(at, _)| (from..=until).contains(at));
         let off_tape = off_tape.filter_map(|(at, what)| Some(RunEvent { at, what: what.what()? }));
         let reader = self.chronicle.tape.reader(from, until);

@@ -23,6 +23,7 @@ mod link_text;
 pub(crate) mod visit;
 
 use cluster::codec;
+use cluster::host::AdminRequest;
 use cluster::metered::{MeteredError, take_within};
 use cluster::node::Node;
 use raft_core::{Instant, MEMBERS_MAX, NodeId, Rule};
@@ -62,6 +63,8 @@ const STATE_MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
 pub(crate) const BRANCHES_MAX: usize = 31;
 const ACTS_MAX: usize = 4_096;
 const CALLS_MAX: usize = 1_000_000;
+/// The maximum length of a request to change the members, in bytes.
+const CHANGE_BYTES_MAX: usize = 1_024;
 /// How many steps and how many client calls are written in one part.
 const STEPS_A_PART: usize = 2_048;
 const CALLS_A_PART: usize = 4_096;
@@ -71,12 +74,13 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 5: changes of the rules, the list of rules that were off, and simulated faults of disks and clients;
+/// - version 6: the extensions of Raft with their actions, and nodes that are added during a run;
+/// - version 5: also changes of the rules, the list of rules that were off, and simulated faults of disks and clients;
 /// - version 4: also the revision of the core in the state of each node, and sessions with keys;
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 6;
+const VERSION: u8 = 7;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
 const WITHOUT_COMPARISON: u8 = 2;
@@ -95,7 +99,7 @@ pub(crate) struct SavedRun {
 /// The first part of a file: everything except the node inputs and client calls of the first run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Head {
-    /// The number of members. They are numbered from 1.
+    /// The number of nodes at the start. They are numbered from 1. Each further node exists from its first state on.
     pub(crate) members: u8,
     /// The name of the first run.
     pub(crate) name: String,
@@ -371,6 +375,10 @@ fn decoded<'de, T: Deserialize<'de>>(bytes: &'de [u8], memory_bytes_max: usize) 
 /// `None` or an empty list, as postcard writes them.
 const NOTHING: u8 = 0;
 
+fn is_possible(node: NodeId) -> bool {
+    (1..=MEMBERS_MAX).contains(&usize::from(node.0))
+}
+
 fn check_head(head: &Head) -> Result<(), RunFileError> {
     if !(1..=MEMBERS_MAX).contains(&usize::from(head.members)) {
         return Err(RunFileError::Wrong("a cluster has 1 to 99 nodes"));
@@ -385,12 +393,16 @@ fn check_head(head: &Head) -> Result<(), RunFileError> {
         return Err(RunFileError::Wrong("a branch continues from a run that is missing"));
     }
     let mut ends = head.frames.iter().flatten().flat_map(|frame| [frame.from, frame.to]);
-    if !ends.all(|node| (1..=head.members).contains(&node.0)) {
+    if !ends.all(is_possible) {
         return Err(RunFileError::Wrong("a message in flight belongs to no member"));
     }
     let mut acts = head.branches.iter().flat_map(|branch| &branch.acts);
     acts.try_for_each(|(_, act)| match act {
         UserAction::SetTiming(timing) => timing.check().map_err(RunFileError::Timing),
+        // Each retry copies the request.
+        UserAction::Admin(AdminRequest::ChangeMembers(change)) if codec::encode(change).len() > CHANGE_BYTES_MAX => {
+            Err(RunFileError::TooLarge)
+        }
         _ => Ok(()),
     })
 }
@@ -402,6 +414,10 @@ struct Seen {
     steps: usize,
     calls: usize,
     is_scenario: bool,
+    /// The highest id of a node with a state.
+    highest: u8,
+    /// The number of founders in the first state.
+    founders: Option<usize>,
 }
 
 impl Seen {
@@ -419,9 +435,6 @@ impl Seen {
                 }
             }
             Part::Pieces(NodeSegment { node, piece, .. }) => {
-                if !(1..=head.members).contains(&node.0) {
-                    return Err(RunFileError::Wrong("it has inputs of a node that is no member"));
-                }
                 match piece {
                     TapeSegment::Steps(steps) => self.steps += steps.len(),
                     TapeSegment::Began {
@@ -430,9 +443,18 @@ impl Seen {
                     }
                     | TapeSegment::Down {
                         starts_as: Some(state), ..
-                    } => check_state(head, node, &state)?,
+                    } => {
+                        let founders = check_state(head, node, &state)?;
+                        if *self.founders.get_or_insert(founders) != founders {
+                            return Err(RunFileError::Wrong("a node has the state of another node"));
+                        }
+                        self.highest = self.highest.max(node.0);
+                    }
                     TapeSegment::Began { .. } => return Err(RunFileError::Wrong("a node starts from a log file")),
                     TapeSegment::Ended { .. } | TapeSegment::Down { starts_as: None, .. } => {}
+                }
+                if !is_possible(node) || node.0 > self.highest.max(head.members) {
+                    return Err(RunFileError::Wrong("it has inputs of a node that is no member"));
                 }
             }
             Part::ClientEvents(some) => self.calls += some.len(),
@@ -449,19 +471,19 @@ impl Seen {
     }
 }
 
-/// Checks that a saved state belongs to this node and this cluster, and that a node can be in it.
-fn check_state(head: &Head, id: NodeId, bytes: &[u8]) -> Result<(), RunFileError> {
+/// Checks that a saved state belongs to this node and this cluster, and that a node can be in it. Returns its number of founders.
+fn check_state(head: &Head, id: NodeId, bytes: &[u8]) -> Result<usize, RunFileError> {
     let Some((&cluster::host::PROTOCOL_VERSION, body)) = bytes.split_first() else {
         return Err(RunFileError::Wrong("the state of a node cannot be read"));
     };
     match take_within::<Node>(body, STATE_MEMORY_BYTES_MAX) {
-        Ok((node, _)) if node.view().id == id && node.members().len() == usize::from(head.members) => {}
+        Ok((node, _)) if node.view().id == id && node.members().len() <= usize::from(head.members) => {}
         Ok(_) => return Err(RunFileError::Wrong("a node has the state of another node")),
         Err(MeteredError::Spent) => return Err(RunFileError::TooLarge),
         Err(MeteredError::Malformed) => return Err(RunFileError::Wrong("the state of a node cannot be read")),
     }
     match Node::load(bytes) {
-        Ok(_) => Ok(()),
+        Ok(node) => Ok(node.members().len()),
         Err(codec::DecodeError::Unsound) => Err(RunFileError::Wrong("a node is in an impossible state")),
         Err(_) => Err(RunFileError::Wrong("the state of a node cannot be read")),
     }
@@ -608,7 +630,7 @@ mod tests {
     fn files_of_earlier_formats_are_read() {
         let today = file();
         let content = packed(&today).unwrap().bytes;
-        for (version, initial) in [(5, 1), (4, 0)] {
+        for (version, initial) in [(6, 2), (5, 1), (4, 0)] {
             let mut checksum = crc32fast::Hasher::new_with_initial(initial);
             checksum.update(content);
             let file = [&MAGIC[..], &[version, 0], &checksum.finalize().to_le_bytes(), content].concat();
@@ -664,7 +686,10 @@ mod tests {
             (of(&[&head(&|head| head.shown = RunId(1))]), "branch"),
             (of(&[&head(&|head| head.compared = Some(RunId(1)))]), "branch"),
             (of(&[&head(&|head| head.branches = vec![branch(1)])]), "branch"),
-            (of(&[&head(&|head| head.frames = vec![vec![frame(1, 4)]])]), "no member"),
+            (
+                of(&[&head(&|head| head.frames = vec![vec![frame(1, 100)]])]),
+                "no member",
+            ),
             (of(&[&head(&|head| head.frames = vec![vec![frame(0, 1)]])]), "no member"),
             (
                 of(&[&head(&|head| {
@@ -679,6 +704,17 @@ mod tests {
             ),
             (
                 of(&[&head(&|head| head.branches = (0..32).map(|_| branch(0)).collect())]),
+                "too large",
+            ),
+            (
+                of(&[&head(&|head| {
+                    let change = raft_core::Change {
+                        goals: Vec::new(),
+                        addresses: vec![(NodeId(1), vec![0; CHANGE_BYTES_MAX])],
+                    };
+                    let acts = vec![(Instant(0), UserAction::Admin(AdminRequest::ChangeMembers(change)))];
+                    head.branches = vec![SavedBranch { acts, ..branch(0) }];
+                })]),
                 "too large",
             ),
             (of(&[&good, &part(Part::Pieces(stranger))]), "no member"),

@@ -10,7 +10,7 @@ use std::{iter, mem};
 use cluster::codec;
 use cluster::node::{Node, NodeInput, NodeOutbox};
 use cluster::record::Step;
-use raft_core::{Duration, Instant, LogIndex, NodeId};
+use raft_core::{Duration, Instant, LogIndex, MEMBERS_MAX, NodeId};
 use sim::check::Checker;
 use sim::chronicle::CheckedRun;
 use timeline::{Look, Scene};
@@ -43,7 +43,6 @@ const SHOWN: Duration = Duration::from_millis(5_000);
 /// Report each boot with [`ServerRun::starts`], [`ServerRun::add`] and [`ServerRun::ended`], in this order. Call [`ServerRun::replay`] about ten
 /// times a second, and [`ServerRun::file`] at any time.
 pub struct ServerRun {
-    members: Vec<NodeId>,
     /// The usual growth of the tape in one chapter, in bytes.
     chapter_bytes: usize,
     /// The finished chapters, oldest first.
@@ -74,6 +73,8 @@ struct Chapter {
     /// The instant and the size of the tape at its start.
     from: Instant,
     tape_bytes: usize,
+    /// The number of nodes at its start.
+    nodes: u8,
 }
 
 impl Chapter {
@@ -83,6 +84,7 @@ impl Chapter {
             inputs: Section::new(),
             from: run.tape.reached(),
             tape_bytes: run.tape.bytes(),
+            nodes: run.tape.members().count() as u8,
         }
     }
 }
@@ -97,19 +99,21 @@ impl ServerRun {
             chapter: Chapter::new(Section::new(), &run),
             run,
             boots: BTreeMap::new(),
-            booting: members.iter().copied().collect(),
+            booting: members.into_iter().collect(),
             boot_waits: 0,
             waiting: BTreeMap::new(),
             waiting_bytes: 0,
             in_turn: BTreeSet::new(),
             ended_at: None,
             stopped: None,
-            members,
         }
     }
 
-    /// Notes that the process of a node is about to start.
+    /// Notes that the process of a node is about to start. It can be a new node.
     pub fn starts(&mut self, node: NodeId, boot: u32) {
+        if usize::from(node.0) > MEMBERS_MAX {
+            return self.stop(format!("{node} has a number above {MEMBERS_MAX}"));
+        }
         self.boots.insert(node, boot);
         self.booting.insert(node);
         self.boot_waits = 0;
@@ -210,8 +214,8 @@ impl ServerRun {
     /// # Errors
     /// Even one chapter exceeds the limits for opening a file.
     pub fn file(&mut self) -> Result<Vec<Rc<[u8]>>, RunFileError> {
-        let head = self.head();
         loop {
+            let head = self.head();
             let chapters = self.finished.iter_mut().chain([&mut self.chapter]).enumerate();
             let sections = chapters.flat_map(|(place, Chapter { states, inputs, .. })| {
                 (place == 0).then_some(states).into_iter().chain([inputs])
@@ -231,7 +235,7 @@ impl ServerRun {
         let stopped = self.stopped.iter();
         let stopped = stopped.map(|why| (tape.reached(), format!("The recording ends here: {why}")));
         Head {
-            members: self.members.len() as u8,
+            members: self.finished.front().unwrap_or(&self.chapter).nodes,
             name: LIVE_NAME.to_owned(),
             faults: Vec::new(),
             notes: stopped.chain(violation).collect(),
@@ -286,20 +290,28 @@ impl ServerRun {
     }
 
     fn running(&self) -> Vec<&Node> {
-        self.members.iter().filter_map(|id| self.run.tape.node(*id)).collect()
+        let tape = &self.run.tape;
+        tape.members().filter_map(|id| tape.node(id)).collect()
     }
 
     /// Reports whether new checkers can start from the present states.
     fn can_begin_chapter(&self, is_overdue: bool) -> bool {
         let (nodes, now) = (self.running(), self.run.tape.reached());
-        let are_all_running = nodes.len() == self.members.len();
-        let is_calm = are_all_running || self.ended_at.is_none_or(|at| now.since(at) >= AFTER_END);
-        let logs_connect = || Checker::new(self.members.len() as u8).found(now, &nodes).is_ok();
+        let count = self.run.tape.members().count();
+        let latest = nodes
+            .iter()
+            .map(|node| node.view())
+            .max_by_key(|view| view.configuration_index);
+        let are_all_running =
+            latest.is_some_and(|view| view.configuration.ids().all(|id| self.run.tape.node(id).is_some()));
+        let is_calm = nodes.len() == count || self.ended_at.is_none_or(|at| now.since(at) >= AFTER_END);
+        let logs_connect = || Checker::new(count as u8).found(now, &nodes).is_ok();
         self.in_turn.is_empty() && is_calm && (is_overdue || are_all_running && logs_connect())
     }
 
     fn begin_chapter(&mut self) {
-        let (mut run, mut states) = (CheckedRun::new(&self.members, usize::MAX), Section::new());
+        let nodes: Vec<NodeId> = self.run.tape.members().collect();
+        let (mut run, mut states) = (CheckedRun::new(&nodes, usize::MAX), Section::new());
         run.inherit_losses(&self.run, self.run.tape.reached());
         let save = |state: &Node| {
             (

@@ -1,6 +1,7 @@
 //! Names the rows and marks of the timeline by their keys in the page's glossary.
 
-use timeline::{EventIndex, FlightEnd, Hit, MarkKind, OVERVIEW, Scene, Subject};
+use timeline::{ChangeStep, EventIndex, FlightEnd, Hit, MarkKind, OVERVIEW, Scene, Subject};
+use trace::NonVoter;
 use trace::words::{message, role};
 
 /// How far from the middle of a node's row the pointer is still on its bar, in pixels.
@@ -39,6 +40,7 @@ fn of(subject: &Subject) -> Vec<&'static str> {
         Subject::Mark(mark) => vec![match mark.kind {
             MarkKind::Booted { .. } => "start",
             MarkKind::Crashed => "crash",
+            MarkKind::Stopped => "removed",
             MarkKind::Lost => "wipe",
             MarkKind::Candidate { .. } => "election-mark",
             MarkKind::Elected { .. } => "election",
@@ -47,8 +49,25 @@ fn of(subject: &Subject) -> Vec<&'static str> {
             MarkKind::Appended { .. } => "appended",
             MarkKind::Synced { .. } => "flush",
             MarkKind::Truncated { .. } => "truncated",
+            MarkKind::Configured {
+                step: ChangeStep::Joint,
+                ..
+            } => "joint",
+            MarkKind::Configured { .. } | MarkKind::Resigned => "configuration",
+            MarkKind::LostMajority { .. } => "check-quorum",
+            MarkKind::Transfers { .. } | MarkKind::TransferFailed(_) => "transfer",
+            MarkKind::Stretched { .. } => "stretch",
+            MarkKind::Rejoined => "rejoin",
         }],
-        Subject::Span(_, span) => vec![role(Some(span.role)), "lane"],
+        Subject::Span(_, span) => {
+            let key = match span.non_voter {
+                None => role(Some(span.role)),
+                Some(NonVoter::Learner) => "learner",
+                Some(NonVoter::Rejoining) => "rejoin",
+                Some(NonVoter::Outside) => "removed",
+            };
+            vec![key, "lane"]
+        }
         Subject::Operation(_) => vec!["operation"],
         Subject::Fault(_) => vec!["fault"],
         Subject::Faults(_) => vec!["more"],

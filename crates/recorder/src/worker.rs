@@ -131,6 +131,7 @@ impl Host {
         match message {
             ToRecorder::Begin {
                 members,
+                founders,
                 clock,
                 ahead_ms_least,
                 site,
@@ -150,7 +151,7 @@ impl Host {
                     ));
                 }
                 *self.sheet.borrow_mut() = sheet;
-                self.create_recorder(members, Clock::new(clock), link);
+                self.create_recorder(members, founders, Clock::new(clock), link);
                 self.site.replace(site);
                 self.load_files(directory);
             }
@@ -230,8 +231,9 @@ impl Host {
         self.work();
     }
 
-    fn create_recorder(self: &Rc<Self>, members: Vec<NodeId>, clock: Clock, link: Option<String>) {
+    fn create_recorder(self: &Rc<Self>, members: Vec<NodeId>, founders: u8, clock: Clock, link: Option<String>) {
         let mut recorder = Recorder::new(members, clock);
+        recorder.set_founders(founders);
         recorder.work_in_steps();
         if let Some(letters) = link {
             recorder.open_link(&letters);
@@ -284,17 +286,23 @@ impl Host {
                 home,
                 record,
                 epoch,
+                founders,
                 logs,
             } => {
-                let outcome = cluster_files::prepare(&home, record, epoch, logs).await;
+                let outcome = cluster_files::prepare(&home, record, epoch, &founders, logs).await;
                 self.with(|recorder| recorder.prepared(outcome));
             }
             FileCommand::Commit { home, from, to } => {
                 let outcome = cluster_files::commit(&home, from, to).await;
                 self.with(|recorder| recorder.committed(outcome));
             }
-            FileCommand::Begin { title, record, logs } => {
-                let outcome = cluster_files::begin(&self.site(), &title, record, logs).await;
+            FileCommand::Begin {
+                title,
+                record,
+                founders,
+                logs,
+            } => {
+                let outcome = cluster_files::begin(&self.site(), &title, record, founders, logs).await;
                 self.with(|recorder| recorder.begun(outcome));
             }
             FileCommand::Delete { cluster } => {

@@ -4,13 +4,15 @@
 //! serves for all of them. It replays the inputs, passes each event to its caller as a [`RunEvent`], and checks Raft's
 //! guarantees and the clients' answers.
 
+mod losses;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::host::{Fact, Recovery};
 use cluster::node::Node;
-use raft_core::{HardState, Instant, LogIndex, NodeId, Role};
+use raft_core::{HardState, Instant, LogIndex, NodeId};
 use trace::tape::{BeginError, Durability, Tape, TapeSegment, Turn, TurnKind};
-use trace::{ClientEvent, RunEvent, RunEventKind};
+use trace::{ClientEvent, Membership, RunEvent, RunEventKind};
 
 use crate::check::{
     CLOCKS_DIFFER, Call, CallId, Checker, History, HistoryChecker, LossKind, LostWrites, Property, Violation,
@@ -283,7 +285,7 @@ impl CheckedRun {
         if !new.is_empty() || self.known.is_empty() {
             // The checker knows members that are down by the contents of their disks.
             let is_down = |id: &NodeId| !found.contains(id) && !self.known.contains(id);
-            let down = self.tape.members().filter(is_down);
+            let down = self.tape.members_at(Instant(0)).into_iter().filter(is_down);
             let down = down.filter_map(|id| Some(self.tape.disk(id, self.tape.reached())?.into_promised()));
             self.find(&new, &down.collect::<Vec<_>>());
         }
@@ -346,6 +348,22 @@ impl CheckedRun {
             self.report_start(&turn, on_event);
         }
         for (at, fact) in &facts {
+            // The checkers would take the votes and acknowledgements of an unknown node for invented. A founder is unknown only
+            // while it is down, and its old messages can still arrive.
+            if let Fact::Received { message } = fact
+                && self.unjudged.is_none()
+                && self.violations.is_empty()
+                && !self.known.contains(&message.from)
+                && self
+                    .tape
+                    .node(turn.node)
+                    .is_some_and(|node| !node.members().contains(&message.from))
+            {
+                self.unjudged = Some((
+                    *at,
+                    format!("{} took part while its inputs were not recorded", message.from),
+                ));
+            }
             on_event(RunEvent {
                 at: *at,
                 what: RunEventKind::Fact {
@@ -417,62 +435,21 @@ impl CheckedRun {
         Ok(())
     }
 
-    /// Records that a member lost its data.
-    ///
-    /// It counts until the member again has everything that was committed by then. Raft guarantees nothing if more than
-    /// a minority has lost its data.
-    fn record_loss(&mut self, at: Instant, id: NodeId, how: LossKind) {
-        self.checker.lost_data(at, id);
-        let tape = &self.tape;
-        self.lacking.retain(|id, (_, lacks)| {
-            let view = tape.node(*id).map(|node| node.view());
-            view.is_none_or(|view| view.last_index() < *lacks)
-        });
-        self.lacking.insert(id, (at, self.checker.committed_index()));
-        self.losses.push((at, id, how));
-        if self.lacking.len() * 2 > self.tape.members().count() {
-            let why = "Raft guarantees nothing after a majority of the members lost their data";
-            self.checker.excuse_all(at, why);
-            let since = self.majority_lost.as_ref().map_or(at, |(since, _)| *since);
-            self.majority_lost = Some((since, format!("{}; {why}", self.describe_losses())));
-        }
-    }
-
-    /// Returns a sentence about the members whose lost data still matters. If there is none, it names the latest loss.
-    fn describe_losses(&self) -> String {
-        let mut matters: Vec<_> = self
-            .losses
-            .iter()
-            .filter(|(_, id, _)| self.checker.misses_data_of(*id))
-            .collect();
-        if matters.is_empty() {
-            matters.extend(self.losses.last());
-        }
-        let mut kinds: BTreeMap<LossKind, BTreeSet<NodeId>> = BTreeMap::new();
-        for (_, id, how) in matters {
-            kinds.entry(*how).or_default().insert(*id);
-        }
-        let sentences: Vec<String> = kinds.into_iter().map(|(how, members)| how.describe(members)).collect();
-        sentences.join(", and ")
-    }
-
     fn report_start(&mut self, turn: &Turn, on_event: &mut impl FnMut(RunEvent)) {
         let TurnKind::Began { boot, recovery, .. } = &turn.what else {
             return;
         };
-        let node = self.tape.node(turn.node);
-        let recovery = recovery.clone().or_else(|| Some(as_found(node?)));
-        if let Some(recovery) = recovery {
-            on_event(RunEvent {
-                at: turn.at,
-                what: RunEventKind::Started {
-                    node: turn.node,
-                    boot: *boot,
-                    recovery,
-                    role: node.map_or(Role::Follower, |node| node.view().role),
-                },
-            });
-        }
+        let Some(node) = self.tape.node(turn.node) else { return };
+        on_event(RunEvent {
+            at: turn.at,
+            what: RunEventKind::Started {
+                node: turn.node,
+                boot: *boot,
+                recovery: recovery.clone().unwrap_or_else(|| as_found(node)),
+                role: node.view().role,
+                membership: Membership::of(node),
+            },
+        });
     }
 
     /// Passes on what clients did, and checks their answers as far as the tape has been replayed. Answers that the log
@@ -495,30 +472,6 @@ impl CheckedRun {
         let judged = self.audit.judge(at, covered);
         if let Err(violation) = judged.and_then(|()| self.audit.settle(at, covered)) {
             self.linearizable = false;
-            self.violated(violation, on_event);
-        }
-    }
-
-    /// Searches for answered writes that are gone. That is possible only after a loss of data or a violation.
-    fn search_lost_writes(&mut self, covered: Instant, on_event: &mut impl FnMut(RunEvent)) {
-        if self.losses.is_empty() && self.violations.is_empty() {
-            return;
-        }
-        let running: Vec<&Node> = self.tape.members().filter_map(|id| self.tape.node(id)).collect();
-        self.lost_writes.search(&running, self.tape.members().count(), covered);
-        if self.violations.is_empty()
-            && let Some(detail) = self.lost_writes.describe()
-        {
-            let at = self.tape.reached();
-            // No node has broken a rule, so the lost data is the cause.
-            self.checker.excuse_all(at, "a majority continues without this write");
-            let violation = Violation {
-                property: Property::CommittedIsDurable,
-                at,
-                since: None,
-                node: None,
-                detail,
-            };
             self.violated(violation, on_event);
         }
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use cluster::host::MessageSummary;
 use raft_core::{Instant, LogIndex, NodeId};
+use trace::NonVoter;
 
 use crate::event_index::{EventIndex, Flight, FlightEnd, Mark, MarkKind};
 
@@ -84,7 +85,12 @@ impl Cone {
     }
 }
 
-/// Returns the acknowledgements that let a leader commit: for each follower, the first one that covers the entry and arrived in time.
+/// Returns the voters that a leader counted for a commit. The commit itself can put another configuration in force.
+pub fn voters_of<'a>(record: &'a EventIndex, commit: &Mark) -> &'a [NodeId] {
+    record.voters(commit.node, Instant(commit.at.0.saturating_sub(1)))
+}
+
+/// Returns the acknowledgements that let a leader commit: for each other voter, the first one that covers the entry and arrived in time.
 pub fn quorum(record: &EventIndex, commit: &Mark) -> Vec<Flight> {
     let MarkKind::Committed { to } = commit.kind else {
         return Vec::new();
@@ -94,11 +100,17 @@ pub fn quorum(record: &EventIndex, commit: &Mark) -> Vec<Flight> {
         Instant(commit.at.0.saturating_sub(REACH_US)),
         commit.at,
     );
+    let voters = voters_of(record, commit);
     let mut first: BTreeMap<NodeId, Flight> = BTreeMap::new();
     for flight in record.informative.range(window) {
         let covers = matches!(flight.summary, MessageSummary::Matched { match_index, .. } if match_index >= to);
         let counted = flight.to == commit.node && flight.end == FlightEnd::Arrives && flight.ends <= commit.at;
-        if covers && counted {
+        let was_rejoining = || {
+            record
+                .span_at(flight.id.from, flight.sent)
+                .is_some_and(|span| span.non_voter == Some(NonVoter::Rejoining))
+        };
+        if covers && counted && voters.contains(&flight.id.from) && !was_rejoining() {
             first.entry(flight.id.from).or_insert(flight);
         }
     }

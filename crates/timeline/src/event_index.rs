@@ -5,18 +5,20 @@
 
 mod compact_list;
 mod events;
+mod lanes;
 mod packed;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cluster::host::{DropReason, Fact, MessageAction, MessageId, MessageSummary};
 use netem::Fate;
-use raft_core::{Instant, LogIndex, NodeId, Role, Term};
+use raft_core::{Event, Instant, LogIndex, NodeId, Role, Term};
 use trace::{CallNumber, RunEvent, RunEventKind};
 
 pub(crate) use compact_list::CompactList;
-pub use events::{ClientOperation, Fault, Flight, FlightEnd, Mark, MarkKind, Outcome, Span};
+pub use events::{ChangeStep, ClientOperation, Fault, Flight, FlightEnd, Mark, MarkKind, Outcome, Span};
 use events::{mark_of, role_of};
+use lanes::Lanes;
 
 /// The usual memory limit of an index, in bytes.
 const RECORD_BYTES_MAX: usize = 96 * 1024 * 1024;
@@ -29,7 +31,7 @@ const FLIGHT_US_DEFAULT: u64 = 10_000;
 /// The events of a run, by time.
 #[derive(Clone, Debug)]
 pub struct EventIndex {
-    members: Vec<NodeId>,
+    lanes: Lanes,
     /// Messages with new information, by the time of sending.
     pub(crate) informative: CompactList<Flight>,
     /// Heartbeats, and answers without new information.
@@ -64,7 +66,7 @@ impl EventIndex {
     /// Creates an empty index.
     pub fn new(members: Vec<NodeId>) -> EventIndex {
         EventIndex {
-            members,
+            lanes: Lanes::new(members),
             informative: CompactList::new(),
             routine: CompactList::new(),
             rare: CompactList::new(),
@@ -90,9 +92,9 @@ impl EventIndex {
         self.ending.insert(node, at);
     }
 
-    /// Returns the members, in rising order.
+    /// Returns all nodes in rising order, members or not.
     pub fn members(&self) -> &[NodeId] {
-        &self.members
+        &self.lanes.nodes
     }
 
     /// Adds an event. Events come roughly in the order of time; a late one is inserted where it belongs.
@@ -102,13 +104,19 @@ impl EventIndex {
         match &event.what {
             RunEventKind::Fact { node, fact } => self.add_fact(at, *node, fact),
             RunEventKind::Started {
-                node, recovery, role, ..
+                node,
+                recovery,
+                role,
+                membership,
+                ..
             } => {
+                self.lanes.set(*node, at, membership.clone());
                 let last_index = recovery.last_index;
                 self.ending.remove(node);
                 self.add_mark(at, *node, MarkKind::Booted { last_index });
                 self.set_role(*node, at, *role, recovery.hard_state.term);
             }
+            RunEventKind::Crashed { node } if self.is_outside(*node, at) => self.end_node(at, *node, MarkKind::Stopped),
             RunEventKind::Crashed { node } => self.end_node(at, *node, MarkKind::Crashed),
             RunEventKind::Lost { node } => self.end_node(at, *node, MarkKind::Lost),
             RunEventKind::FaultBegan { fault, text } => self.faults.push(Fault {
@@ -164,11 +172,12 @@ impl EventIndex {
         let spans: usize = self.spans.values().map(VecDeque::len).sum();
         let faults = self.faults.iter().map(|fault| size_of::<Fault>() + fault.text.len());
         let violations = self.violations.iter().map(|(at, text)| size_of_val(at) + text.len());
-        self.packable_bytes() + spans * size_of::<Span>() + faults.chain(violations).sum::<usize>()
+        self.packable_bytes() + self.lanes.bytes() + spans * size_of::<Span>() + faults.chain(violations).sum::<usize>()
     }
 
     /// Drops the events before `at`.
     pub fn forget_before(&mut self, at: Instant) {
+        self.lanes.forget_before(at);
         self.informative.forget_before(at);
         self.routine.forget_before(at);
         for marks in [&mut self.rare, &mut self.commits, &mut self.fine] {
@@ -198,6 +207,7 @@ impl EventIndex {
     /// Returns the index of the same run up to `at`. Messages in flight and faults that lasted at `at` have no end there.
     pub fn until(&self, at: Instant) -> EventIndex {
         let mut index = self.clone();
+        index.lanes.forget_after(at);
         // At that instant, it is not known that the receiver will crash.
         let unsure = |flight: &Flight| {
             let is_unsure = flight.ends > at && flight.end == FlightEnd::Down;
@@ -329,7 +339,7 @@ impl EventIndex {
 
     /// Returns the leader at an instant, with its term. If there are two leaders, it is the one of the higher term.
     pub fn leader(&self, at: Instant) -> Option<(Term, NodeId)> {
-        let led = self.members.iter().flat_map(|&node| {
+        let led = self.members().iter().flat_map(|&node| {
             let leads = |span: &Span| span.role == Role::Leader && span.until.is_none_or(|until| until > at);
             self.spans(node, at, at)
                 .filter(leads)
@@ -391,6 +401,8 @@ impl EventIndex {
                 }
                 if let Some((role, term)) = role_of(event) {
                     self.set_role(node, at, role, term);
+                } else if let Event::Membership(_) = event {
+                    self.follow_membership(node, at, event);
                 }
             }
             _ => {}
@@ -474,9 +486,15 @@ impl EventIndex {
     }
 
     fn set_role(&mut self, node: NodeId, at: Instant, role: Role, term: Term) {
+        let non_voter = self
+            .lanes
+            .membership(node, Instant::NEVER)
+            .and_then(|known| known.non_voter(role));
         let spans = self.spans.entry(node).or_default();
         match spans.back_mut() {
-            Some(last) if last.until.is_none() && (last.role, last.term) == (role, term) => return,
+            Some(last) if last.until.is_none() && (last.role, last.term, last.non_voter) == (role, term, non_voter) => {
+                return;
+            }
             Some(last) if last.until.is_none() => last.until = Some(at.max(last.from)),
             _ => {}
         }
@@ -485,6 +503,7 @@ impl EventIndex {
             until: None,
             role,
             term,
+            non_voter,
         });
     }
 

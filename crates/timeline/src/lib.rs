@@ -25,8 +25,10 @@ mod thumbnail;
 mod viewport;
 
 pub use axis::Axis;
-pub use causes::{Cone, life, quorum};
-pub use event_index::{ClientOperation, EventIndex, Fault, Flight, FlightEnd, Mark, MarkKind, Outcome, Span};
+pub use causes::{Cone, life, quorum, voters_of};
+pub use event_index::{
+    ChangeStep, ClientOperation, EventIndex, Fault, Flight, FlightEnd, Mark, MarkKind, Outcome, Span,
+};
 pub use layout::{LEFT, Layout, OVERVIEW, RIGHT};
 pub use paint::{RunLine, paint, paint_beside, paint_runs};
 pub use run_tree::{ROWS_MAX, RunTree};

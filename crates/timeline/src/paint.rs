@@ -12,6 +12,7 @@ mod runs;
 mod shapes;
 
 use raft_core::{Instant, LogIndex, NodeId, Role};
+use trace::NonVoter;
 
 pub use runs::{RunLine, paint_runs};
 use shapes::{circle, densities, sides};
@@ -369,7 +370,7 @@ impl<'a, S: Surface> Painter<'a, S> {
         for &node in self.layout.clone().members() {
             let y = self.layout.lane(node);
             let spans: Vec<Span> = self.record.spans(node, self.from, self.until).collect();
-            self.down(y, &spans);
+            self.down(node, y, &spans);
             let alpha_of = |scene: &Scene| if scene.shows_node(node) { 1.0 } else { 0.35 };
             let visible = alpha_of(self.scene);
             let mut drawn_to = f64::MIN;
@@ -381,19 +382,38 @@ impl<'a, S: Surface> Painter<'a, S> {
                     continue;
                 }
                 drawn_to = end;
-                let (height, alpha) = match span.role {
-                    Role::Leader => (11.0, 0.95),
-                    Role::PreCandidate => (5.0, 0.6),
-                    Role::Candidate => (7.0, 0.75),
-                    Role::Follower => (3.0, 0.55),
-                };
-                let rectangle = [start, y - height / 2.0, end - start, height];
-                let pen = Pen::new(self.palette.term(span.term)).faded(alpha * visible);
-                self.surface.rectangle(pen, rectangle);
-                self.area(rectangle, Subject::Span(node, span));
+                self.span(node, span, [start, end], visible);
             }
             self.lit_lane(node, y);
         }
+    }
+
+    /// Draws one stretch of a lane. A hollow bar does not count yet: it is a pre-candidate or a learner.
+    fn span(&mut self, node: NodeId, span: Span, [start, end]: [f64; 2], visible: f64) {
+        const EDGE: f64 = 1.2;
+        let (palette, y) = (self.palette, self.layout.lane(node));
+        let hue = palette.term(span.term);
+        let (colour, height, alpha, is_hollow) = match (span.non_voter, span.role) {
+            (Some(NonVoter::Outside), _) => (&palette.faint[..], 1.0, 0.8, false),
+            (Some(NonVoter::Rejoining), _) => (&palette.warn[..], 5.0, 0.9, true),
+            (Some(NonVoter::Learner), _) => (hue, 5.0, 0.7, true),
+            (None, Role::Leader) => (hue, 11.0, 0.95, false),
+            (None, Role::Candidate) => (hue, 7.0, 0.75, false),
+            (None, Role::PreCandidate) => (hue, 9.0, 0.9, true),
+            (None, Role::Follower) => (hue, 3.0, 0.55, false),
+        };
+        let (top, width) = (y - height / 2.0, end - start);
+        let (rectangle, pen) = ([start, top, width, height], Pen::new(colour).faded(alpha * visible));
+        if is_hollow {
+            let edges = [[start, top, width, EDGE], [start, top + height - EDGE, width, EDGE]];
+            self.surface.rectangles(pen, &edges);
+        } else {
+            self.surface.rectangle(pen, rectangle);
+        }
+        if span.role == Role::PreCandidate {
+            self.surface.rectangle(pen.faded(0.25 * visible), rectangle);
+        }
+        self.area(rectangle, Subject::Span(node, span));
     }
 
     /// Highlights the parts of a lane that are causes or effects of the thing under the pointer.
@@ -407,23 +427,23 @@ impl<'a, S: Surface> Painter<'a, S> {
             .lines(Pen::new(&self.palette.ink).wide(1.2).faded(0.6), &lines);
     }
 
-    fn down(&mut self, y: f64, spans: &[Span]) {
+    fn down(&mut self, node: NodeId, y: f64, spans: &[Span]) {
         let up = |at: Instant| {
             spans
                 .iter()
                 .any(|span| span.from <= at && span.until.is_none_or(|until| until > at))
         };
         let mut lines: Vec<Line> = Vec::new();
-        let mut free_from = self.from.max(self.record.first());
+        let mut free_from = self.from.max(self.record.first_of(node));
         for span in spans {
-            if span.from > free_from && !up(free_from) {
+            if span.from > free_from && !up(free_from) && !self.record.is_outside(node, free_from) {
                 lines.push([self.x(free_from), y, self.x(span.from), y]);
             }
             free_from = free_from.max(span.until.unwrap_or(self.now));
         }
         let end = self.now.min(self.until);
         let lasts = spans.last().is_some_and(|span| span.until.is_none());
-        if !lasts && free_from < end {
+        if !lasts && free_from < end && !self.record.is_outside(node, free_from) {
             lines.push([self.x(free_from), y, self.x(end), y]);
         }
         let pen = Pen::new(&self.palette.faint).wide(1.0).dashed();

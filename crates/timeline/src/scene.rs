@@ -267,8 +267,11 @@ impl Scene {
 
     pub(crate) fn shows(&self, mark: &Mark) -> bool {
         let hidden = match mark.kind {
-            MarkKind::Booted { .. } | MarkKind::Crashed | MarkKind::Lost => self.hidden.faults,
-            MarkKind::Candidate { .. } | MarkKind::Elected { .. } | MarkKind::Deposed { .. } => self.hidden.elections,
+            MarkKind::Booted { .. } | MarkKind::Crashed | MarkKind::Lost | MarkKind::Stopped | MarkKind::Rejoined => {
+                self.hidden.faults
+            }
+            MarkKind::Stretched { .. } => self.hidden.elections,
+            kind if kind.is_about_leadership() => self.hidden.elections,
             MarkKind::Synced { .. } => self.hidden.flushes,
             _ => self.hidden.log,
         };
@@ -305,10 +308,7 @@ impl Scene {
         }
         let wanted = |mark: &Mark| {
             let fits = match jump {
-                Jump::Election => matches!(
-                    mark.kind,
-                    MarkKind::Candidate { .. } | MarkKind::Elected { .. } | MarkKind::Deposed { .. }
-                ),
+                Jump::Election => mark.kind.is_about_leadership(),
                 Jump::Crash => matches!(mark.kind, MarkKind::Crashed | MarkKind::Booted { .. } | MarkKind::Lost),
                 Jump::Commit => matches!(mark.kind, MarkKind::Committed { .. }),
                 Jump::Message | Jump::Snapshot | Jump::Violation => false,

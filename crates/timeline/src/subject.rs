@@ -2,8 +2,10 @@
 
 use cluster::host::MessageSummary;
 use raft_core::{Instant, LogIndex, NodeId, Role};
+use trace::NonVoter;
+use trace::rules::source;
 
-use crate::event_index::{ClientOperation, Fault, Flight, FlightEnd, Mark, MarkKind, Span};
+use crate::event_index::{ChangeStep, ClientOperation, Fault, Flight, FlightEnd, Mark, MarkKind, Span};
 
 /// Something on the timeline.
 #[derive(Clone, Debug, PartialEq)]
@@ -45,7 +47,7 @@ impl Subject {
         match self {
             Subject::Flight(flight) => format!("{} → {}: {}", flight.id.from, flight.to, flight.summary),
             Subject::Mark(mark) => format!("{} {}", mark.node, happened(mark.kind)),
-            Subject::Span(node, span) => format!("{node}, {} in {}", span.role, span.term),
+            Subject::Span(node, span) => format!("{node}, {} in {}", span.word(), span.term),
             Subject::Operation(operation) => operation.text(),
             Subject::Fault(fault) => fault.text.clone(),
             Subject::Faults(faults) => format!("{} more faults", faults.len()),
@@ -83,9 +85,12 @@ impl Subject {
     /// Returns its meaning, with the section of the paper. The nodes' own reasons are added by the recorder.
     pub fn meaning(&self) -> Option<String> {
         Some(match self {
-            Subject::Flight(flight) => format!("{} (Raft {})", meaning(&flight.summary), paper(&flight.summary)),
+            Subject::Flight(flight) => format!("{} ({})", meaning(&flight.summary), source(paper(&flight.summary))),
             Subject::Mark(mark) => explained(mark.kind).to_owned(),
-            Subject::Span(_, span) => role_meaning(span.role).to_owned(),
+            Subject::Span(_, span) => span
+                .non_voter
+                .map_or(role_meaning(span.role), non_voter_meaning)
+                .to_owned(),
             Subject::Operation(operation) if !operation.is_well() => {
                 "The client received an error, or stopped waiting.".to_owned()
             }
@@ -132,6 +137,7 @@ fn happened(kind: MarkKind) -> String {
     match kind {
         MarkKind::Booted { last_index } => format!("started with a log up to entry {}", last_index.0),
         MarkKind::Crashed => "crashed".to_owned(),
+        MarkKind::Stopped => "stopped".to_owned(),
         MarkKind::Lost => "refused to start, or its disk was wiped".to_owned(),
         MarkKind::Candidate { term } => format!("starts an election in {term}"),
         MarkKind::Elected { term, votes } => format!("is elected in {term} with {votes} votes"),
@@ -142,6 +148,32 @@ fn happened(kind: MarkKind) -> String {
         MarkKind::Appended { first, last } => format!("appended entries {first} to {last}"),
         MarkKind::Synced { bytes } => format!("flushed {bytes} bytes"),
         MarkKind::Truncated { from } => format!("removed the entries from {from} on"),
+        MarkKind::Configured {
+            index,
+            step,
+            voters: (old, new),
+        } => match step {
+            ChangeStep::Plan => {
+                format!("has the plan for a configuration in entry {index}: from {old} to {new} voters")
+            }
+            ChangeStep::Joint => {
+                format!("uses the joint configuration of entry {index}: {old} old and {new} new voters")
+            }
+            ChangeStep::Final if new == 1 => format!("uses the configuration of entry {index}: 1 voter"),
+            ChangeStep::Final => format!("uses the configuration of entry {index}: {new} voters"),
+            ChangeStep::Undone => "returns to an earlier configuration".to_owned(),
+        },
+        MarkKind::LostMajority { silence } => format!("steps down: no majority answered for {silence}"),
+        MarkKind::Resigned => "steps down: it is no longer a voter".to_owned(),
+        MarkKind::Transfers { to, reason } => format!("transfers its leadership to {to}: {reason}"),
+        MarkKind::TransferFailed(refusal) => format!("did not transfer its leadership: {refusal}"),
+        MarkKind::Stretched { tenths: ..=10 } => "uses the configured election timeouts again".to_owned(),
+        MarkKind::Stretched { tenths } => format!(
+            "stretches its election timeouts by the factor {}.{}",
+            tenths / 10,
+            tenths % 10
+        ),
+        MarkKind::Rejoined => "has caught up after the loss of its disk".to_owned(),
     }
 }
 
@@ -150,12 +182,13 @@ fn explained(kind: MarkKind) -> &'static str {
         MarkKind::Booted { .. } => {
             "The node read its term, vote and log from its disk. Everything else starts from zero (Raft figure 2)"
         }
+        MarkKind::Stopped => "The node is not a member, so the cluster does not need it (Raft §6)",
         MarkKind::Crashed => "The node keeps its term, vote and log, and loses everything else (Raft figure 2)",
         MarkKind::Lost => {
             "Raft relies on stable storage: a node that forgets its vote or its log can break the guarantees (Raft §5.2)"
         }
         MarkKind::Candidate { .. } => {
-            "The node received nothing from a leader in time, so it asks for votes in a new term (Raft §5.2)"
+            "The node asks for votes in a new term: it heard no leader in time, or the leader chose it (Raft §5.2)"
         }
         MarkKind::Elected { .. } => "A majority voted for the node, so no other node can win this term (Raft §5.2)",
         MarkKind::Deposed { .. } => "The node saw a higher term and became a follower (Raft §5.1)",
@@ -170,6 +203,42 @@ fn explained(kind: MarkKind) -> &'static str {
         MarkKind::Truncated { .. } => {
             "The log differed from the leader's, which wins. None of these entries was committed (Raft §5.3)"
         }
+        MarkKind::Configured { step, .. } => match step {
+            ChangeStep::Plan => {
+                "The old voters still decide alone. New members catch up as learners (dissertation 4.2.1)"
+            }
+            ChangeStep::Joint => "Each decision needs a majority of the old voters and one of the new voters (Raft §6)",
+            ChangeStep::Final => "A node uses the last configuration in its log, committed or not (Raft §6)",
+            ChangeStep::Undone => "The node removed the entry of the later configuration from its log (Raft §6)",
+        },
+        MarkKind::LostMajority { .. } => {
+            "The leader cannot commit, so it lets its clients and followers look for another (dissertation 6.2)"
+        }
+        MarkKind::Resigned => {
+            "The leader leads until the configuration without its vote is committed (dissertation 4.2.2)"
+        }
+        MarkKind::Transfers { .. } => {
+            "The leader brings its successor up to date, and asks it to start an election (dissertation 3.10)"
+        }
+        MarkKind::TransferFailed(_) => {
+            "A transfer needs another voter that wins before the deadline (dissertation 3.10)"
+        }
+        MarkKind::Stretched { .. } => {
+            "Election timeouts must be well above the flushes and round trips that the node measures (Raft §5.6)"
+        }
+        MarkKind::Rejoined => "The node has every entry that it can have acknowledged before (dissertation 3.8)",
+    }
+}
+
+fn non_voter_meaning(non_voter: NonVoter) -> &'static str {
+    match non_voter {
+        NonVoter::Learner => {
+            "A learner receives the log. It counts in no majority, and starts no election (dissertation 4.2.1)"
+        }
+        NonVoter::Rejoining => {
+            "The node may have lost its disk. It acts as a learner until it has caught up (dissertation 3.8)"
+        }
+        NonVoter::Outside => "The node runs, but is not a member: it has not joined yet, or was removed (Raft §6)",
     }
 }
 

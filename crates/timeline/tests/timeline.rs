@@ -6,12 +6,12 @@ use cluster::host::{Fact, MessageId, MessageSummary, Recovery};
 use ftqueue::Answer;
 use netem::Fate;
 use proptest::prelude::*;
-use raft_core::{Event, HardState, Instant, LogIndex, NodeId, Role, Term};
+use raft_core::{Configuration, Event, HardState, Instant, LogIndex, MembershipEvent, NodeId, Role, Term};
 use timeline::{
     Axis, AxisMode, Cone, EventIndex, FlightEnd, Hit, Jump, LEFT, Line, MarkKind, Palette, Pen, Scene, Subject,
     Surface, Svg, Viewport, paint, quorum,
 };
-use trace::{CallNumber, RunEvent, RunEventKind};
+use trace::{CallNumber, Membership, RunEvent, RunEventKind};
 
 const WIDTH: f64 = 1_200.0;
 const ONE: NodeId = NodeId(1);
@@ -78,6 +78,7 @@ fn started(at: Instant, node: NodeId) -> RunEvent {
         boot: 1,
         recovery,
         role: Role::Follower,
+        membership: Membership::new(node, &Configuration::of_voters(&[ONE, TWO, THREE]), false),
     };
     RunEvent { at, what }
 }
@@ -549,4 +550,27 @@ fn warped_time_keeps_instants_apart() {
     let apart = |axis: &Axis| axis.x(ms(212)) - axis.x(ms(210));
     assert!(apart(&real) < 2.0);
     assert!(apart(&axis) >= 19.9, "{}", apart(&axis));
+}
+
+#[test]
+fn a_lane_begins_with_its_node_and_only_voters_form_a_quorum() {
+    let (mut record, four) = (run(), NodeId(4));
+    record.happen(&started(ms(600), four));
+    record.happen(&sent(ms(200), id(four, 1), ONE, matched(1), arrives(ms(210))));
+    let adopted = MembershipEvent::ConfigurationAdopted {
+        index: LogIndex(2),
+        configuration: Box::new(Configuration::of_voters(&[ONE, four])),
+        went_back: false,
+    };
+    record.happen(&fact_event(ms(700), four, Fact::Raft(Event::Membership(adopted))));
+    assert_eq!((record.members().len(), record.first_of(four)), (4, ms(600)));
+    assert_eq!(record.until(ms(599)).members(), [ONE, TWO, THREE]);
+    assert_eq!(
+        [650, 750].map(|at| record.span_at(four, ms(at)).unwrap().word()),
+        ["outside", "follower"]
+    );
+    let Some(Subject::Mark(commit)) = scene(&record).jump(&record, Jump::Commit, Instant(0), true) else {
+        panic!("an entry is committed")
+    };
+    assert_eq!(quorum(&record, &commit).len(), 1);
 }

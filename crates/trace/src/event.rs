@@ -7,6 +7,8 @@ use ftqueue::{Answer, Operation, QueueError};
 use raft_core::{Instant, NodeId, Role};
 use serde::Serialize;
 
+use crate::membership::Membership;
+
 /// One event of a run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct RunEvent {
@@ -44,6 +46,9 @@ pub enum RunEventKind {
         recovery: Recovery,
         /// Its first role: follower after a boot. A node that continues from a stored state can be the leader.
         role: Role,
+        /// Its place among the members.
+        #[serde(skip_serializing)]
+        membership: Membership,
     },
     /// A node stopped running.
     Crashed {

@@ -14,7 +14,7 @@ mod timeline;
 use cluster::Epoch;
 use cluster::clock::ClockSetting;
 use cluster::host::{Resume, ToNode};
-use raft_core::{Instant, NodeId, Rules};
+use raft_core::{Instant, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 
 pub use self::future::*;
@@ -41,8 +41,10 @@ pub const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 pub enum ToRecorder {
     /// Starts the recorder for this cluster. The page sends it once, after [`FromRecorder::Ready`], with the timeline's canvas.
     Begin {
-        /// The members.
+        /// The nodes that exist at the start. The recorder learns of each further node from its first inputs.
         members: Vec<NodeId>,
+        /// The number of founders. They have the lowest ids.
+        founders: u8,
         /// The virtual time, by the page's wall clock.
         clock: ClockSetting,
         /// A lower bound for how far the recorder's wall clock is ahead of the page's, in milliseconds: see
@@ -217,7 +219,7 @@ pub enum FromRecorder {
         at: Instant,
         /// The epoch that is now in force.
         epoch: Epoch,
-        /// All members.
+        /// All nodes from now on. They can be more or fewer than before.
         nodes: Vec<Resumed>,
     },
     /// Reports that the rollback failed and the old epoch is still in force. The page starts the stopped Workers again.
@@ -229,6 +231,8 @@ pub enum FromRecorder {
     Open {
         /// The name of the cluster; empty for this tab's own cluster.
         cluster: String,
+        /// The number of nodes of a new cluster; 0 for another. Its name has the number of its founders.
+        slots: u8,
         /// The members that must not start yet.
         down: Vec<NodeId>,
         /// The instant and the states from which a new cluster continues; `None` if its nodes start from their disks.
@@ -257,4 +261,6 @@ pub struct Resumed {
     pub from: Option<Resume>,
     /// The rules of Raft that the cluster followed.
     pub rules: Rules,
+    /// The features and priorities of the cluster, and what an empty disk means for this member.
+    pub options: Options,
 }

@@ -103,3 +103,12 @@ pub(crate) fn describe_features(features: Features) -> String {
         format!("run without {}", off.join(", "))
     }
 }
+
+/// Returns a place in the paper or the dissertation as texts cite it: `Raft §5.2`, or `dissertation 9.6`.
+pub fn source(place: &str) -> String {
+    if place.starts_with("dissertation") {
+        place.to_owned()
+    } else {
+        format!("Raft {place}")
+    }
+}

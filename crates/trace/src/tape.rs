@@ -14,6 +14,7 @@
 
 mod ablations;
 mod disks;
+mod growth;
 mod incarnation;
 mod reader;
 mod store;
@@ -24,7 +25,7 @@ use cluster::host::{Fact, Recovery};
 use cluster::node::{BootError, Node, NodeInput, WriteId};
 use cluster::record::Step;
 pub use cluster::record::{Durability, NodeSegment, Origin, TapeSegment};
-pub use disks::DiskState;
+pub use disks::{DiskState, mark_wiped};
 use raft_core::{Duration, Instant, NodeId};
 pub use reader::TapeReader;
 use serde::{Deserialize, Serialize};
@@ -80,11 +81,15 @@ pub struct Tape {
     reached: Instant,
     /// Whether members without any segment are taken as crashed, so that no other member waits for their messages.
     is_started: bool,
+    /// The nodes whose messages arrive, and whose inputs nobody waits for any more.
+    unrecorded: Vec<NodeId>,
 }
 
 #[derive(Debug)]
 struct NodeSlot {
     id: NodeId,
+    /// The instant from which the node exists; `None` if the tape began with it.
+    added: Option<Instant>,
     incarnations: Vec<Incarnation>,
     /// The index of the first incarnation that is not replayed to its end.
     current: usize,
@@ -173,24 +178,17 @@ impl Tape {
     fn with(members: &[NodeId], bytes_max: usize, has_history: bool) -> Tape {
         Tape {
             ablations: Ablations::default(),
-            slots: members
-                .iter()
-                .map(|&id| NodeSlot {
-                    id,
-                    incarnations: Vec::new(),
-                    current: 0,
-                    changes: Vec::new(),
-                })
-                .collect(),
+            slots: members.iter().map(|&id| NodeSlot::new(id, None)).collect(),
             store: Store::new(has_history),
             bytes_max,
             kept_from: Instant(0),
             reached: Instant(0),
             is_started: false,
+            unrecorded: Vec::new(),
         }
     }
 
-    /// Returns the members.
+    /// Returns all nodes, also those that were added later or are no members any more.
     pub fn members(&self) -> impl Iterator<Item = NodeId> {
         self.slots.iter().map(|slot| slot.id)
     }
@@ -201,6 +199,7 @@ impl Tape {
     /// The node refuses to boot, or its state cannot be decoded. The tape is unchanged then.
     pub fn begin_incarnation(&mut self, id: NodeId, boot: u32, origin: Origin, at: Instant) -> Result<(), BeginError> {
         let mut incarnation = Incarnation::begin(boot, origin, at, &mut self.store)?;
+        self.add_slots(id, at);
         if let Some(slot) = self.slots.iter_mut().find(|slot| slot.id == id) {
             incarnation.is_wiped = slot.is_wiped();
             if let Some(last) = slot.incarnations.last_mut() {
@@ -256,6 +255,7 @@ impl Tape {
             TapeSegment::Down { at, starts_as } => {
                 if let Some(state) = &starts_as {
                     Node::load(state).map_err(BeginError::State)?;
+                    self.add_slots(id, at);
                 }
                 self.change_disk(id, boot, at, starts_as.as_deref());
             }
@@ -301,11 +301,11 @@ impl Tape {
     }
 
     /// Begins the first incarnation of every member that has one, whatever its time. From now on, no member waits for
-    /// messages of members without any segment: those may never start.
+    /// messages of members without any segment: those may never start. Nodes that were added later begin in their turn.
     pub fn start_known_members(&mut self, facts: &mut Vec<(Instant, Fact)>) -> Vec<Turn> {
         let mut turns = Vec::new();
         self.is_started = true;
-        for slot in &mut self.slots {
+        for slot in self.slots.iter_mut().filter(|slot| slot.added.is_none()) {
             let next = slot.incarnations.get_mut(slot.current);
             let Some(incarnation) = next.filter(|next| !next.has_begun()) else {
                 continue;
@@ -323,9 +323,11 @@ impl Tape {
         turns
     }
 
-    /// Reports whether the tape has segments of every member.
+    /// Reports whether the tape has segments of every node with which it began.
     pub fn is_complete(&self) -> bool {
-        (self.slots.iter()).all(|slot| !slot.incarnations.is_empty() || !slot.changes.is_empty())
+        self.slots
+            .iter()
+            .all(|slot| slot.added.is_some() || slot.has_segments())
     }
 
     /// Reports whether the member's next input is a message that its sender has not sent yet on this tape.
@@ -336,12 +338,12 @@ impl Tape {
         let Some(message) = incarnation.next_message() else {
             return false;
         };
-        let Some(sender) = self.slots.iter().find(|slot| slot.id == message.from) else {
-            return false;
-        };
         if incarnation.pending_bytes() > WAITING_BYTES_MAX {
             return false;
         }
+        let Some(sender) = self.known_slot(message.from) else {
+            return !self.unrecorded.contains(&message.from);
+        };
         match sender.incarnations.iter().find(|one| one.boot() == message.boot) {
             // If the message is missing in an incarnation that has ended, it was lost with it.
             Some(sender) => sender.messages_sent() < message.number && !sender.is_over(),
@@ -411,7 +413,7 @@ impl Tape {
         };
         ClusterAt {
             at,
-            nodes: self.slots.iter().map(node).collect(),
+            nodes: self.slots_at(at).map(node).collect(),
         }
     }
 
@@ -426,7 +428,8 @@ impl Tape {
         let from = from.max(self.kept_from);
         let mut reader = TapeReader::default();
         // An interval that the tape has dropped has no segments.
-        for slot in self.slots.iter().filter(|_| from <= until) {
+        for slot in self.slots_at(until).filter(|_| from <= until) {
+            let from = from.max(slot.added.unwrap_or_default());
             reader.add(slot.id, self.incarnations_between(slot, from, until).into());
         }
         reader

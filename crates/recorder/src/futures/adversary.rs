@@ -10,6 +10,7 @@ use ftqueue::{Command, Label, Operation, Read, Write};
 use raft_core::{Duration, Instant, NodeId, Payload, Role};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
+use trace::Membership;
 use trace::protocol::FutureFault;
 
 use super::change::Change;
@@ -272,6 +273,13 @@ impl<'a> Adversary<'a> {
     fn fault(&mut self, trial: &Trial, node: NodeId, harm: Harm) -> Change {
         let mut others = trial.ground.start.members.clone();
         others.retain(|id| *id != node);
+        // Only voters decide which part has a majority.
+        let hit = trial.world.nodes().find(|it| it.view().id == node);
+        let voters = hit
+            .filter(|_| matches!(harm, Harm::CutSome | Harm::Split))
+            .map(|it| Membership::of(it).voters);
+        let does_not_count = |id: &mut NodeId| voters.as_ref().is_some_and(|voters| !voters.contains(id));
+        let non_voters: Vec<NodeId> = others.extract_if(.., does_not_count).collect();
         let count = match harm {
             Harm::CutSome => (others.len() / 2).max(1),
             Harm::Split => (others.len() / 2 + 1).min(others.len()),
@@ -282,6 +290,7 @@ impl<'a> Adversary<'a> {
         while others.len() > count {
             spared.push(others.remove(self.below(others.len() as u64) as usize));
         }
+        others.extend(non_voters);
         match harm {
             Harm::Crash | Harm::Reboot => Change::Crash(node),
             Harm::Isolate | Harm::CutSome => Change::Cut(vec![node], others),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::host::Fact;
-use raft_core::{Duration, Event, Instant, NodeId, Term};
+use raft_core::{Duration, Event, FollowReason, Instant, NodeId, Term};
 use timeline::EventIndex;
 use trace::protocol::{FutureLine, Stroke};
 use trace::{RunEvent, RunEventKind};
@@ -101,6 +101,21 @@ impl Narrator {
                 self.votes.insert((node, term), node);
                 (Rank::Detail, term, format!("{node} asks for votes in {term}"))
             }
+            Event::BecamePreCandidate { term } => (Rank::Vote, term, format!("{node} asks for pre-votes")),
+            Event::BecameFollower {
+                term,
+                reason: FollowReason::NoMajority { .. },
+                ..
+            } => (Rank::Detail, term, format!("{node} steps down: it hears no majority")),
+            Event::BecameFollower {
+                term,
+                reason: FollowReason::Removed,
+                ..
+            } => (
+                Rank::Detail,
+                term,
+                format!("{node} steps down: it is no longer a voter"),
+            ),
             Event::BecameLeader { term, .. } => (Rank::Turn, term, format!("{node} leads {term}")),
             Event::VoteGranted { candidate, term } => match self.votes.insert((node, term), candidate) {
                 Some(first) if first != candidate => (

@@ -9,7 +9,7 @@ use raft_core::{Duration, Event, Instant, NodeId};
 use sim::World;
 use sim::chronicle::{CheckedRun, as_found};
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, TapeSegment};
-use trace::{RunEvent, RunEventKind, UserAction};
+use trace::{Membership, RunEvent, RunEventKind, UserAction};
 
 use super::change::{Change, Planned};
 use super::start::Ground;
@@ -175,6 +175,7 @@ impl<'a> Trial<'a> {
                 boot: it.boot_number(),
                 recovery: as_found(it),
                 role: it.view().role,
+                membership: Membership::of(it),
             });
             self.past.note(&RunEvent { at: self.now(), what });
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use cluster::host::{Fact, MessageId, MessageSummary, Reply, RequestId};
 use ftqueue::Operation;
-use raft_core::{AppendRefusal, Event, FollowReason, Instant, NodeId, Role, VoteRefusal};
+use raft_core::{AppendRefusal, Event, FollowReason, Instant, LeadershipEvent, NodeId, Role, VoteRefusal};
 use trace::{RunEvent, RunEventKind};
 
 use super::line::Line::{self, *};
@@ -24,6 +24,8 @@ pub(crate) struct Classifier {
 #[derive(Default)]
 struct Context {
     role: Option<Role>,
+    /// Whether it is a pre-candidate because its last election had no result.
+    retries: bool,
     /// The reads that it has not answered. They have no entry.
     reads: Vec<RequestId>,
     at: Instant,
@@ -38,6 +40,8 @@ struct Moment {
     has_request: bool,
     has_applied: bool,
     has_won: bool,
+    /// Whether the leader has asked it to start an election. No timer has run out then.
+    is_successor: bool,
     /// Whether the message that it is handling has ended its candidacy.
     has_withdrawn: bool,
 }
@@ -108,6 +112,7 @@ impl Classifier {
 impl Context {
     fn decided(&mut self, event: &Event) -> &'static [Line] {
         let was_candidate = self.role == Some(Role::Candidate);
+        let retries = was_candidate || self.role == Some(Role::PreCandidate) && self.retries;
         let moment = &mut self.moment;
         match event {
             Event::BecameFollower { reason, .. } => {
@@ -119,9 +124,20 @@ impl Context {
                     _ => &[],
                 }
             }
+            // The paper has no pre-vote. Its lines about timeouts count when the election starts.
+            Event::BecamePreCandidate { .. } => {
+                (self.role, self.retries) = (Some(Role::PreCandidate), retries);
+                &[]
+            }
+            Event::Leadership(LeadershipEvent::AskedToLead { .. }) => {
+                moment.is_successor = true;
+                &[]
+            }
             Event::BecameCandidate { .. } => {
                 self.role = Some(Role::Candidate);
-                if was_candidate {
+                if moment.is_successor {
+                    &[CandidateStart, CurrentTerm, VotedFor]
+                } else if retries {
                     &[CandidateRetry, CandidateStart, CurrentTerm, VotedFor]
                 } else {
                     &[FollowerTimeout, CandidateStart, CurrentTerm, VotedFor]
@@ -175,7 +191,10 @@ impl Context {
     }
 
     fn sent(&self, summary: &MessageSummary) -> &'static [Line] {
-        use MessageSummary::{Append, Heartbeat, Matched, RequestVote, Snapshot, SnapshotReceived};
+        use MessageSummary::{
+            Append, Heartbeat, Matched, PreVoteAnswer, Rejoin, RejoinAnswer, RequestVote, Snapshot, SnapshotReceived,
+            TimeoutNow,
+        };
         match (*summary, self.moment.part) {
             (RequestVote { .. }, _) => &[VoteCall, CandidateAsk],
             (Heartbeat { .. }, _) if self.moment.has_won => &[AppendCall, LeaderHeartbeat, LeaderAnnounce],
@@ -198,6 +217,7 @@ impl Context {
                     ..
                 }),
             ) if match_index == last_included_index => &[SnapshotKeep, FollowerAnswer],
+            (PreVoteAnswer { .. } | TimeoutNow { .. } | Rejoin { .. } | RejoinAnswer { .. }, _) => &[],
             _ if self.role == Some(Role::Follower) => &[FollowerAnswer],
             _ => &[],
         }

@@ -71,10 +71,7 @@ impl Run {
 impl Recorder {
     /// Returns the rules in force at an instant of a run: those of a running node, or else those with which one would start.
     pub(super) fn rules_at(&self, run: &Run, moment: &ClusterAt) -> Rules {
-        let nodes = || moment.nodes.iter();
-        let running = nodes().find_map(|(_, node)| node.as_ref().map(Node::rules));
-        let down = || nodes().find_map(|(id, _)| Some(self.disk_at(run, *id, moment.at)?.starts_as.rules()));
-        running.or_else(down).unwrap_or_default()
+        self.setting_at(run, moment, Node::rules).unwrap_or_default()
     }
 
     /// Marks on the timeline that the live cluster follows other rules from this instant on.

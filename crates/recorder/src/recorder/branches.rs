@@ -61,6 +61,13 @@ impl Recorder {
 
     /// Carries out an action at the shown instant, in a branch, and runs that branch for [`GOES_ON`].
     pub(super) fn act(&mut self, act: &UserAction) {
+        if !self.refuses_new_node(act) {
+            self.act_in_branch(act);
+            self.report_refusal(act);
+        }
+    }
+
+    fn act_in_branch(&mut self, act: &UserAction) {
         if self.act_in_challenge(act) {
             return;
         }

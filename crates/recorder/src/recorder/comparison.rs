@@ -115,6 +115,16 @@ fn describe_outcome(here: &EventIndex, there: &EventIndex, from: Instant, until:
         [None, Some(_)] => differences.push("no leader at the end".to_owned()),
         _ => {}
     }
+    let voters = |record: &EventIndex| {
+        let voters = record.voters(record.leader(until)?.1, until).iter();
+        Some(voters.map(|id| id.0.to_string()).collect::<Vec<_>>().join(" "))
+    };
+    if let Some((voters, others)) = voters(here)
+        .zip(voters(there))
+        .filter(|(voters, others)| voters != others)
+    {
+        differences.push(format!("voters {voters} instead of {others}"));
+    }
     if differences.is_empty() {
         return "the same leader at the end, and no difference in the time without a leader".to_owned();
     }

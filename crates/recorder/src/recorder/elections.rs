@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use cluster::host::{Fact, Status};
-use raft_core::{Duration, Event, FollowReason, Instant, NodeId, Role, Term, VoteRefusal};
+use raft_core::{Duration, Event, FollowReason, Instant, LeadershipEvent, NodeId, Role, Standing, Term, VoteRefusal};
 use timeline::Span;
 use trace::RunEventKind;
 use trace::protocol::{ElectionAccount, FromRecorder, LIVE};
@@ -92,13 +92,18 @@ impl Recorder {
             }
             Ok(())
         }));
-        let members = self.run_shown().record.members();
+        let run = self.run_at(self.run_shown(), won);
+        let members = run.chronicle.tape.members_at(won);
         let account = |&node: &NodeId| {
             let stood = decisions.iter().rev().find_map(|(_, by, event)| match event {
                 Event::BecameCandidate { term: own } if *by == node && *own <= term => Some(*own),
                 _ => None,
             });
-            let mut sentences = stood.map_or(Vec::new(), |own| candidacy(&decisions, node, own, members.len()));
+            let voters = run.record.voters(node, won).len();
+            let mut sentences = stood.map_or_else(
+                || pre_candidacy(&decisions, node, won),
+                |own| candidacy(&decisions, node, own, voters),
+            );
             if stood != Some(term) {
                 sentences.push(self.why_no_candidate(&decisions, node, term, won));
                 sentences.extend(vote(&decisions, node, winner, term));
@@ -126,7 +131,12 @@ impl Recorder {
             };
             let led = spans().filter(|span| span.role == Role::Leader && span.term < term);
             let previous = led.map(|span| span.term).max();
-            let stood = spans().filter(|span| span.role == Role::Candidate && Some(span.term) > previous);
+            let stood = spans().filter(|span| match span.role {
+                Role::Candidate => Some(span.term) > previous,
+                // Its term does not tell for which election a pre-candidate asks.
+                Role::PreCandidate => span.until.is_none_or(|until| until + AFTER >= won),
+                Role::Follower | Role::Leader => false,
+            });
             Some((stood.map(|span| span.from).min()?.max(earliest), won))
         })
     }
@@ -152,13 +162,21 @@ impl Recorder {
             status.deadline.since(at).0.div_ceil(1_000),
             status.timeout.0.div_ceil(1_000),
         );
+        let standing = status.configuration.standing(node);
         match asked {
             _ if status.paused => format!("{node} was paused."),
+            _ if status.transfer_to.is_some() => format!("{node} transferred its leadership."),
+            _ if status.is_rejoining => format!("{node} had lost its disk, and had not caught up."),
+            _ if standing == Standing::Learner => format!("{node} was a learner, and a learner starts no election."),
+            _ if standing == Standing::Outside => format!("{node} was not a member."),
             _ if status.term >= term => format!("{node} was already in term {}.", status.term.0),
             _ if status.role == Role::Leader => format!(
                 "{node} still led term {}, and a leader starts no election.",
                 status.term.0
             ),
+            _ if status.role == Role::PreCandidate => {
+                format!("{node} had no majority of pre-votes, so it started no new term.")
+            }
             Some((_, from)) if left == 0 => format!("{node} got the request of {from} just as its own timer ran out."),
             Some((_, from)) => {
                 format!("{node} had {left} of {timeout} ms left on its timer when the request of {from} came.")
@@ -177,11 +195,13 @@ impl Recorder {
 }
 
 /// Says how many votes a candidate got, and why nodes refused theirs.
-fn candidacy(decisions: &[Decision], node: NodeId, own: Term, members: usize) -> Vec<String> {
-    let (mut got, mut answers) = (0, BTreeMap::new());
+fn candidacy(decisions: &[Decision], node: NodeId, own: Term, voters: usize) -> Vec<String> {
+    let (mut count, mut answers) = ((0, voters / 2 + 1), BTreeMap::new());
     for (_, voter, event) in decisions {
         match *event {
-            Event::VoteCounted { term, votes, .. } if (*voter, term) == (node, own) => got = votes,
+            Event::VoteCounted {
+                term, votes, needed, ..
+            } if (*voter, term) == (node, own) => count = (votes, needed.into()),
             Event::VoteGranted { candidate, term } if (candidate, term) == (node, own) => {
                 answers.entry(*voter).or_insert(None);
             }
@@ -197,7 +217,7 @@ fn candidacy(decisions: &[Decision], node: NodeId, own: Term, members: usize) ->
             _ => {}
         }
     }
-    let needed = members / 2 + 1;
+    let (got, needed) = count;
     let mut sentences = vec![format!(
         "{node} was a candidate in term {}, and got {got} of the {needed} votes that it needed.",
         own.0
@@ -207,6 +227,28 @@ fn candidacy(decisions: &[Decision], node: NodeId, own: Term, members: usize) ->
     }
     sentences.extend(answers.into_values().flatten());
     sentences
+}
+
+/// Says whether a node asked for pre-votes before `won`, and why nodes refused them in its last attempt.
+fn pre_candidacy(decisions: &[Decision], node: NodeId, won: Instant) -> Vec<String> {
+    let asks =
+        |(at, by, event): &Decision| *by == node && *at <= won && matches!(event, Event::BecamePreCandidate { .. });
+    let Some(last) = decisions.iter().rposition(asks) else {
+        return Vec::new();
+    };
+    let mut refusals = BTreeMap::new();
+    for (_, voter, event) in &decisions[last..] {
+        if let Event::Leadership(LeadershipEvent::PreVoteAnswered {
+            candidate,
+            refusal: Some(reason),
+        }) = *event
+            && candidate == node
+        {
+            refusals.entry(*voter).or_insert_with(|| refusal(*voter, node, reason));
+        }
+    }
+    let asked = format!("{node} asked for pre-votes.");
+    [asked].into_iter().chain(refusals.into_values()).collect()
 }
 
 /// Says what a node did with its vote in the winner's term.

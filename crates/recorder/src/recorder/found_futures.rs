@@ -57,7 +57,7 @@ impl Recorder {
                 hash: cluster.hash(),
                 frames: tape.frames_in_flight(at),
             },
-            members: tape.members().collect(),
+            members: tape.members_at(at),
             segments,
             links: run.links(),
             slow_disks: run.branch.iter().flat_map(|branch| branch.slow_disks_at(at)).collect(),

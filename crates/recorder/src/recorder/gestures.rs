@@ -6,6 +6,7 @@ use serde_json::json;
 use timeline::{MarkKind, Subject, Surface};
 use trace::RunEventKind;
 use trace::protocol::{FromRecorder, Gesture, LIVE, Tip, ViewRequest};
+use trace::rules::source;
 use translation::{Catalogue, Translator};
 
 use super::Recorder;
@@ -100,7 +101,12 @@ impl Recorder {
                 let quorum = timeline::quorum(record, mark).into_iter();
                 let copies: Vec<String> = quorum.map(|copy| copy.id.from.to_string()).collect();
                 if !copies.is_empty() {
-                    lines.push(format!("Its quorum: {} itself, and {}", mark.node, copies.join(", ")));
+                    let (leader, copies) = (mark.node, copies.join(", "));
+                    lines.push(if timeline::voters_of(record, mark).contains(&leader) {
+                        format!("Its quorum: {leader} itself, and {copies}")
+                    } else {
+                        format!("Its quorum: {copies}. {leader} is no longer a voter")
+                    });
                 }
             }
             if let Subject::Entry(index, _) = subject {
@@ -145,7 +151,7 @@ impl Recorder {
             RunEventKind::Fact {
                 node: decider,
                 fact: Fact::Raft(event),
-            } if *decider == node && happening.at == at => Some(format!("{node}: {event} (Raft {})", event.paper())),
+            } if *decider == node && happening.at == at => Some(format!("{node}: {event} ({})", source(event.paper()))),
             _ => None,
         });
         decided.take(SHOWN_MAX).collect()

@@ -35,9 +35,9 @@ impl Run {
         }
         match (off.as_slice(), self.preventing.as_deref()) {
             ([rule], _) | (_, Some([rule])) => format!(
-                "The rule “{}” (Raft {}) would have prevented this violation.",
+                "The rule “{}” ({}) would have prevented this violation.",
                 title(*rule),
-                rule.paper()
+                trace::rules::source(rule.paper())
             ),
             (_, None) => format!(
                 "The nodes ran without {}. The run is being repeated to find the rule that matters.",

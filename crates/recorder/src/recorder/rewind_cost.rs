@@ -32,7 +32,7 @@ impl Recorder {
             format!(
                 "A second cluster with {} nodes will start beside your own, from {seconds:.3} s of {}. Your own cluster stays as it is, and \
                  you can return to it.",
-                run.chronicle.tape.members().count(),
+                self.run_at(run, at).chronicle.tape.members_at(at).len(),
                 run.name
             )
         };

@@ -12,6 +12,8 @@
 //! An undo needs only steps 3 to 5: the old logs still exist. Either way, a new live run starts on the timeline. It continues from the earlier
 //! runs like a branch, and if those are deleted, it starts at the instant of the rollback.
 
+mod separate_clusters;
+
 use std::collections::BTreeMap;
 
 use cluster::Epoch;
@@ -19,11 +21,10 @@ use cluster::clock::{Clock, ClockSetting};
 use cluster::epoch_record::EpochRecord;
 use cluster::host::Resume;
 use cluster::node::{Node, NodeConfig, NodeOutbox};
-use raft_core::{COMPACT_AFTER_ENTRIES, Config, Instant, NodeId, Rules, Timing};
+use raft_core::{COMPACT_AFTER_ENTRIES, Config, Instant, NodeId, Options, Rules, Timing};
 use trace::protocol::{ConfirmableAction, Confirmation, FromRecorder, LIVE, OtherCluster, Resumed, RunId};
 
 use super::{RUNS_MAX, Recorder};
-use crate::cluster_names::BESIDE_PREFIX;
 use crate::run::Run;
 
 /// A file operation that the host has to carry out. Except for [`FileCommand::Tidy`], the host reports its result with the named method.
@@ -37,6 +38,8 @@ pub enum FileCommand {
         record: EpochRecord,
         /// The new epoch.
         epoch: Epoch,
+        /// The founders, which the header of each log names.
+        founders: Vec<NodeId>,
         /// The log of every member. For `None`, copy the member's log from the current epoch.
         logs: Vec<(NodeId, Option<Vec<u8>>)>,
     },
@@ -55,6 +58,8 @@ pub enum FileCommand {
         title: String,
         /// The epoch record of the new cluster.
         record: EpochRecord,
+        /// The number of its founders.
+        founders: u8,
         /// The log of every member.
         logs: Vec<(NodeId, Vec<u8>)>,
     },
@@ -183,6 +188,7 @@ impl Recorder {
         } else {
             EpochRecord::default().after_rollback().without_undo()
         };
+        let founders = self.founders_at(run, &self.run_at(run, at).chronicle.tape.cluster_at(at));
         let (mut logs, mut nodes) = (Vec::new(), Vec::new());
         for (mut node, mut resumed) in self.members_at(&self.runs[&id], at) {
             let log = match &mut node {
@@ -190,7 +196,7 @@ impl Recorder {
                     node.set_epoch(to.present);
                     Some(node.move_to_new_disk())
                 }
-                None => self.copied_log(resumed.id, to.present),
+                None => self.copied_log(resumed.id, to.present).filter(|_| is_own),
             };
             logs.push((resumed.id, log));
             let state = node.filter(|_| resumed.runs).map(|node| node.save());
@@ -202,7 +208,7 @@ impl Recorder {
         if is_own {
             self.prepare(to, logs);
         } else {
-            self.create_separate_cluster(&name, to, logs);
+            self.create_separate_cluster(&name, to, founders, logs);
         }
     }
 
@@ -215,13 +221,20 @@ impl Recorder {
             None => Some(self.disk_at(run, *id, at)?.starts_as),
         };
         let down: Vec<Option<Node>> = moment.nodes.iter().map(down).collect();
-        let rules = self.rules_at(run, &moment);
+        let (rules, options) = (self.rules_at(run, &moment), self.options_at(run, &moment));
         let resumed = |((id, node), last): (&(NodeId, Option<Node>), &Option<Node>)| Resumed {
             id: *id,
             runs: node.is_some(),
             paused: node.as_ref().is_some_and(Node::is_paused),
             cut: moment.cut_from(*id, last.as_ref()),
             rules,
+            options: Options {
+                empty_disk: node
+                    .as_ref()
+                    .or(last.as_ref())
+                    .map_or(options.empty_disk, |node| node.options().empty_disk),
+                ..options.clone()
+            },
             from: None,
         };
         let resumed: Vec<Resumed> = moment.nodes.iter().zip(&down).map(resumed).collect();
@@ -251,7 +264,7 @@ impl Recorder {
     /// Returns the log of a member that never ran on this page, moved to this epoch, if an earlier rollback copied it.
     fn copied_log(&self, id: NodeId, epoch: Epoch) -> Option<Vec<u8>> {
         let (of, log) = self.rollback.copied_logs.get(&id)?;
-        carry_over(&self.members, id, [log, &[]], *of, epoch).ok()
+        carry_over(&self.founders, id, [log, &[]], *of, epoch).ok()
     }
 
     /// Has the logs of the new epoch written. In memory, there is nothing to write.
@@ -266,6 +279,7 @@ impl Recorder {
                     home,
                     record: self.rollback.epochs,
                     epoch: to.present,
+                    founders: self.founders.clone(),
                     logs,
                 });
             }
@@ -281,24 +295,6 @@ impl Recorder {
                 self.prepared(Ok(Vec::new()));
             }
         }
-    }
-
-    fn create_separate_cluster(&mut self, title: &str, record: EpochRecord, logs: Vec<(NodeId, Option<Vec<u8>>)>) {
-        if self.rollback.home.is_none() {
-            self.rollback.transition = None;
-            return self.notify(
-                "A second cluster needs files, and this browser stores none for this page. Nothing was changed."
-                    .to_owned(),
-            );
-        }
-        self.rollback.commands.push(FileCommand::Begin {
-            title: title.to_owned(),
-            record,
-            logs: logs
-                .into_iter()
-                .map(|(id, log)| (id, log.unwrap_or_default()))
-                .collect(),
-        });
     }
 
     /// Handles the result of [`FileCommand::Prepare`]: the logs that the host copied, in the new epoch, or why the logs could not be written.
@@ -358,7 +354,8 @@ impl Recorder {
             return self.tidy();
         }
         self.rollback.epochs = transition.to;
-        self.start_new_live_run(transition.from, transition.at);
+        let nodes: Vec<NodeId> = transition.nodes.iter().map(|node| node.id).collect();
+        self.start_new_live_run(&nodes, transition.from, transition.at);
         let down = transition.nodes.iter().filter(|node| !node.runs);
         down.for_each(|node| self.record_down_member(node.id, transition.at));
         let starting = transition.nodes.iter().filter(|node| node.runs).map(|node| node.id);
@@ -376,8 +373,8 @@ impl Recorder {
 
     /// Keeps the live run as a run of its own, "Live, before", and starts a new live run that continues from `from`, or after an undo from the run
     /// before the last rollback.
-    fn start_new_live_run(&mut self, from: Option<(RunId, String)>, at: Instant) {
-        let mut live = Run::live(&self.members, self.bytes_max);
+    fn start_new_live_run(&mut self, nodes: &[NodeId], from: Option<(RunId, String)>, at: Instant) {
+        let mut live = Run::live(nodes, self.bytes_max);
         if let Some(run) = from.as_ref().and_then(|(id, _)| self.runs.get(id)) {
             let source = self.run_at(run, at);
             let members = source.chronicle.tape.cluster_at(at).nodes.into_iter();
@@ -478,14 +475,16 @@ impl Recorder {
         let mut nodes = self.rollback.state_before.clone();
         if nodes.is_empty() {
             // The rollback was made on an earlier visit, so its state before is unknown.
-            let all = self.members.iter().map(|&id| Resumed {
-                id,
-                runs: true,
-                paused: false,
-                cut: Vec::new(),
-                rules: Rules::default(),
-                from: None,
-            });
+            let all = self
+                .members_at(self.live(), Instant::NEVER)
+                .into_iter()
+                .map(|(_, present)| Resumed {
+                    runs: true,
+                    paused: false,
+                    cut: Vec::new(),
+                    rules: Rules::default(),
+                    ..present
+                });
             nodes = all.collect();
         }
         // Virtual time does not go back with an undo.
@@ -499,70 +498,6 @@ impl Recorder {
         });
         self.out.push(FromRecorder::Stop { to: at });
     }
-
-    /// Handles the result of [`FileCommand::Begin`]: the name of the new cluster, which the page opens, or why there is none.
-    pub fn begun(&mut self, outcome: Result<String, String>) {
-        let Some(transition) = self.rollback.transition.take() else {
-            return;
-        };
-        match outcome {
-            Ok(cluster) => {
-                let down = transition.nodes.iter().filter(|node| !node.runs).map(|node| node.id);
-                // The nodes of a scenario leave links and faults to their simulated world.
-                let from = transition.from.as_ref().and_then(|(id, _)| self.runs.get(id));
-                let has_links = from.is_some_and(|run| run.scenario.is_none());
-                self.out.push(FromRecorder::Open {
-                    cluster,
-                    down: down.collect(),
-                    states: has_links.then_some((transition.at, transition.nodes)),
-                });
-            }
-            Err(why) => self.notify(format!(
-                "The second cluster was not created, and nothing else was changed: {why}."
-            )),
-        }
-    }
-
-    /// Has the page open a separate cluster, or its own one without a name.
-    pub(super) fn open_cluster(&mut self, cluster: Option<String>) {
-        self.out.push(FromRecorder::Open {
-            cluster: cluster.unwrap_or_default(),
-            down: Vec::new(),
-            states: None,
-        });
-    }
-
-    pub(super) fn ask_delete(&mut self, cluster: String) {
-        let Some(other) = self.rollback.clusters.iter().find(|other| other.name == cluster) else {
-            return;
-        };
-        let text = format!(
-            "The cluster “{}” and all data of its nodes will be deleted permanently.",
-            other.title
-        );
-        self.ask(ConfirmableAction::DeleteCluster(cluster), text);
-    }
-
-    pub(super) fn delete_cluster(&mut self, cluster: String) {
-        self.rollback.confirmation = None;
-        self.rollback.commands.push(FileCommand::Delete { cluster });
-        self.view.panel_is_stale = true;
-    }
-
-    /// Handles the result of [`FileCommand::Delete`]. `clusters` are the separate clusters that remain.
-    pub fn deleted(&mut self, outcome: Result<(), String>, clusters: Vec<OtherCluster>) {
-        self.rollback.clusters = clusters;
-        self.view.panel_is_stale = true;
-        if let Err(why) = outcome {
-            self.notify(format!("The cluster was not deleted: {why}."));
-        }
-    }
-
-    /// Returns the name of the page's cluster if it is a separate one.
-    pub(super) fn is_beside(&self) -> Option<&str> {
-        let name = self.rollback.home.as_deref()?.rsplit('/').next()?;
-        name.starts_with(BESIDE_PREFIX).then_some(name)
-    }
 }
 
 /// Moves the log of a member that does not run to another epoch. Returns one log file in place of its two.
@@ -570,17 +505,17 @@ impl Recorder {
 /// # Errors
 /// The log is damaged, or belongs to another cluster or epoch.
 pub(crate) fn carry_over(
-    members: &[NodeId],
+    founders: &[NodeId],
     id: NodeId,
     files: [&[u8]; 2],
     from: Epoch,
     to: Epoch,
 ) -> Result<Vec<u8>, String> {
     let config = NodeConfig {
-        options: raft_core::Options::BASIC,
+        options: Options::BASIC,
         raft: Config {
             id,
-            members: members.to_vec(),
+            members: founders.to_vec(),
             timing: Timing::default(),
             seed: 0,
             rules: Rules::default(),

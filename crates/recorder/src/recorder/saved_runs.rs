@@ -99,9 +99,13 @@ impl Recorder {
             .iter()
             .filter_map(|run| Some(run.branch.as_ref()?.frames.clone()));
         let is_shown = runs.iter().find(|run| run.id == shown).copied().unwrap_or(root);
+        let members = match root.scenario.as_ref().filter(|_| scenario.is_some()) {
+            Some(scenario) => scenario.settings.nodes,
+            None => root.chronicle.tape.members_at(from).len() as u8,
+        };
         SavedRun {
             head: Head {
-                members: root.chronicle.tape.members().count() as u8,
+                members,
                 name: root.name.clone(),
                 faults: root.fault_events().filter(|(at, ..)| within.contains(at)).collect(),
                 notes: root.notes.clone().into_iter().collect(),
@@ -183,7 +187,7 @@ pub(super) async fn rebuild_first_run(
             .await;
     }
     run.open();
-    while run.work(1 << 16) {}
+    while run.work(1 << 16) || run.chronicle.tape.skip_awaited_node() {}
     for (at, key, text) in &head.faults {
         run.fault(*at, key.clone(), text.clone());
     }

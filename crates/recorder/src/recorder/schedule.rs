@@ -3,10 +3,12 @@
 //! Branches and scenarios repeat exactly. Of real nodes, only the inputs are known: the schedule takes the faults and calls from them, and
 //! the simulator supplies its own delays and random timeouts.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use cluster::host::Request;
 use cluster::node::{Node, NodeInput, Step};
-use raft_core::{Duration, Instant, NodeId, Rule, Rules};
+use raft_core::{Duration, Instant, NodeId, Options, Rule, Rules};
 use sim::Scenario;
 use trace::protocol::RunId;
 use trace::tape::{InFlightFrame, NodeSegment, Origin, TapeSegment};
@@ -23,6 +25,8 @@ const CALLS_MAX: usize = 1_000;
 const SLICE: Duration = Duration::from_millis(500);
 /// How long a recorded run is repeated beyond its violation.
 const AFTERMATH: Duration = Duration::from_millis(2_000);
+/// An equal request about the members or the leader within this time counts as a retry.
+const RETRY_WITHIN: Duration = Duration::from_millis(1_000);
 
 /// A start, and the branches that follow it, each from the one before.
 #[derive(Clone)]
@@ -197,24 +201,39 @@ fn recorded_leg(run: &Run, until: Instant) -> Leg {
         run.record.first(),
     ];
     let from = bounds.into_iter().fold(run.first(), Instant::max).min(until);
+    let mut options = Vec::new();
     for NodeSegment { node, piece, .. } in tape.reader(from, until) {
         match piece {
             TapeSegment::Began { at, origin } => {
-                // The rules can have changed while all nodes were down.
-                acts.extend(rules_of(&origin).map(|rules| (at, UserAction::SetRules(rules))));
+                // The settings can have changed while all nodes were down.
+                if let Some((rules, started_with)) = settings_of(origin) {
+                    acts.push((at, UserAction::SetRules(rules)));
+                    options.push((at, started_with));
+                }
                 acts.push((at, UserAction::Start(node)));
             }
             TapeSegment::Ended { at } => acts.push((at, UserAction::Crash(node))),
             TapeSegment::Down { at, starts_as: None } => acts.push((at, UserAction::Wipe(node))),
             TapeSegment::Down { .. } => {}
-            TapeSegment::Steps(steps) => acts.extend(steps.into_iter().filter_map(|step| action_of(node, step))),
+            TapeSegment::Steps(steps) => {
+                for step in steps {
+                    match step {
+                        Step::Take(at, NodeInput::SetOptions(new)) => options.push((at, *new)),
+                        step => acts.extend(action_of(node, step)),
+                    }
+                }
+            }
         }
     }
+    acts.splice(..0, changes_of(options));
     acts.retain(|(at, _)| *at > from);
     acts.sort_by_key(|(at, _)| *at);
     // Each node has recorded the same change.
-    let (mut rules, mut timing) = (None, None);
-    acts.retain(|(_, act)| match act {
+    let (mut rules, mut timing, mut request) = (None, None, None);
+    acts.retain(|(at, act)| match act {
+        UserAction::Admin(new) => request
+            .replace((*at, new.clone()))
+            .is_none_or(|(sent, last)| last != *new || at.since(sent) > RETRY_WITHIN),
         UserAction::SetRules(new) => rules.replace(*new) != Some(*new),
         UserAction::SetTiming(new) => timing.replace(*new) != Some(*new),
         _ => true,
@@ -228,11 +247,36 @@ fn recorded_leg(run: &Run, until: Instant) -> Leg {
     }
 }
 
-fn rules_of(origin: &Origin) -> Option<Rules> {
+fn settings_of(origin: Origin) -> Option<(Rules, Options)> {
     match origin {
-        Origin::Disk { config, .. } => Some(config.raft.rules),
-        Origin::State(state) => Node::load(state).ok().map(|node| node.rules()),
+        Origin::Disk { config, .. } => Some((config.raft.rules, config.options)),
+        Origin::State(state) => Node::load(&state)
+            .ok()
+            .map(|node| (node.rules(), node.options().clone())),
     }
+}
+
+/// Returns the actions that give a cluster these options, each at its instant.
+fn changes_of(mut options: Vec<(Instant, Options)>) -> Vec<(Instant, UserAction)> {
+    options.sort_by_key(|(at, _)| *at);
+    let (mut acts, mut features, mut before) = (Vec::new(), None, Options::BASIC);
+    for (at, new) in options {
+        if features.replace(new.features) != Some(new.features) {
+            acts.push((at, UserAction::SetFeatures(new.features)));
+        }
+        let listed: BTreeSet<NodeId> = before
+            .priorities
+            .iter()
+            .chain(&new.priorities)
+            .map(|(id, _)| *id)
+            .collect();
+        let changed = listed
+            .into_iter()
+            .filter(|id| before.priority(*id) != new.priority(*id));
+        acts.extend(changed.map(|id| (at, UserAction::SetPriority(id, new.priority(id)))));
+        before = new;
+    }
+    acts
 }
 
 /// Returns the action of a person that caused an input of a node.
@@ -253,6 +297,10 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         NodeInput::SetRules(rules) => UserAction::SetRules(rules),
         NodeInput::SetPaused(paused) => UserAction::SetPaused(node, paused),
         NodeInput::FireTimer => UserAction::FireTimer(node),
+        NodeInput::Request {
+            body: Request::Admin(request),
+            ..
+        } => UserAction::Admin(*request),
         NodeInput::Tick
         | NodeInput::SetOptions(_)
         | NodeInput::Arrive { .. }

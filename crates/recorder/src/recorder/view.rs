@@ -112,7 +112,8 @@ impl Recorder {
             }
             None if self.rate == 0.0 => {
                 let live = self.live();
-                let nodes = self.members.iter().filter_map(|id| live.chronicle.tape.node(*id));
+                let tape = &live.chronicle.tape;
+                let nodes = tape.members().filter_map(|id| tape.node(id));
                 let mut known: Vec<(NodeId, Arriving)> = nodes
                     .flat_map(|node| node.arriving().map(|arriving| (node.view().id, arriving)))
                     .collect();
@@ -237,11 +238,10 @@ impl Recorder {
         }
         let moment = self.run_at(run, at).chronicle.tape.cluster_at(at);
         let previous = self.view.previous.as_ref().filter(|(of, _)| *of == run.id);
-        let calls = run
-            .record
-            .last_operations(at, if run.id == LIVE { 0 } else { CALLS_SHOWN_MAX });
         let shown = Shown {
-            calls: calls.iter().map(|call| (call.text(), call.returned)).collect(),
+            calls: run.last_calls(at, if run.id == LIVE { 0 } else { CALLS_SHOWN_MAX }),
+            founders: self.founders_at(run, &moment),
+            options: self.options_at(run, &moment),
             run: run.id,
             name: run.name.clone(),
             at: moment.at,

@@ -38,7 +38,7 @@ fn seen() -> Page {
 }
 
 /// Reads all four formats of the shown run and checks them against each other.
-fn is_read(page: &mut Page) -> Counts {
+pub(crate) fn is_read(page: &mut Page) -> Counts {
     let lines = page.make_text(ExportKind::JsonLines);
     let counts = Counts::of_lines(&lines);
     read::<JsonLines>(&lines, &counts);

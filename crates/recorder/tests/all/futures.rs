@@ -2,7 +2,7 @@
 
 use cluster::codec;
 use lessons::Setup;
-use raft_core::{Instant, NodeId, Rule, Rules};
+use raft_core::{Features, Instant, NodeId, Rule, Rules, Standing};
 use recorder::Search;
 use trace::UserAction;
 use trace::protocol::FutureFault::{self, Crash, Cut, Delay, Drop};
@@ -11,6 +11,7 @@ use trace::protocol::{
     Question, Request, RunId, Shown, ToRecorder,
 };
 
+use crate::members::make;
 use crate::page::{Page, answers, notices, scenario, shown};
 
 const ALL: &[FutureFault] = &[Crash, Cut, Drop, Delay];
@@ -25,6 +26,7 @@ fn calm(rules: Rules) -> Page {
     let mut page = Page::new(setup.nodes, 0);
     page.post(setup.empty_disks());
     page.look(0);
+    page.act(UserAction::SetFeatures(Features::default()));
     for id in setup.members() {
         page.act(UserAction::Start(id));
     }
@@ -203,4 +205,17 @@ fn a_wrong_sentence_and_a_deleted_start_are_explained() {
     page.wants(Request::Delete(RunId(1)));
     let said = page.wants(Request::OpenFuture(found.branch));
     assert!(notices(&said)[0].contains("no longer available"));
+}
+
+#[test]
+fn futures_start_with_the_nodes_and_members_of_their_instant() {
+    for (us, goal) in [(1_400_000, TWO_LEAD), (2_500_000, "node 6 was elected")] {
+        let mut page = calm(Rules::default());
+        page.act(make([6], Standing::Voter));
+        page.act(make([1, 2], Standing::Outside));
+        let nodes = page.look(us).nodes.len();
+        let found = find(&mut page, goal, ALL);
+        assert_eq!(open(&mut page, &found).nodes.len(), nodes);
+        assert!(!is_violated(&page));
+    }
 }

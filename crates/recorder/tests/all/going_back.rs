@@ -25,7 +25,7 @@ const CUT: LinkSettings = LinkSettings {
 };
 
 /// Returns a page whose cluster has files, and whose Workers have posted these segments.
-fn in_files(posted: impl IntoIterator<Item = NodeSegment>) -> Page {
+pub(crate) fn in_files(posted: impl IntoIterator<Item = NodeSegment>) -> Page {
     let mut page = Page::new(3, 6);
     page.set_directory(Some(HOME.to_owned()));
     page.set_epoch_record(Ok(EpochRecord::default()), Vec::new());
@@ -58,7 +58,7 @@ fn takes(node: u8, inputs: impl IntoIterator<Item = (u64, NodeInput)>) -> NodeSe
 }
 
 /// Shows an instant and waits until it counts as complete.
-fn look(page: &mut Page, us: u64) {
+pub(crate) fn look(page: &mut Page, us: u64) {
     page.look(us);
     page.frame_at(5_000.0);
 }
@@ -93,15 +93,15 @@ fn prepares(page: &mut Page, us: u64) -> Vec<(NodeId, Option<Vec<u8>>)> {
 
 /// Reports that all Workers were terminated, in this boot.
 fn stopped(page: &mut Page, boot: u32) {
-    let boots = members(3).into_iter().map(|id| (id, boot)).collect();
+    let boots = members(5).into_iter().map(|id| (id, boot)).collect();
     page.hear(ToRecorder::Stopped { boots });
 }
 
 /// The content of [`FromRecorder::Resume`].
-struct Resume {
+pub(crate) struct Resume {
     at: Instant,
     epoch: Epoch,
-    nodes: Vec<Resumed>,
+    pub(crate) nodes: Vec<Resumed>,
 }
 
 fn resumed(said: Vec<FromRecorder>) -> Option<Resume> {
@@ -112,25 +112,25 @@ fn resumed(said: Vec<FromRecorder>) -> Option<Resume> {
 }
 
 /// Terminates the Workers, in this boot, and writes the epoch record.
-fn commits(page: &mut Page, boot: u32) -> Resume {
+pub(crate) fn commits(page: &mut Page, boot: u32) -> Resume {
     stopped(page, boot);
     page.committed(Ok(()));
     resumed(page.take_out()).expect("the record is written")
 }
 
 /// Rolls the cluster back to an instant, for the first time.
-fn goes_back(page: &mut Page, us: u64) -> Resume {
+pub(crate) fn goes_back(page: &mut Page, us: u64) -> Resume {
     prepares(page, us);
     page.prepared(Ok(Vec::new()));
     commits(page, 1)
 }
 
-fn undoes(page: &mut Page, boot: u32) -> Resume {
+pub(crate) fn undoes(page: &mut Page, boot: u32) -> Resume {
     page.wants(Request::Confirm(ConfirmableAction::UndoGoingBack));
     commits(page, boot)
 }
 
-fn last_index(id: NodeId, log: &[u8], epoch: Epoch) -> LogIndex {
+pub(crate) fn last_index(id: NodeId, log: &[u8], epoch: Epoch) -> LogIndex {
     let identity = Identity {
         node: id,
         members: 3,
@@ -298,6 +298,7 @@ fn an_opened_run_starts_a_separate_cluster() {
     page.begun(Ok("beside-1-n7".to_owned()));
     let open = FromRecorder::Open {
         cluster: "beside-1-n7".to_owned(),
+        slots: 7,
         down: Vec::new(),
         states: None,
     };
@@ -517,7 +518,7 @@ fn a_link_that_was_cut_while_its_sender_was_down_stays_cut() {
 }
 
 /// Saves the shown run as a file, and returns what another page shows of it.
-fn opened_elsewhere(page: &mut Page) -> Shown {
+pub(crate) fn opened_elsewhere(page: &mut Page) -> Shown {
     let mut other = Page::new(3, 0);
     other.open("run.ftqr", page.make(ExportKind::File));
     let said = other.frame();

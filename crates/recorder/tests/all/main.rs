@@ -10,6 +10,7 @@ mod going_back;
 mod learning;
 mod long;
 mod making_exports;
+mod members;
 #[path = "../../../sim/tests/all/node_pieces/mod.rs"]
 mod node_pieces;
 mod persisted_runs;

@@ -147,3 +147,11 @@ fn runs_of_server_processes_of_release_e68f273_open() {
         }
     }
 }
+
+/// Its branch crashes, wipes and starts a node, so the simulator must do the same as it did.
+#[test]
+fn a_file_of_version_6_with_a_branch_has_its_hash() {
+    let file = include_bytes!("../../../../tests/released/7503e0a/branch.ftqr");
+    let run = ReplayedRun::of(file).unwrap();
+    assert_eq!((file[4], run.hash()), (6, run.kept_hash()));
+}

@@ -1,12 +1,13 @@
 //! Tests the recording of server processes, with simulated nodes and short chapters.
 
 use cluster::codec;
-use raft_core::{Instant, NodeId, Rule};
+use raft_core::{Instant, NodeId, Rule, Standing};
 use recorder::{ReplayedRun, ServerRun};
 use sim::World;
 use trace::UserAction;
 use trace::tape::{NodeSegment, TapeSegment};
 
+use crate::members::{self, make};
 use crate::page::busy_scenario;
 
 fn record(run: &mut ServerRun, segments: Vec<NodeSegment>) {
@@ -82,4 +83,21 @@ fn the_file_shows_a_violation() {
         ReplayedRun::of(&run.file().unwrap().concat()).unwrap().violations(),
         [found]
     );
+}
+
+#[test]
+fn a_node_that_joins_is_recorded_or_ends_the_recording() {
+    let acts = [(10, make([4], Standing::Voter)), (20, make([1], Standing::Outside))];
+    for is_recorded in [true, false] {
+        let mut run = ServerRun::new((1..=3).map(NodeId).collect(), 1_024);
+        for mut segments in members::run(80, &acts) {
+            segments.retain(|segment| !matches!(segment.piece, TapeSegment::Down { .. }));
+            segments.retain(|segment| is_recorded || segment.node != NodeId(4));
+            record(&mut run, segments);
+            let file = ReplayedRun::of(&run.file().unwrap().concat()).unwrap();
+            assert_eq!((run.violation(), file.verdict().violation), (None, None));
+            assert_eq!(file.hash(), file.kept_hash());
+        }
+        assert_eq!(run.why_stopped().is_none(), is_recorded);
+    }
 }

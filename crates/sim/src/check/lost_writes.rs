@@ -78,15 +78,18 @@ impl LostWrites {
     }
 
     /// Decides which of the writes that were answered up to `covered` are lost: a leader lacks them, and so does a
-    /// majority of the members that follows it. Without such a leader, the last result stays.
-    pub(crate) fn search(&mut self, running: &[&Node], members: usize, covered: Instant) {
+    /// majority of its voters that follows it. Without such a leader, the last result stays.
+    pub(crate) fn search(&mut self, running: &[&Node], covered: Instant) {
         for leader in running.iter().filter(|node| knows_its_commits(node)) {
             let leads = (Some(leader.view().id), leader.view().term);
             let following = running
                 .iter()
                 .filter(|node| (node.view().leader, node.view().term) == leads);
-            let following: Vec<AppliedWrites> = following.map(|node| AppliedWrites::of(node)).collect();
-            if following.len() * 2 <= members {
+            let following: BTreeMap<_, _> = following
+                .map(|node| (node.view().id, AppliedWrites::of(node)))
+                .collect();
+            let configuration = leader.view().configuration;
+            if !configuration.is_majority(|id| following.contains_key(&id)) {
                 continue;
             }
             let of_leader = AppliedWrites::of(leader);
@@ -97,7 +100,7 @@ impl LostWrites {
             self.answered.retain(|write| {
                 let is_lost = write.at <= covered
                     && of_leader.lacks(write)
-                    && following.iter().filter(|node| node.lacks(write)).count() * 2 > members;
+                    && configuration.is_majority(|id| following.get(&id).is_some_and(|node| node.lacks(write)));
                 if is_lost && self.lost.len() < WRITES_MAX {
                     self.lost.push(write.clone());
                 }

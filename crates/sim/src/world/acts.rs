@@ -1,9 +1,11 @@
 //! Carries out what a person does to a simulated cluster.
 
+pub(super) mod members;
+
 use cluster::node::NodeInput;
 use netem::LinkSettings;
 use raft_core::{NodeId, TIMEOUT_MAX};
-use trace::tape::TapeSegment;
+use trace::tape::{TapeSegment, mark_wiped};
 use trace::{Faults, RunEventKind, SimulatedFault, UserAction};
 
 use super::{FAULTS_BY_HAND_FROM, World};
@@ -61,7 +63,9 @@ impl World<'_> {
             UserAction::AlterMessage { to, message, surgery } => {
                 self.input_to(to, NodeInput::AlterMessage { message, surgery })
             }
-            UserAction::Admin(_) | UserAction::SetFeatures(_) | UserAction::SetPriority(..) => Ok(()),
+            UserAction::Admin(request) => self.administer(request),
+            UserAction::SetFeatures(features) => self.change_options(|options| options.features = features),
+            UserAction::SetPriority(id, priority) => self.change_options(|options| options.set_priority(id, priority)),
             UserAction::FireTimer(id) => self.input_to(id, NodeInput::FireTimer),
             UserAction::Submit(operation) => {
                 if let Some(client) = self.idlest_client() {
@@ -159,6 +163,7 @@ impl World<'_> {
         let slot = &mut self.slots[place];
         slot.disk = Disk::new(&slot.config.raft.rules);
         (slot.lost, slot.restored_disk) = (false, None);
+        mark_wiped(&mut slot.config.options);
         if let Some(checker) = &mut self.checker {
             checker.lost_data(self.now, id);
         }

@@ -1,9 +1,9 @@
 //! Adds nodes to the world, and runs the client that changes the members or the leader.
 
 use cluster::host::{AdminRequest, Reply, RequestId, WORKERS_MAX};
-use netem::LinkSettings;
 use raft_core::{EmptyDisk, Instant, NodeId, Refusal};
 
+use super::acts::members::usual_link;
 use super::{Event, NodeSlot, World, link_place, new_link};
 use crate::disk::Disk;
 
@@ -21,10 +21,7 @@ impl World<'_> {
         let id = NodeId(before as u8 + 1);
         let mut config = model.config.clone();
         (config.raft.id, config.epoch, config.options.empty_disk) = (id, self.epoch, EmptyDisk::New);
-        let usual = config
-            .links
-            .first()
-            .map(|(_, link)| LinkSettings { cut: false, ..*link });
+        let usual = usual_link(self.slots.iter().flat_map(|slot| slot.config.links.iter().copied()));
         config.links = self.slots.iter().filter_map(|slot| Some((slot.id, usual?))).collect();
         self.slots.push(NodeSlot {
             disk: Disk::new(&config.raft.rules),

@@ -1,13 +1,15 @@
 //! Continues a recorded run from one of its instants: a branch.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use cluster::node::{Node, NodeInput, NodeOutbox};
 use netem::LinkSettings;
-use raft_core::{COMPACT_AFTER_ENTRIES, Duration, Instant, NodeId, Rules, Timing};
+use raft_core::{COMPACT_AFTER_ENTRIES, Duration, Instant, NodeId, Options, Rules, Timing};
 use trace::SimulatedFault;
-use trace::tape::{DiskState, InFlightFrame, Tape};
+use trace::tape::{DiskState, InFlightFrame, Tape, mark_wiped};
 
+use super::acts::members::usual_link;
 use super::events::Event;
 use super::{World, place};
 use crate::check::HistoryChecker;
@@ -59,16 +61,19 @@ impl World<'static> {
         let mut disks: Vec<Option<DiskState>> = (moment.nodes.iter())
             .map(|(id, node)| node.is_none().then(|| tape.disk(*id, now)).flatten())
             .collect();
-        let rules = moment.nodes.iter().find_map(|(_, node)| node.as_ref().map(Node::rules));
-        for ((id, _), disk) in moment.nodes.iter().zip(&mut disks) {
-            if let Some(DiskState { starts_as, .. }) = disk {
-                // The rules may have changed while it was down.
-                if let Some(rules) = rules {
-                    starts_as.handle_input(now, NodeInput::SetRules(rules), &mut NodeOutbox::default());
+        let running = || moment.nodes.iter().filter_map(|(_, node)| node.as_ref());
+        let ids: Vec<NodeId> = moment.nodes.iter().map(|(id, _)| *id).collect();
+        let stopped = disks.iter().flatten().map(|disk| &disk.starts_as);
+        let usual =
+            usual_link(running().flat_map(Node::links).chain(stopped.flat_map(Node::links))).unwrap_or_default();
+        for (id, disk) in ids.iter().zip(&mut disks) {
+            if let Some(DiskState { starts_as, forgot }) = disk {
+                if let Some(running) = running().next() {
+                    adopt_settings(starts_as, running, forgot.is_some(), now);
                 }
                 // The other members know how its links changed while it was down.
                 let cut = moment.cut_from(*id, Some(starts_as));
-                set_links(starts_as, now, |peer, link| LinkSettings {
+                set_links(starts_as, now, (&ids, usual), |peer, link| LinkSettings {
                     cut: cut.contains(&peer),
                     ..links.unwrap_or(link)
                 });
@@ -77,7 +82,7 @@ impl World<'static> {
         let nodes = moment.nodes.iter().map(|(_, node)| node.as_ref());
         let known = nodes.chain(disks.iter().map(|disk| disk.as_ref().map(|disk| &disk.starts_as)));
         let scenario = Scenario {
-            settings: settings(seed, tape, known.flatten().next()),
+            settings: settings(seed, ids.len() as u8, known.flatten().next()),
             faults: Vec::new(),
             operations: Vec::new(),
         };
@@ -89,7 +94,7 @@ impl World<'static> {
         for ((id, node), disk) in moment.nodes.into_iter().zip(disks) {
             match (node, disk) {
                 (Some(mut node), _) => {
-                    set_links(&mut node, now, |_, link| LinkSettings {
+                    set_links(&mut node, now, (&ids, usual), |_, link| LinkSettings {
                         cut: link.cut,
                         ..links.unwrap_or(link)
                     });
@@ -100,6 +105,9 @@ impl World<'static> {
                 (None, None) => world.slots[place(id)].lost = true,
             }
         }
+        let frames = frames
+            .into_iter()
+            .filter(|frame| ids.contains(&frame.from) && ids.contains(&frame.to));
         for InFlightFrame { from, to, bytes } in frames {
             world.schedule(
                 now,
@@ -147,16 +155,17 @@ impl World<'static> {
     }
 }
 
-/// Returns the settings of a branch, with the timers and rules of this node.
-fn settings(seed: u64, tape: &Tape, node: Option<&Node>) -> Settings {
+/// Returns the settings of a branch, with the founders, timers, rules and options of this node.
+fn settings(seed: u64, nodes: u8, node: Option<&Node>) -> Settings {
     let config = node.map(|node| node.config_for(0, 0).raft);
     let (timing, rules, compact_after) = config
         .map_or((Timing::default(), Rules::default(), COMPACT_AFTER_ENTRIES), |config| {
             (config.timing, config.rules, config.compact_after)
         });
+    let options = node.map_or(Options::BASIC, |node| node.options().clone());
     Settings {
         seed,
-        nodes: tape.members().map(|id| id.0).max().unwrap_or_default(),
+        nodes,
         timing,
         delay_us: 0,
         jitter_us: 0,
@@ -170,15 +179,35 @@ fn settings(seed: u64, tape: &Tape, node: Option<&Node>) -> Settings {
         fault_interval: Duration::default(),
         rules,
         compact_after,
-        features: raft_core::Features::NONE,
-        priorities: Vec::new(),
-        spares: 0,
+        features: options.features,
+        priorities: options.priorities,
+        spares: node.map_or(0, |node| nodes.saturating_sub(node.members().len() as u8)),
     }
 }
 
-/// Changes the links that a node simulates.
-fn set_links(node: &mut Node, now: Instant, behave: impl Fn(NodeId, LinkSettings) -> LinkSettings) {
-    let links: Vec<_> = node.links().collect();
+/// Gives a node that is down the rules and options of a running one. They may have changed since its crash.
+fn adopt_settings(node: &mut Node, running: &Node, is_wiped: bool, now: Instant) {
+    let mut outbox = NodeOutbox::default();
+    node.handle_input(now, NodeInput::SetRules(running.rules()), &mut outbox);
+    let mut options = running.options().clone();
+    options.empty_disk = node.options().empty_disk;
+    if is_wiped {
+        mark_wiped(&mut options);
+    }
+    if options != *node.options() {
+        node.handle_input(now, NodeInput::SetOptions(Box::new(options)), &mut outbox);
+    }
+}
+
+/// Changes the links that a node simulates. If it has none to one of `ids` yet, that link starts from `usual`.
+fn set_links(
+    node: &mut Node,
+    now: Instant,
+    (ids, usual): (&[NodeId], LinkSettings),
+    behave: impl Fn(NodeId, LinkSettings) -> LinkSettings,
+) {
+    let peers = ids.iter().filter(|id| **id != node.view().id);
+    let links: BTreeMap<NodeId, LinkSettings> = peers.map(|peer| (*peer, usual)).chain(node.links()).collect();
     for (peer, link) in links {
         let settings = behave(peer, link);
         node.handle_input(now, NodeInput::SetLink { peer, settings }, &mut NodeOutbox::default());

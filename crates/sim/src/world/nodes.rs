@@ -85,6 +85,7 @@ impl World<'_> {
             boot,
             recovery,
             role: node.view().role,
+            membership: trace::Membership::of(&node),
         });
         self.facts.clear();
         node.take_facts(&mut self.facts);

@@ -156,6 +156,7 @@ impl World<'_> {
             checker.moved(id);
         }
         let (awaited, recovery, role) = (node.awaited(), as_found(&node), node.view().role);
+        let membership = trace::Membership::of(&node);
         self.slots[place].node = Some(node);
         if self.segments.is_some() {
             self.record_state(place);
@@ -165,6 +166,7 @@ impl World<'_> {
             boot,
             recovery,
             role,
+            membership,
         });
         if self.scenario.settings.clients_are_told {
             for client in 0..self.callers.len() {

@@ -2,7 +2,11 @@
 
 use cluster::host::{MessageId, MessageSummary};
 use ftqueue::{Answer, Operation, QueueError};
-use raft_core::{Event, FollowReason, Instant, LogIndex, NodeId, Role, Term};
+use raft_core::{
+    Duration, Event, FollowReason, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Refusal, RejoinEnd,
+    Role, Term, TransferReason,
+};
+use trace::NonVoter;
 
 /// A message from its sending to its end.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -59,6 +63,8 @@ pub enum MarkKind {
     },
     /// The node stopped running.
     Crashed,
+    /// The node stopped running while it was not a member.
+    Stopped,
     /// The node refused to start, or its disk was wiped.
     Lost,
     /// The node started an election.
@@ -105,6 +111,67 @@ pub enum MarkKind {
         /// The first of them.
         from: LogIndex,
     },
+    /// Another configuration is in force on the node.
+    Configured {
+        /// The index of its entry.
+        index: LogIndex,
+        /// Its place in a change.
+        step: ChangeStep,
+        /// The number of its voters, and their number after the change.
+        voters: (u8, u8),
+    },
+    /// A leader stepped down, because no majority answered it.
+    LostMajority {
+        /// For how long.
+        silence: Duration,
+    },
+    /// A leader stepped down, because it is no longer a voter.
+    Resigned,
+    /// A leader began to transfer its leadership.
+    Transfers {
+        /// Its successor.
+        to: NodeId,
+        /// The reason.
+        reason: TransferReason,
+    },
+    /// A transfer did not start, or did not succeed.
+    TransferFailed(Refusal),
+    /// The node changed the length of its election timeouts.
+    Stretched {
+        /// The new factor, in tenths.
+        tenths: u8,
+    },
+    /// The node had lost its disk, and has caught up.
+    Rejoined,
+}
+
+impl MarkKind {
+    /// Reports whether a node seeks, wins, transfers or loses the leadership.
+    pub(crate) fn is_about_leadership(self) -> bool {
+        matches!(
+            self,
+            MarkKind::Candidate { .. }
+                | MarkKind::Elected { .. }
+                | MarkKind::Deposed { .. }
+                | MarkKind::LostMajority { .. }
+                | MarkKind::Resigned
+                | MarkKind::Transfers { .. }
+                | MarkKind::TransferFailed(_)
+        )
+    }
+}
+
+/// The place of a configuration in a change of the members.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ChangeStep {
+    /// The future voters catch up.
+    Plan,
+    /// The old and the new voters decide together.
+    Joint,
+    /// No change is in progress.
+    Final,
+    /// The node dropped a later configuration from its log.
+    Undone,
 }
 
 /// A stretch in which a node had one role and one term.
@@ -118,6 +185,16 @@ pub struct Span {
     pub role: Role,
     /// The term.
     pub term: Term,
+    /// Why the follower does not count, if that is so.
+    pub non_voter: Option<NonVoter>,
+}
+
+impl Span {
+    /// Returns the role in one word.
+    pub fn word(&self) -> String {
+        self.non_voter
+            .map_or(self.role.to_string(), |non_voter| non_voter.to_string())
+    }
 }
 
 /// A fault, for as long as it lasted.
@@ -205,6 +282,38 @@ pub(super) fn mark_of(event: &Event, led: bool) -> Option<MarkKind> {
             last: *last,
         },
         Event::Truncated { from, .. } => MarkKind::Truncated { from: *from },
+        Event::BecameFollower {
+            reason: FollowReason::NoMajority { silence },
+            ..
+        } => MarkKind::LostMajority { silence: *silence },
+        Event::BecameFollower {
+            reason: FollowReason::Removed,
+            ..
+        } if led => MarkKind::Resigned,
+        Event::Leadership(event) => match *event {
+            LeadershipEvent::TransferStarted { to, reason } => MarkKind::Transfers { to, reason },
+            LeadershipEvent::TransferFailed(refusal) => MarkKind::TransferFailed(refusal),
+            LeadershipEvent::TimeoutsStretched { tenths, .. } => MarkKind::Stretched { tenths },
+            _ => return None,
+        },
+        Event::Membership(MembershipEvent::RejoinEnded(RejoinEnd::CaughtUp)) => MarkKind::Rejoined,
+        Event::Membership(MembershipEvent::ConfigurationAdopted {
+            index,
+            configuration,
+            went_back,
+        }) => MarkKind::Configured {
+            index: *index,
+            step: match (went_back, configuration.is_joint, configuration.is_changing()) {
+                (true, ..) => ChangeStep::Undone,
+                (_, true, _) => ChangeStep::Joint,
+                (.., true) => ChangeStep::Plan,
+                _ => ChangeStep::Final,
+            },
+            voters: (
+                configuration.voters().count() as u8,
+                configuration.next_voters().count() as u8,
+            ),
+        },
         _ => return None,
     })
 }

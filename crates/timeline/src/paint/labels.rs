@@ -92,10 +92,17 @@ impl<S: Surface> Painter<'_, S> {
             if text.is_empty() || !self.is_lit(flight) {
                 continue;
             }
-            let is_answer = matches!(flight.summary, MessageSummary::Matched { .. });
+            // The answer of a learner completes no majority, so it has its own label.
+            let is_answer = matches!(flight.summary, MessageSummary::Matched { .. })
+                && self.record.voters(flight.to, flight.sent).contains(&flight.id.from);
             let rank = match (flight.end, &flight.summary) {
                 (FlightEnd::Lost | FlightEnd::Held, _) => 0,
-                (_, MessageSummary::Refused { .. } | MessageSummary::StaleTerm { .. }) => 1,
+                (
+                    _,
+                    MessageSummary::Refused { .. }
+                    | MessageSummary::StaleTerm { .. }
+                    | MessageSummary::TimeoutNow { .. },
+                ) => 1,
                 (_, MessageSummary::RequestVote { .. } | MessageSummary::Vote { .. }) => 2,
                 _ => 3,
             };
@@ -123,11 +130,12 @@ impl<S: Surface> Painter<'_, S> {
                 }),
             }
         }
-        let needed = self.layout.members().len() / 2;
         for named in &mut all {
             named.arrows.sort_by(|one, other| one[2].total_cmp(&other[2]));
             if named.group.1 == Instant(0) {
                 // Of the answers, the one that completed the majority gets the label.
+                let voters = self.record.voters(named.flight.to, named.flight.sent);
+                let needed = voters.len() / 2 + usize::from(!voters.contains(&named.flight.to));
                 let deciding = needed.clamp(1, named.arrows.len()) - 1;
                 named.arrows = vec![named.arrows[deciding]];
             }

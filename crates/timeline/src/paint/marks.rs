@@ -2,12 +2,13 @@
 
 use raft_core::NodeId;
 
+use super::shapes::sides;
 use super::{OPERATIONS_MAX, Painter};
-use crate::event_index::{CompactList, Fault, Mark, MarkKind};
+use crate::event_index::{ChangeStep, CompactList, Fault, Mark, MarkKind};
 use crate::layout::{FAULT_ROW, FAULT_ROWS, RIGHT};
 use crate::scene::Outline;
 use crate::subject::Subject;
-use crate::surface::{Pen, Surface};
+use crate::surface::{Line, Pen, Surface};
 
 /// The most appends and flushes in view that are drawn.
 const FINE_MAX: usize = 800;
@@ -107,6 +108,23 @@ impl<S: Surface> Painter<'_, S> {
                 };
                 self.surface.polygons(pen, &[&triangle]);
             }
+            MarkKind::LostMajority { .. } | MarkKind::Resigned => {
+                let triangle = [(x + 4.0, y - 6.0), (x - 4.0, y), (x + 4.0, y + 6.0)];
+                self.surface.polygons(ink, &[&triangle]);
+            }
+            MarkKind::Transfers { .. } => self.chevrons(ink, x, y),
+            MarkKind::TransferFailed(_) => self.chevrons(Pen::new(&palette.warn).faded(alpha), x, y),
+            MarkKind::Configured { step, .. } => self.square(ink, step, x, y),
+            MarkKind::Stretched { .. } => {
+                let (left, right, y) = (x - 4.0, x + 4.0, y - 6.0);
+                let ruler = [
+                    [left, y, right, y],
+                    [left, y - 2.5, left, y + 2.5],
+                    [right, y - 2.5, right, y + 2.5],
+                ];
+                self.surface
+                    .lines(Pen::new(&palette.warn).faded(alpha).wide(1.2), &ruler);
+            }
             MarkKind::Crashed | MarkKind::Lost => {
                 let arms = [
                     [x - 4.0, y - 4.0, x + 4.0, y + 4.0],
@@ -114,7 +132,9 @@ impl<S: Surface> Painter<'_, S> {
                 ];
                 self.surface.lines(ink.wide(1.8), &arms);
             }
-            MarkKind::Booted { .. } => self.surface.lines(ink.wide(1.4), &[[x, y - 6.0, x, y + 6.0]]),
+            MarkKind::Booted { .. } | MarkKind::Stopped | MarkKind::Rejoined => {
+                self.surface.lines(ink.wide(1.4), &[[x, y - 6.0, x, y + 6.0]])
+            }
             MarkKind::Truncated { .. } => {
                 let triangle = [(x - 4.0, y + 3.0), (x + 4.0, y + 3.0), (x, y + 9.0)];
                 self.surface.polygons(Pen::new(&palette.dim).faded(alpha), &[&triangle]);
@@ -133,6 +153,30 @@ impl<S: Surface> Painter<'_, S> {
         );
         let top = if low { y + 2.0 } else { y - 9.0 };
         self.area([x - 3.0, top, 6.0, if low { 8.0 } else { 12.0 }], Subject::Mark(*mark));
+    }
+
+    /// Draws the sign of a transfer.
+    fn chevrons(&mut self, pen: Pen<'_>, x: f64, y: f64) {
+        let chevron = |tip: f64| [[tip - 4.0, y - 5.0, tip, y], [tip, y, tip - 4.0, y + 5.0]];
+        self.surface
+            .lines(pen.wide(1.6), [chevron(x), chevron(x + 4.0)].as_flattened());
+    }
+
+    /// Draws the sign of a configuration: a square that fills as the change proceeds.
+    fn square(&mut self, pen: Pen<'_>, step: ChangeStep, x: f64, y: f64) {
+        const SIDE: f64 = 7.0;
+        let (left, top) = (x - SIDE / 2.0, y - SIDE / 2.0);
+        let (right, bottom) = (left + SIDE, top + SIDE);
+        let mut lines: Vec<Line> = sides(&[(left, top), (right, top), (right, bottom), (left, bottom)]).collect();
+        self.surface
+            .rectangle(Pen::new(&self.palette.panel), [left, top, SIDE, SIDE]);
+        match step {
+            ChangeStep::Plan => {}
+            ChangeStep::Joint => self.surface.rectangle(pen, [left, top, SIDE / 2.0, SIDE]),
+            ChangeStep::Final => self.surface.rectangle(pen, [left, top, SIDE, SIDE]),
+            ChangeStep::Undone => lines.push([left, bottom, right, top]),
+        }
+        self.surface.lines(pen.wide(1.2), &lines);
     }
 
     /// Draws the faults in few rows.

@@ -1,5 +1,6 @@
 //! Draws messages as arrows, and heartbeats as bars.
 
+use cluster::host::MessageSummary;
 use raft_core::{Instant, Term};
 
 use super::shapes::{barrier, cross, densities, head};
@@ -64,6 +65,10 @@ impl<S: Surface> Painter<'_, S> {
         let mut flights = Vec::with_capacity(window.len().min(ARROWS_MAX * 2));
         let mut left_out = 0;
         for (flight, place) in list.range(window).step_by(looked_at).zip((0..).step_by(looked_at)) {
+            // A member that is not recorded has no lane.
+            if !self.layout.members().contains(&flight.to) {
+                continue;
+            }
             let is_in_view = flight.again.unwrap_or(flight.ends) >= self.from && self.scene.shows_flight(&flight);
             let is_sample = place % stride < looked_at;
             if is_in_view && (is_sample || flight.end != FlightEnd::Arrives) {
@@ -99,6 +104,7 @@ impl<S: Surface> Painter<'_, S> {
     pub(super) fn arrows(&mut self, flights: &[Flight], alpha: f64) {
         for hue in 0..TERM_HUES {
             let (mut lit, mut unlit, mut dashed) = (Vec::new(), Vec::new(), Vec::new());
+            let mut light = Vec::new();
             let mut heads: Vec<[(f64, f64); 3]> = Vec::new();
             for flight in flights
                 .iter()
@@ -109,7 +115,11 @@ impl<S: Surface> Painter<'_, S> {
                     unlit.push(line);
                     continue;
                 }
-                lit.push(line);
+                // A pre-vote binds nobody, so its line is lighter than that of a vote.
+                match flight.summary {
+                    MessageSummary::PreVote { .. } | MessageSummary::PreVoteAnswer { .. } => light.push(line),
+                    _ => lit.push(line),
+                }
                 match flight.end {
                     // With so many arrows, heads would be invisible.
                     FlightEnd::Arrives if flights.len() > HEADED_MAX => {}
@@ -125,6 +135,7 @@ impl<S: Surface> Painter<'_, S> {
             }
             let pen = Pen::new(self.palette.term(Term(hue))).faded(alpha);
             self.surface.lines(pen, &lit);
+            self.surface.lines(pen.faded(alpha * 0.5), &light);
             self.surface.lines(pen.faded(UNLIT), &unlit);
             self.surface.lines(pen.dashed(), &dashed);
             let polygons: Vec<&[(f64, f64)]> = heads.iter().map(|head| &head[..]).collect();

@@ -1,6 +1,7 @@
 //! Draws the names of the rows. A node's name also shows its role at the shown instant.
 
 use raft_core::{Instant, NodeId, Role};
+use trace::NonVoter;
 
 use super::Painter;
 use super::shapes::{circle, sides};
@@ -58,7 +59,8 @@ impl<S: Surface> Painter<'_, S> {
             .unwrap_or(self.now)
             .clamp(self.from, self.until.max(self.from));
         let span = self.record.span_at(node, at);
-        let colour = span.map_or(&palette.faint[..], |span| palette.term(span.term));
+        let member = span.filter(|span| span.non_voter != Some(NonVoter::Outside));
+        let colour = member.map_or(&palette.faint[..], |span| palette.term(span.term));
         let role = span.map(|span| span.role);
         let pen = Pen::new(colour).faded(visible);
         let around = circle(BADGE_X, y, BADGE_RADIUS.min(self.layout.lane_height / 2.0 - 0.5));
@@ -81,11 +83,14 @@ impl<S: Surface> Painter<'_, S> {
         if self.is_narrow() {
             return;
         }
-        let word = match role {
-            Some(role) => role.to_string(),
-            // Nothing is known about the time before the recording.
-            None if self.record.is_empty() || at < self.record.first() => return,
+        let word = match span {
+            // The whole word would reach into the lane.
+            Some(span) if span.role == Role::PreCandidate => "pre-vote".to_owned(),
+            Some(span) => span.word(),
+            // Nothing is known about the time before the recording, or before the node was added.
+            None if self.record.is_empty() || at < self.record.first_of(node) => return,
             None if self.record.spans(node, Instant(0), at).next().is_none() => "down".to_owned(),
+            None if self.record.is_outside(node, at) => "stopped".to_owned(),
             None => "crashed".to_owned(),
         };
         let ink = if role == Some(Role::Leader) {

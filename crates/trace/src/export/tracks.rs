@@ -5,11 +5,11 @@ use std::io;
 
 use cluster::host::{Fact, MessageId, MessageSummary};
 use netem::Fate;
-use raft_core::{Event, Instant, NodeId};
+use raft_core::{Event, Instant, NodeId, Role, Term};
 
 use super::Exporter;
 use super::in_flight::{InFlight, Missed, received_message};
-use crate::{CallNumber, RunEvent, RunEventKind};
+use crate::{CallNumber, Membership, RunEvent, RunEventKind};
 
 /// The width of a message's slice, on the track of its sender and on that of its receiver, in microseconds.
 pub const MESSAGE_US: u64 = 1;
@@ -167,7 +167,8 @@ pub trait TrackWriter {
 pub struct Tracks<T> {
     writer: T,
     named: BTreeSet<Track>,
-    roles: BTreeSet<NodeId>,
+    roles: BTreeMap<NodeId, (Role, Term)>,
+    memberships: BTreeMap<NodeId, Membership>,
     in_flight: InFlight<Flight>,
     arrows: u64,
     /// The end of the last slice of each message track.
@@ -197,7 +198,8 @@ impl<T: TrackWriter> Tracks<T> {
         Tracks {
             writer,
             named: BTreeSet::new(),
-            roles: BTreeSet::new(),
+            roles: BTreeMap::new(),
+            memberships: BTreeMap::new(),
             in_flight: InFlight::new(),
             arrows: 0,
             free_from: BTreeMap::new(),
@@ -222,26 +224,37 @@ impl<T: TrackWriter> Tracks<T> {
     }
 
     /// Ends the slice of a node's role and begins one for its new role, if it has one.
-    fn set_role(&mut self, node: NodeId, at: Instant, role: Option<String>) -> io::Result<()> {
+    fn set_role(&mut self, node: NodeId, at: Instant, role: Option<(Role, Term)>) -> io::Result<()> {
         let track = self.name(Track::Node(node))?;
-        if self.roles.remove(&node) {
+        if self.roles.remove(&node).is_some() {
             self.writer.end(track, at, NO_NOTE)?;
         }
-        if let Some(role) = role {
-            self.roles.insert(node);
-            self.writer.begin(track, at, &role)?;
+        if let Some((role, term)) = role {
+            self.roles.insert(node, (role, term));
+            let non_voter = self.memberships.get(&node).and_then(|known| known.non_voter(role));
+            let name = non_voter.map_or(role.to_string(), |non_voter| non_voter.to_string());
+            self.writer.begin(track, at, &format!("{name}, {term}"))?;
         }
         Ok(())
+    }
+
+    /// Notes a change of a node's membership. Returns its role if that needs a slice with another name.
+    fn follow_membership(&mut self, node: NodeId, event: &Event) -> Option<(Role, Term)> {
+        let known = self.memberships.get_mut(&node)?;
+        let before = std::mem::replace(known, known.follow(node, event)?);
+        let role = self.roles.get(&node).copied();
+        role.filter(|(role, _)| before.non_voter(*role) != known.non_voter(*role))
     }
 
     fn write_fact(&mut self, at: Instant, node: NodeId, fact: &Fact) -> io::Result<()> {
         match fact {
             Fact::Raft(event) => {
                 let role = match event {
-                    Event::BecameFollower { term, .. } => Some(format!("follower, {term}")),
-                    Event::BecameCandidate { term } => Some(format!("candidate, {term}")),
-                    Event::BecameLeader { term, .. } => Some(format!("leader, {term}")),
-                    _ => None,
+                    Event::BecameFollower { term, .. } => Some((Role::Follower, *term)),
+                    Event::BecamePreCandidate { term } => Some((Role::PreCandidate, *term)),
+                    Event::BecameCandidate { term } => Some((Role::Candidate, *term)),
+                    Event::BecameLeader { term, .. } => Some((Role::Leader, *term)),
+                    _ => self.follow_membership(node, event),
                 };
                 if role.is_some() {
                     self.set_role(node, at, role)?;
@@ -420,10 +433,15 @@ impl<T: TrackWriter> Exporter for Tracks<T> {
         match &event.what {
             RunEventKind::Fact { node, fact } => self.write_fact(at, *node, fact),
             RunEventKind::Started {
-                node, recovery, role, ..
+                node,
+                recovery,
+                role,
+                membership,
+                ..
             } => {
+                self.memberships.insert(*node, membership.clone());
                 self.mark(*node, at, &event.what.to_string(), NO_NOTE)?;
-                self.set_role(*node, at, Some(format!("{role}, {}", recovery.hard_state.term)))
+                self.set_role(*node, at, Some((*role, recovery.hard_state.term)))
             }
             RunEventKind::Crashed { node } | RunEventKind::Lost { node } => self.crashed(at, *node, &event.what),
             RunEventKind::FaultBegan { fault, text } => {
@@ -463,7 +481,7 @@ impl<T: TrackWriter> Exporter for Tracks<T> {
         for missed in self.in_flight.drain() {
             self.write_missed(&missed)?;
         }
-        while let Some(node) = self.roles.first().copied() {
+        while let Some(node) = self.roles.keys().next().copied() {
             self.set_role(node, end, None)?;
         }
         while let Some(call) = self.calls.keys().next().copied() {

@@ -4,7 +4,7 @@ use std::fmt;
 
 use cluster::host::Arriving;
 use cluster::host::{LogPatch, MessageId, QueuesSummary, Status};
-use raft_core::{Instant, NodeId, Rules};
+use raft_core::{Instant, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 
 use super::{ConfirmableAction, RunId};
@@ -23,8 +23,12 @@ pub struct Shown {
     pub at: Instant,
     /// The last instant of the run.
     pub end: Instant,
-    /// All members.
+    /// All nodes that exist at this instant, members or not.
     pub nodes: Vec<ShownNode>,
+    /// The number of founders. They have the lowest ids.
+    pub founders: u8,
+    /// The features and priorities in force.
+    pub options: Options,
     /// A fingerprint of all nodes.
     pub hash: u64,
     /// The note at this instant.

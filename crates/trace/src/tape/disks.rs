@@ -6,7 +6,7 @@
 use std::rc::Rc;
 
 use cluster::node::{Node, NodeOutbox};
-use raft_core::{Instant, NodeId};
+use raft_core::{EmptyDisk, Instant, NodeId, Options};
 
 use super::incarnation::Incarnation;
 use super::store::{Store, StoredChunks};
@@ -66,7 +66,7 @@ impl Tape {
     ///
     /// After a Worker was terminated, this is what its node knew to be flushed. The real disk can also have what the Worker was writing.
     pub fn disk(&self, id: NodeId, at: Instant) -> Option<DiskState> {
-        let slot = self.slots.iter().find(|slot| slot.id == id)?;
+        let slot = self.slots_at(at).find(|slot| slot.id == id)?;
         let latest = slot.latest_incarnation(at);
         let left = || {
             // What the first boot found on the disk was there before it.
@@ -166,9 +166,17 @@ impl NodeSlot {
     }
 }
 
+/// Tells a node that its disk was wiped. A node that would ignore this keeps its options, so saved runs keep their hashes.
+pub fn mark_wiped(options: &mut Options) {
+    if options.features.rejoin_as_learner {
+        options.empty_disk = EmptyDisk::Wiped;
+    }
+}
+
 /// Returns the node as it starts with an empty disk.
 fn wiped_node(node: &Node) -> Option<Node> {
-    let config = node.config_for(node.boot_number(), 0);
+    let mut config = node.config_for(node.boot_number(), 0);
+    mark_wiped(&mut config.options);
     let (node, _) = Node::boot(config, [&[], &[]], node.now(), &mut NodeOutbox::default()).ok()?;
     Some(node)
 }

@@ -196,7 +196,9 @@ impl App {
             FromRecorder::Stop { to } => self.stop_for_rollback(to),
             FromRecorder::Resume { at, epoch, nodes } => self.resume(at, epoch, nodes),
             FromRecorder::Stays { why } => self.cancel_rollback(why),
-            FromRecorder::Open { cluster, down, states } => {
+            FromRecorder::Open {
+                cluster, down, states, ..
+            } => {
                 if let Some(states) = &states {
                     super::rollback::keep_states(&cluster, states);
                 }
@@ -225,6 +227,7 @@ impl App {
         let clock = self.clock.borrow_mut().setting(browser::wall_ms());
         let members = self.members();
         let begin = ToRecorder::Begin {
+            founders: self.founders() as u8,
             clock,
             ahead_ms_least: of_worker_ms - clock.wall_ms,
             site: site_name(),
