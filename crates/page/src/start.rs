@@ -35,7 +35,7 @@ async fn open() -> Result<(), String> {
     let found = slot.find_epoch(settings.nodes).await;
     let last_stored = slot.last_stored_node(settings.nodes).await;
     let app = App::open(slot, settings)?;
-    if let Some(last) = last_stored.filter(|_| !settings.are_processes) {
+    if let Some(last) = browser::last_process().or(last_stored) {
         app.expect_logs(settings.nodes.max(last));
     }
     ring_canvas::show();

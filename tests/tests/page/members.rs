@@ -7,7 +7,7 @@ use crate::back::{epoch, goes_back, instant};
 use crate::fitting::is_whole;
 use crate::lifecycle::{answers_go_on, begin_clients, end_clients};
 use crate::opening::recorder_is_there;
-use crate::time::{is_judged_safe, look, past, presses};
+use crate::time::{is_judged_safe, look, makes_link, past, presses, shows_instant_of};
 
 const ADD: &str = "[data-do=add-node]";
 
@@ -86,7 +86,7 @@ fn three_become_five_and_three_again_under_load_with_a_crash() {
 }
 
 #[test]
-fn rollback_undo_and_reload_keep_the_members_of_their_instant() {
+fn rollback_undo_reload_and_a_link_keep_the_members_of_their_instant() {
     drive("?nodes=1", |page| {
         recorder_is_there(page);
         page.value_of("create_queue 7");
@@ -111,8 +111,19 @@ fn rollback_undo_and_reload_keep_the_members_of_their_instant() {
         page.reload();
         has_voters(page, &[2, 3]);
         assert_eq!(page.status().cluster, "cluster-0-n1");
-        assert_eq!(page.pop_all(1), [42]);
+        assert_eq!(page.value_of("top 1"), 42);
         is_judged_safe(page);
+
+        let shared = look(page, instant(page));
+        page.go(&format!("?nodes=2{}", makes_link(page)));
+        shows_instant_of(page, &shared);
+        presses(page, "go-live");
+        presses(page, "go-live now");
+        eventually(30.0, "the cluster beside", || {
+            (page.try_eval("return (await ftqueue.status()).cluster").ok()? == "beside-1-n1").then_some(())
+        });
+        has_voters(page, &[2, 3]);
+        assert_eq!(page.pop_all(1), [42]);
     });
 }
 

@@ -17,9 +17,17 @@ pub(crate) fn window() -> web_sys::Window {
     web_sys::window().expect("a page has a window")
 }
 
-/// Returns the number of nodes if they are server processes. The script `processes.js` sets it.
+/// Returns the number of founders if they are server processes. The script `processes.js` sets it.
 pub(crate) fn processes() -> Option<usize> {
     get(&window(), "processes").as_f64().map(|count| count as usize)
+}
+
+/// Returns the highest number of a member when the page was opened, if the nodes are server processes.
+pub(crate) fn last_process() -> Option<usize> {
+    get(&window(), "processesSlots")
+        .as_f64()
+        .map(|number| number as usize)
+        .or_else(processes)
 }
 
 /// Returns the document.
