@@ -170,6 +170,7 @@ impl Cluster {
             note: shown.note,
             calls: shown.calls,
         });
+        cluster.options = shown.options;
         cluster.follow_configuration();
         cluster
     }

@@ -95,10 +95,14 @@ impl App {
         }
         self.live.borrow_mut().forget_configuration();
         {
-            // Links and rules are restored as they were, too.
+            // Links, rules and options are restored as they were, too.
             let members = self.members();
             for node in &nodes {
                 self.fleet.borrow_mut().rules = node.rules;
+                self.live.borrow_mut().options = node.options.clone();
+                self.live
+                    .borrow_mut()
+                    .set(node.id, |known| known.empty_disk = node.options.empty_disk);
                 for &to in &members {
                     self.fleet.borrow_mut().set_cut(node.id, to, node.cut.contains(&to));
                 }
