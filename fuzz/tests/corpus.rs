@@ -6,7 +6,9 @@ use cluster::clock::{Clock, ClockSetting};
 use cluster::host::ToNode;
 use cluster::{Replica, codec, wal};
 use fuzz::{IDENTITY, SECOND_FILE, TARGETS, corpus};
-use raft_core::{HardState, Instant, LogIndex, NodeId, Term};
+use raft_core::{
+    Configuration, Entry, HardState, Instant, LogIndex, Message, NodeId, Options, Payload, Standing, Term,
+};
 use recorder::{FilePart, Recorder};
 use server::handshake::{ClientHandshake, ConnectionRole, Secret, ServerHandshake};
 use sim::{Scenario, ScenarioOptions, World, file};
@@ -162,10 +164,11 @@ fn log_of(scenario: &Scenario) -> Vec<u8> {
             .take_requests()
             .into_iter()
             .filter_map(|(_, _, request)| request.command())
-            .map(|command| raft_core::Entry {
+            .map(|command| Entry {
                 term: Term(number),
-                payload: raft_core::Payload::Command(command),
+                payload: Payload::Command(command),
             })
+            .chain((number == 2).then(|| joint_entry(Term(number))))
             .collect();
         writer.batch(Some(hard_state), None, &entries, &mut bytes);
         writer.acknowledge(writer.written(), &mut bytes);
@@ -174,7 +177,7 @@ fn log_of(scenario: &Scenario) -> Vec<u8> {
             let snapshot = raft_core::Snapshot {
                 last_included_index: LogIndex(number),
                 last_included_term: Term(number),
-                data: raft_core::Machine::snapshot(&Replica::default()),
+                data: snapshot_data(),
             };
             bytes.extend_from_slice(SECOND_FILE);
             writer.start_new_file(&snapshot, hard_state, &entries, &mut bytes);
@@ -192,7 +195,7 @@ fn frames() -> Vec<Vec<u8>> {
         codec::encode(&ToNode::SetPaused(true)),
         codec::encode(&ToNode::Connect { peer: NodeId(2) }),
     ];
-    frames.extend(snapshot_frames());
+    frames.extend(written_frames());
     let mut nodes: Vec<Node> = members
         .iter()
         .map(|id| {
@@ -206,7 +209,7 @@ fn frames() -> Vec<Vec<u8>> {
             };
             Node::boot(
                 NodeConfig {
-                    options: raft_core::Options::BASIC,
+                    options: Options::default(),
                     raft,
                     boot: 1,
                     epoch: Epoch(0),
@@ -221,7 +224,7 @@ fn frames() -> Vec<Vec<u8>> {
         })
         .collect();
     let mut inputs: Vec<(usize, NodeInput)> = Vec::new();
-    while frames.len() < 26 {
+    while frames.len() < 34 {
         let now = nodes.iter().map(Node::deadline).min().unwrap();
         let ready = (0..3).find(|place| nodes[*place].deadline() == now).unwrap();
         inputs.push((ready, NodeInput::Tick));
@@ -244,18 +247,88 @@ fn frames() -> Vec<Vec<u8>> {
     frames
 }
 
-/// Returns a part of a snapshot, and its reply.
-fn snapshot_frames() -> [Vec<u8>; 2] {
+/// Returns a joint configuration in which node 4 replaces node 1.
+fn joint() -> Configuration {
+    let mut joint = Configuration::of_voters(&[1, 2, 3, 4].map(NodeId));
+    (joint.is_joint, joint.members[0].goal) = (true, Standing::Outside);
+    (joint.members[3].is_voter, joint.members[3].address) = (false, b"127.0.0.1:7104".to_vec());
+    joint
+}
+
+fn joint_entry(term: Term) -> Entry<Command> {
+    Entry {
+        term,
+        payload: Payload::Configuration(Box::new(joint())),
+    }
+}
+
+/// Returns one message of each kind that the extensions of Raft have added.
+fn extension_messages(term: Term) -> [Message<Command>; 7] {
+    use raft_core::{AppendEntries, PreVote, PreVoteReply, ReadRound, Rejoin, RejoinReply, RequestVote};
+    let (last_log_index, last_log_term, asked_at, nonce) = (LogIndex(9), Term(1), Instant(500), 7);
+    [
+        Message::PreVote(PreVote {
+            term,
+            last_log_index,
+            last_log_term,
+            asked_at,
+        }),
+        Message::PreVoteReply(PreVoteReply {
+            term,
+            granted: true,
+            asked_at,
+        }),
+        Message::TimeoutNow { term },
+        Message::RequestVoteNow(RequestVote {
+            term,
+            last_log_index,
+            last_log_term,
+        }),
+        Message::Rejoin(Rejoin {
+            term,
+            nonce,
+            needs_admission: true,
+        }),
+        Message::RejoinReply(Box::new(RejoinReply {
+            term,
+            nonce,
+            last_log_index,
+            last_log_term,
+            is_rejoining: false,
+            configuration: joint(),
+            admitted_at: Some(last_log_index),
+        })),
+        Message::AppendEntries(AppendEntries {
+            term,
+            prev_log_index: LogIndex::ZERO,
+            prev_log_term: Term(0),
+            entries: vec![joint_entry(term)],
+            leader_commit: LogIndex(1),
+            read_round: ReadRound(1),
+        }),
+    ]
+}
+
+/// Returns the data of a snapshot with a configuration.
+fn snapshot_data() -> Vec<u8> {
+    let state = raft_core::Machine::snapshot(&Replica::default());
+    raft_core::Snapshot::pack(Some(&(LogIndex(1), joint())), state)
+}
+
+type Command = <Replica as raft_core::Machine>::Command;
+
+/// Returns the messages that a calm cluster does not send: a part of a snapshot, its reply, and those of the extensions.
+fn written_frames() -> impl Iterator<Item = Vec<u8>> {
     use cluster::codec::Envelope;
     use cluster::host::MessageId;
-    use raft_core::{InstallOutcome, InstallSnapshot, InstallSnapshotReply, Instant, Message, ReadRound};
+    use raft_core::{InstallOutcome, InstallSnapshot, InstallSnapshotReply, ReadRound};
     let (term, last_included_index, read_round) = (Term(2), LogIndex(9), ReadRound(1));
     let part = Message::InstallSnapshot(InstallSnapshot {
         term,
         last_included_index,
         last_included_term: Term(1),
         offset: 0,
-        data: raft_core::Machine::snapshot(&Replica::default()),
+        data: snapshot_data(),
         done: true,
         question: 3,
         read_round,
@@ -267,7 +340,7 @@ fn snapshot_frames() -> [Vec<u8>; 2] {
         question: 3,
         read_round,
     });
-    [part, reply].map(|frame| {
+    [part, reply].into_iter().chain(extension_messages(term)).map(|frame| {
         codec::encode(&Envelope {
             message: MessageId {
                 from: NodeId(1),

@@ -118,8 +118,10 @@ This table shows what breaks without each of Raft's rules. `ftq ablations --tabl
 command switches off one rule at a time and runs seeds from 0 on, until a run violates a
 [guarantee](simulator.md#what-is-checked).
 
-- *seeds needed*: with the faults that `ftq fuzz` draws.
-- *in a special mixture*: with faults chosen for this rule, if the ordinary ones did not show it.
+- *seeds needed*: with the faults that `ftq fuzz` draws. The rules up to `refuse_damaged_log` are tested without
+  the extensions and their faults, because the extensions make the situations rare that need these rules.
+- *in a special mixture*: with faults chosen for this rule, if the ordinary ones did not show it, or if only a
+  [direct check](simulator.md#direct-checks) failed.
 
 `ftq ablations --rule RULE` repeats one row.
 ";

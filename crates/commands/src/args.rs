@@ -14,6 +14,7 @@ use raft_core::{Duration, Rule, Timing};
 use sim::{FaultKind, FaultKinds, RATE_MAX, SECONDS_MAX, ScenarioOptions, file};
 use trace::export::Format;
 
+use crate::extension_flags::ExtensionFlags;
 use crate::seed_range::{Part, SeedRange};
 use crate::{client, configure, controller, help, manual, open, servers, store};
 
@@ -163,7 +164,7 @@ pub(crate) struct Sim {
     /// The seed of the run
     #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
     pub(crate) seed: u64,
-    /// The number of nodes, 1 to 9 (default: drawn)
+    /// The number of nodes, 1 to 15 (default: drawn)
     #[arg(long, allow_negative_numbers = true, value_parser = clap::value_parser!(u8).range(1..=WORKERS_MAX as i64))]
     nodes: Option<u8>,
     /// The length of the phase with faults, in seconds of virtual time
@@ -180,6 +181,8 @@ pub(crate) struct Sim {
     /// The operations that clients submit in a virtual second, 0 to 10000 (default: drawn)
     #[arg(long, value_name = "OPS_PER_S", allow_negative_numbers = true, value_parser = clap::value_parser!(u32).range(0..=i64::from(RATE_MAX)))]
     rate: Option<u32>,
+    #[command(flatten)]
+    extensions: ExtensionFlags,
     /// A rule of Raft to switch off: see `ftq ablations --help`
     #[arg(long, value_name = "RULE", value_parser = rule)]
     ablate: Option<Rule>,
@@ -219,6 +222,8 @@ impl Sim {
             every_fault: self.faults.is_some(),
             rate: self.rate,
             ablate: self.ablate,
+            features: self.extensions.features,
+            priorities: self.extensions.priorities,
             timing: self.timing()?,
             flush: self.flush.map(Duration::from_millis),
         })
@@ -283,6 +288,8 @@ pub(crate) struct Fuzz {
     /// less than a tenth. Runs of one or two nodes do not count.
     #[arg(long)]
     pub(crate) must_serve: bool,
+    #[command(flatten)]
+    pub(crate) extensions: ExtensionFlags,
     /// A rule of Raft to switch off in every run: see `ftq ablations --help`
     #[arg(long, value_name = "RULE", value_parser = rule)]
     pub(crate) ablate: Option<Rule>,
@@ -488,7 +495,7 @@ fn rules_help() -> String {
         .iter()
         .map(|rule| format!("  {:<36} {}", rule.name(), rule.paper()));
     format!(
-        "Rules, with their places in the Raft paper:\n{}\n\nExample:\n  ftq ablations --rule vote_once",
+        "Rules, with their places in the Raft paper or in Ongaro's dissertation:\n{}\n\nExample:\n  ftq ablations --rule vote_once",
         lines.collect::<Vec<_>>().join("\n")
     )
 }

@@ -6,7 +6,7 @@ use std::time::Instant;
 use serde_json::{Value, json};
 use sim::check::Violation;
 use sim::shrink::Shrunk;
-use sim::{FaultKind, FaultKinds, ScenarioOptions};
+use sim::{Coverage, FaultKind, FaultKinds, ScenarioOptions};
 
 use crate::args::Fuzz;
 use crate::exit::Exit;
@@ -27,6 +27,24 @@ struct Found<'a> {
 }
 
 impl Fuzz {
+    /// Returns the kinds of faults and the extensions that should have taken effect, and did not. An extension needs certain faults, so it is
+    /// only expected if the seeds draw everything.
+    fn uncovered(&self, coverage: &Coverage) -> Vec<&'static str> {
+        let flags = self.extensions;
+        let kinds = self
+            .faults
+            .unwrap_or_else(FaultKinds::all)
+            .possible_with(flags.features.unwrap_or_default());
+        let draws_all = self.faults.is_none() && flags.features.is_none() && flags.priorities.is_none();
+        let unused = coverage.of_extensions().filter(|(_, count)| draws_all && *count == 0);
+        coverage
+            .lacking(kinds)
+            .into_iter()
+            .map(FaultKind::name)
+            .chain(unused.map(|(name, _)| name))
+            .collect()
+    }
+
     /// Returns the seeds of this machine's part.
     fn seeds(&self) -> Result<SeedRange, String> {
         self.part.map_or(Ok(self.seeds), |part| self.seeds.part(part))
@@ -47,6 +65,8 @@ pub(crate) fn fuzz(args: &Fuzz) -> Result<Exit, String> {
         faults: args.faults,
         every_fault: args.faults.is_some(),
         ablate: args.ablate,
+        features: args.extensions.features,
+        priorities: args.extensions.priorities,
         ..ScenarioOptions::default()
     };
     let seeds = args.seeds()?;
@@ -77,12 +97,7 @@ fn report(
     wall_seconds: f64,
     signals: &Signals,
 ) -> Result<Exit, String> {
-    let uncovered: Vec<&str> = totals
-        .coverage
-        .lacking(args.faults.unwrap_or_else(FaultKinds::all))
-        .iter()
-        .map(|kind| kind.name())
-        .collect();
+    let uncovered = args.uncovered(&totals.coverage);
     if let Some(found) = found {
         out::warn(&found.summary());
         found.saved.notes.iter().for_each(|note| out::warn(note));
@@ -168,7 +183,7 @@ impl Found<'_> {
         if let Some(rule) = args.ablate {
             line.push_str(&format!(" --ablate {}", rule.name()));
         }
-        line
+        line + &args.extensions.typed()
     }
 
     /// Adds the finding to the JSON object of the command.
@@ -219,10 +234,17 @@ fn look_command(path: &Path) -> String {
     format!("look at it: ftq open {}\n", out::quoted(path))
 }
 
-fn to_json(args: &Fuzz, totals: &Totals, wall_seconds: f64, uncovered: &[&str]) -> Value {
-    let coverage: serde_json::Map<_, _> = FaultKind::ALL
+/// Returns how often each kind of fault, and then each extension, took effect.
+fn counts(coverage: &Coverage) -> impl Iterator<Item = (&'static str, u64)> {
+    FaultKind::ALL
         .iter()
-        .map(|kind| (kind.name().to_owned(), totals.coverage.of(*kind).into()))
+        .map(|kind| (kind.name(), coverage.of(*kind)))
+        .chain(coverage.of_extensions())
+}
+
+fn to_json(args: &Fuzz, totals: &Totals, wall_seconds: f64, uncovered: &[&str]) -> Value {
+    let coverage: serde_json::Map<_, _> = counts(&totals.coverage)
+        .map(|(name, count)| (name.to_owned(), count.into()))
         .collect();
     json!({
         "seeds": args.seeds().unwrap_or(args.seeds).to_string(),
@@ -237,6 +259,7 @@ fn to_json(args: &Fuzz, totals: &Totals, wall_seconds: f64, uncovered: &[&str]) 
         "median_acknowledged_per_mille": totals.service.median(),
         "least_acknowledged_per_mille": totals.service.least().map(|(share, _)| share),
         "least_acknowledged_seed": totals.service.least().map(|(_, seed)| seed.to_string()),
+        "leader_time": totals.leader_time,
         "coverage": coverage,
         "uncovered": uncovered,
         "repeat": null,
@@ -251,9 +274,9 @@ fn to_text(args: &Fuzz, totals: &Totals, found: Option<&Found<'_>>, wall_seconds
         totals.virtual_us as f64 / 1e6,
         counted(totals.events, "event"),
     );
-    text.push_str(&format!("{}\n", totals.service));
-    for kind in FaultKind::ALL {
-        text.push_str(&format!("  {:<20} {:>10}\n", kind.name(), totals.coverage.of(*kind)));
+    text.push_str(&format!("{}\n{}\n", totals.service, totals.leader_time));
+    for (name, count) in counts(&totals.coverage) {
+        text.push_str(&format!("  {name:<20} {count:>10}\n"));
     }
     match found {
         Some(found) => text.push_str(&format!(

@@ -18,6 +18,7 @@ mod controller;
 mod evaluate;
 mod exit;
 mod export;
+mod extension_flags;
 mod files;
 mod folder_lock;
 mod fuzz;

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use serde::Deserialize;
 use serde_json::json;
+use sim::LeaderTime;
 
 use crate::args::Merge;
 use crate::exit::Exit;
@@ -26,6 +27,8 @@ struct Part {
     events: u64,
     virtual_seconds: f64,
     unjudged: u64,
+    #[serde(default)]
+    leader_time: LeaderTime,
     coverage: BTreeMap<String, u64>,
     uncovered: Vec<String>,
     seed: Option<String>,
@@ -95,6 +98,8 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
     // The sum of whole microseconds is exactly the time of one machine that runs all seeds.
     let virtual_us = sum(|part| (part.virtual_seconds * 1e6).round() as u64);
     let virtual_seconds = virtual_us as f64 / 1e6;
+    let mut leader_time = LeaderTime::default();
+    parts.iter().for_each(|(_, part)| leader_time.add(part.leader_time));
     let mut coverage: BTreeMap<&str, u64> = BTreeMap::new();
     for (kind, count) in parts.iter().flat_map(|(_, part)| &part.coverage) {
         *coverage.entry(kind).or_default() += count;
@@ -112,6 +117,7 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
             "events": events,
             "virtual_seconds": virtual_seconds,
             "unjudged": unjudged,
+            "leader_time": leader_time,
             "coverage": coverage,
             "uncovered": uncovered,
             "seed": failed.and_then(|part| part.seed.as_ref()),
@@ -120,7 +126,7 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
         }))?;
     } else {
         let mut text = format!(
-            "{} of seeds {all} in {}: {virtual_seconds:.0} s of virtual time and {}\n",
+            "{} of seeds {all} in {}: {virtual_seconds:.0} s of virtual time and {}\n{leader_time}\n",
             counted(runs, "run"),
             counted(parts.len() as u64, "part"),
             counted(events, "event")

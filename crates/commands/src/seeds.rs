@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use sim::{AckRates, Coverage, Outcome, Scenario, ScenarioOptions, run};
+use sim::{AckRates, Coverage, LeaderTime, Outcome, Scenario, ScenarioOptions, run};
 
 use crate::seed_range::SeedRange;
 use crate::signals::Signals;
@@ -30,6 +30,7 @@ pub(crate) struct Totals {
     /// The number of runs that were not completely judged.
     pub(crate) unjudged: u64,
     pub(crate) service: AckRates,
+    pub(crate) leader_time: LeaderTime,
     /// The run of the lowest seed that violated a guarantee.
     pub(crate) failure: Option<Failure>,
     /// Whether a lower seed was not finished, because a signal came.
@@ -50,6 +51,7 @@ impl Totals {
         self.virtual_us += outcome.virtual_time.0;
         self.coverage.add(&outcome.coverage);
         self.unjudged += u64::from(outcome.unjudged.is_some() || outcome.convergence_unjudged.is_some());
+        self.leader_time.add(outcome.leader_time);
         self.service.add(seed, outcome);
     }
 }

@@ -10,6 +10,7 @@ use sim::{Outcome, Scenario, file, run};
 
 use crate::args::Sim;
 use crate::exit::Exit;
+use crate::extension_flags::{list, names};
 use crate::memory::Memory;
 use crate::out::{counted, span};
 use crate::progress::Line;
@@ -75,6 +76,10 @@ pub(crate) fn to_json(scenario: &Scenario, outcome: &Outcome, wall_seconds: f64)
     json!({
         "seed": scenario.settings.seed.to_string(),
         "nodes": scenario.settings.nodes,
+        "founders": scenario.settings.founders(),
+        "features": names(scenario.settings.features),
+        "priorities": scenario.settings.priorities,
+        "leader_time": outcome.leader_time,
         "ablated": scenario.settings.rules.ablated().iter().map(|rule| rule.name()).collect::<Vec<_>>(),
         "virtual_seconds": virtual_seconds,
         "wall_seconds": wall_seconds,
@@ -153,6 +158,11 @@ pub(crate) fn to_text(scenario: &Scenario, outcome: &Outcome, wall_seconds: f64)
         },
         outcome.trace_hash,
         outcome.state_hash,
+    ));
+    text.push_str(&format!(
+        "features: {}\n{}\n",
+        list(&names(scenario.settings.features)),
+        outcome.leader_time
     ));
     let one_way = Duration(scenario.settings.delay_us + scenario.settings.jitter_us);
     if let Some(warning) = scenario.settings.timing.warning(one_way) {

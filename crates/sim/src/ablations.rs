@@ -2,15 +2,19 @@
 //!
 //! [`hunt`] tries seeds for one rule. `ftq ablations` does so for all rules and writes the table in docs/ablations.md.
 
-use raft_core::{Duration, Rule};
+use raft_core::{Duration, Features, Rule};
 
 use crate::check::Violation;
 use crate::plan::Scenario;
 use crate::run::run;
-use crate::settings::{FaultKind, ScenarioOptions, Settings};
+use crate::settings::{FaultKind, FaultKinds, ScenarioOptions, Settings};
 
 /// Length of each run, in seconds of virtual time.
 const SECONDS: u32 = 20;
+/// The most seeds that are tried to find real harm, after a direct check has caught a rule.
+const SEEDS_FOR_HARM: u64 = 300;
+/// The most ordinary seeds for a rule of the extensions that has special faults. These find it much sooner.
+const SEEDS_BEFORE_SPECIAL: u64 = 100;
 
 /// The result of a search for a run that shows what a rule is for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,7 +23,7 @@ pub struct Hunt {
     pub rule: Rule,
     /// The search with the ordinary faults, as `ftq fuzz` draws them.
     pub ordinary: Search,
-    /// The search with faults chosen for this rule, if the ordinary ones did not show it and there are such faults.
+    /// The search with faults chosen for this rule, if the ordinary ones showed no harm and there are such faults.
     pub special: Option<Search>,
 }
 
@@ -38,7 +42,7 @@ impl Hunt {
     /// Returns the first seed that violated a guarantee, and the violation.
     pub fn caught(&self) -> Option<&(u64, Violation)> {
         let special = self.special.as_ref().and_then(|search| search.caught.as_ref());
-        self.ordinary.caught.as_ref().or(special)
+        special.or(self.ordinary.caught.as_ref())
     }
 
     /// Reports whether the caller ended the hunt before it had a result.
@@ -47,8 +51,17 @@ impl Hunt {
     }
 }
 
+fn is_of_extensions(rule: Rule) -> bool {
+    rule >= Rule::PreVoteKeepsTerm
+}
+
+/// Returns the options for a rule. The rules of the paper are tested on the paper's Raft, because the extensions make
+/// the situations rare that need them.
 fn options(rule: Rule) -> ScenarioOptions {
+    let is_basic = !is_of_extensions(rule);
     ScenarioOptions {
+        features: is_basic.then_some(Features::NONE),
+        faults: is_basic.then(FaultKinds::basic),
         seconds: Some(SECONDS),
         ablate: Some(rule),
         ..ScenarioOptions::default()
@@ -63,7 +76,10 @@ pub fn ordinary(rule: Rule, seed: u64) -> Scenario {
 /// Draws the run of a seed without a rule, with faults chosen for this rule. Returns `None` for rules that the ordinary
 /// faults show.
 pub fn special(rule: Rule, seed: u64) -> Option<Scenario> {
-    use FaultKind::{LeaderCrash, LeaderCut, LostTail, OneWayCut, Partition, Pause, SlowFlush, UnheardLeaders};
+    use FaultKind::{
+        LeaderCrash, LeaderCut, LostTail, Members, OneWayCut, Partition, Pause, Rejoin, SlowFlush, Transfer,
+        UnheardLeaders, Wipe,
+    };
     let among = |nodes: u8, rate: u32, faults: &[FaultKind]| ScenarioOptions {
         nodes: Some(nodes),
         rate: Some(rate),
@@ -88,20 +104,62 @@ pub fn special(rule: Rule, seed: u64) -> Option<Scenario> {
         Rule::ConfirmLeadershipBeforeRead | Rule::OwnReadTokens => {
             Settings::drawn(seed, among(5, 200, &[Partition, OneWayCut, Pause]))
         }
+        // Leaders fail in the middle of changes. Slow links keep each change open for long.
+        Rule::ElectByBothMajorities
+        | Rule::OneChangeAtATime
+        | Rule::CommitBeforeChange
+        | Rule::LearnersDoNotCount
+        | Rule::ConfigurationAtAppend
+        | Rule::ConfigurationFollowsTruncation
+        | Rule::ConfigurationInSnapshot
+        | Rule::RemovedNodesDoNotCount => {
+            let features = Some(Features {
+                change_members: true,
+                ..Features::NONE
+            });
+            let options = ScenarioOptions {
+                features,
+                ..among(5, 10, &[Members, Partition, LeaderCrash])
+            };
+            Settings {
+                delay_us: 15_000,
+                jitter_us: 20_000,
+                ..Settings::drawn(seed, options)
+            }
+        }
+        // The successor, or the new member, never answers.
+        Rule::TransferHasDeadline => Settings::drawn(seed, among(5, 10, &[Transfer, Wipe])),
+        Rule::CatchUpBeforeVoting => Settings::drawn(seed, among(5, 10, &[Members, Wipe])),
+        Rule::CatchUpAfterWipe => Settings::drawn(seed, among(3, 20, &[Rejoin, Partition, LeaderCrash])),
         _ => return None,
     };
     settings.fault_interval = Duration::from_millis(200);
     Some(Scenario::of(settings))
 }
 
-/// Switches a rule off and tries seeds from 0 on, until one violates a guarantee. If the ordinary faults show nothing,
+/// Switches a rule off and tries seeds from 0 on, until one violates a guarantee. If the ordinary faults show no harm,
 /// it tries the special ones.
 ///
 /// Calls `more` before every seed and once a second of virtual time; the hunt ends when it returns false.
 pub fn hunt(rule: Rule, seeds_max: u64, mut more: impl FnMut() -> bool) -> Hunt {
-    let ordinary = search(seeds_max, &mut more, |seed| Some(ordinary(rule, seed)));
-    let is_needed = ordinary.caught.is_none() && !ordinary.cut_short && special(rule, 0).is_some();
-    let special = is_needed.then(|| search(seeds_max, &mut more, |seed| special(rule, seed)));
+    let is_tailored = is_of_extensions(rule) && special(rule, 0).is_some();
+    let ordinary_max = if is_tailored {
+        seeds_max.min(SEEDS_BEFORE_SPECIAL)
+    } else {
+        seeds_max
+    };
+    let ordinary = search(ordinary_max, false, &mut more, |seed| Some(ordinary(rule, seed)));
+    let is_direct = ordinary
+        .caught
+        .as_ref()
+        .is_some_and(|(_, violation)| violation.property.is_direct());
+    let is_needed = (ordinary.caught.is_none() || is_direct) && !ordinary.cut_short && special(rule, 0).is_some();
+    let seeds_max = if is_direct {
+        seeds_max.min(SEEDS_FOR_HARM)
+    } else {
+        seeds_max
+    };
+    let special = is_needed.then(|| search(seeds_max, is_direct, &mut more, |seed| special(rule, seed)));
     Hunt {
         rule,
         ordinary,
@@ -109,7 +167,12 @@ pub fn hunt(rule: Rule, seeds_max: u64, mut more: impl FnMut() -> bool) -> Hunt 
     }
 }
 
-fn search(seeds_max: u64, more: &mut impl FnMut() -> bool, scenario: impl Fn(u64) -> Option<Scenario>) -> Search {
+fn search(
+    seeds_max: u64,
+    needs_harm: bool,
+    more: &mut impl FnMut() -> bool,
+    scenario: impl Fn(u64) -> Option<Scenario>,
+) -> Search {
     let mut seeds = 0;
     while seeds < seeds_max {
         if !more() {
@@ -134,7 +197,10 @@ fn search(seeds_max: u64, more: &mut impl FnMut() -> bool, scenario: impl Fn(u64
             };
         }
         seeds += 1;
-        if let Some(violation) = outcome.violation {
+        if let Some(violation) = outcome
+            .violation
+            .filter(|violation| !(needs_harm && violation.property.is_direct()))
+        {
             return Search {
                 seeds,
                 cut_short: false,

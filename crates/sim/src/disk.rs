@@ -259,6 +259,14 @@ impl Disk {
         takes.max().unwrap_or_default()
     }
 
+    /// Returns when the last flush in progress completes.
+    pub(crate) fn last_done(&self) -> Option<Instant> {
+        self.flushes
+            .back()
+            .map(|flush| flush.done_at)
+            .filter(|at| *at != Instant::NEVER)
+    }
+
     /// Returns the number of bytes that are written and not flushed.
     pub(crate) fn unflushed(&self) -> usize {
         self.disk.files().iter().map(File::unflushed).sum()

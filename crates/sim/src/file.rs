@@ -8,7 +8,7 @@ use cluster::host::WORKERS_MAX;
 use cluster::metered::{MeteredError, take_within};
 use raft_core::{Features, Instant, NodeId, PRIORITY_MAX, TimingError};
 
-use crate::plan::{FaultSpec, Scenario, TAIL_US_MAX};
+use crate::plan::{FaultSpec, Scenario, TAIL_US_MAX, nodes_in};
 use crate::settings::{RATE_MAX, SECONDS_MAX, skewed};
 
 /// The first bytes of every file.
@@ -180,9 +180,20 @@ fn check(scenario: &Scenario) -> Result<(), FileError> {
         }
         FaultSpec::Skew { node, .. } => is_member(node),
         FaultSpec::SlowNode { node, delay_us } => is_member(node) && delay_us <= netem::DELAY_US_MAX,
-        FaultSpec::GoBack { stays_behind: node, .. } | FaultSpec::NoRoom { node } => node.is_none_or(is_member),
+        FaultSpec::GoBack { stays_behind: node, .. }
+        | FaultSpec::NoRoom { node }
+        | FaultSpec::Transfer { to: node } => node.is_none_or(is_member),
         FaultSpec::HeavyTail { least_us, .. } => least_us <= TAIL_US_MAX,
+        FaultSpec::Star { hub, alone_us } => is_member(hub) && alone_us <= TAIL_US_MAX,
+        FaultSpec::ChangeMembers {
+            voters,
+            learners,
+            removed,
+        } => nodes_in(voters | learners | removed).all(is_member),
         FaultSpec::Deaf { node }
+        | FaultSpec::Chain { first: node }
+        | FaultSpec::Rejoin { node, .. }
+        | FaultSpec::NewIdentity { node, .. }
         | FaultSpec::Isolated { node, .. }
         | FaultSpec::Crash { node, .. }
         | FaultSpec::CrashInPersist { node, .. }
@@ -202,6 +213,8 @@ fn check(scenario: &Scenario) -> Result<(), FileError> {
         | FaultSpec::LeaderCut { .. }
         | FaultSpec::UnheardLeaders { .. }
         | FaultSpec::RestartAll { .. }
+        | FaultSpec::StalledDisk
+        | FaultSpec::RemoveLeader { .. }
         | FaultSpec::Abandon { .. } => true,
     };
     let in_time = scenario

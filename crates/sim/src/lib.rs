@@ -30,6 +30,7 @@ mod coverage;
 mod disk;
 pub mod file;
 mod hash;
+mod leader_time;
 mod plan;
 mod run;
 mod service;
@@ -39,8 +40,9 @@ mod world;
 
 pub use coverage::Coverage;
 pub use disk::{UnflushedTail, WriteCountFault};
+pub use leader_time::LeaderTime;
 pub use plan::{Fault, FaultSpec, Scenario};
 pub use run::{Outcome, Progress, run, run_observed, run_observed_async, run_recorded, run_recorded_async, run_up_to};
 pub use service::AckRates;
-pub use settings::{FaultKind, FaultKinds, RATE_MAX, SECONDS_MAX, ScenarioOptions, Settings};
+pub use settings::{FaultKind, FaultKinds, Priorities, RATE_MAX, SECONDS_MAX, ScenarioOptions, Settings};
 pub use world::World;

@@ -15,6 +15,13 @@ use crate::settings::{ScenarioOptions, Settings};
 /// The longest time by which a heavy tail delays a message, in microseconds.
 pub(crate) const TAIL_US_MAX: u64 = 180_000_000;
 
+/// The earliest fault that a seed draws. Before it, the cluster elects its first leader undisturbed.
+pub(crate) const FIRST_FAULT: Instant = Instant(1_000_000);
+/// The longest duration of most faults, in microseconds.
+pub(crate) const SHORT_US_MAX: u64 = 4_000_000;
+/// The longest duration of the fault `deaf`, in microseconds. `long-deaf` lasts longer.
+pub(crate) const DEAF_US_MAX: u64 = 10_000_000;
+
 /// A simulated run as data.
 ///
 /// [`run()`](crate::run()) carries it out, [`mod@crate::file`] saves it, [`crate::shrink`] reduces it.
@@ -120,6 +127,32 @@ pub enum FaultSpec {
     /// The disk of a node has no space until the fault ends. Without a node, all disks have none, because they share
     /// their space.
     NoRoom { node: Option<NodeId> },
+    /// The nodes form a row in the order of their ids, from `first` on and around. Only neighbours reach each other.
+    Chain { first: NodeId },
+    /// Only the links of `hub` work. For the first `alone_us`, only all other links work, so the hub's log falls behind.
+    Star { hub: NodeId, alone_us: u64 },
+    /// No flush of the present leader completes until the fault ends.
+    StalledDisk,
+    /// The leader is asked to make this node leader, or any other.
+    Transfer { to: Option<NodeId> },
+    /// The leader is asked to change the members. Each set has a bit for each node; bit 0 is node 1.
+    ChangeMembers { voters: u16, learners: u16, removed: u16 },
+    /// The present leader is asked to remove itself, or to become a learner.
+    RemoveLeader { stays_learner: bool },
+    /// A node loses its data, and restarts without it. If `is_refused`, it first refuses a damaged log.
+    Rejoin { node: NodeId, is_refused: bool },
+    /// A node loses its data as in `Rejoin`, and never returns. When the fault ends, a spare node replaces it.
+    NewIdentity { node: NodeId, is_refused: bool },
+}
+
+/// Returns the nodes whose bits are set.
+pub(crate) fn nodes_in(set: u16) -> impl Iterator<Item = NodeId> {
+    (1..=16).filter(move |node| set >> (node - 1) & 1 == 1).map(NodeId)
+}
+
+/// Returns the set of one node.
+pub(crate) fn bit_of(node: NodeId) -> u16 {
+    1 << (node.0 - 1)
 }
 
 impl fmt::Display for FaultSpec {
@@ -133,9 +166,7 @@ impl fmt::Display for FaultSpec {
             }
             FaultSpec::Delay { delay_us, .. } => write!(f, "messages take {} ms longer", ms(delay_us)),
             FaultSpec::Partition { side } => {
-                let nodes = (1..=16).filter(|node| side >> (node - 1) & 1 == 1);
-                let names: Vec<String> = nodes.map(|node| node.to_string()).collect();
-                write!(f, "the cluster is split, with {} on one side", names.join(", "))
+                write!(f, "the cluster is split, with {} on one side", numbers(side))
             }
             FaultSpec::OneWayCut { from, to } => write!(f, "the link from {from} to {to} is cut"),
             FaultSpec::SlowLink { one, other, delay_us } => {
@@ -196,6 +227,30 @@ impl fmt::Display for FaultSpec {
             FaultSpec::DiskFull { node } => write!(f, "the disk of {node} is full"),
             FaultSpec::NoRoom { node: Some(node) } => write!(f, "the disk of {node} has no space for a while"),
             FaultSpec::NoRoom { node: None } => write!(f, "no disk has space for a while"),
+            FaultSpec::Chain { first } => write!(f, "the links form a chain that starts at {first}"),
+            FaultSpec::Star { hub, alone_us: 0 } => write!(f, "only the links of {hub} work"),
+            FaultSpec::Star { hub, alone_us } => write!(
+                f,
+                "{hub} is cut off for {} ms, and then only its links work",
+                ms(alone_us)
+            ),
+            FaultSpec::StalledDisk => write!(f, "no flush on the leader completes"),
+            FaultSpec::Transfer { to: Some(to) } => write!(f, "the leader is asked to hand over to {to}"),
+            FaultSpec::Transfer { to: None } => write!(f, "the leader is asked to hand over"),
+            FaultSpec::ChangeMembers {
+                voters,
+                learners,
+                removed,
+            } => {
+                let [voters, learners, removed] = [voters, learners, removed].map(numbers);
+                write!(
+                    f,
+                    "the leader is asked to change the members: voters [{voters}], learners [{learners}], removed [{removed}]"
+                )
+            }
+            FaultSpec::RemoveLeader { .. } => write!(f, "the leader is asked to leave the voters"),
+            FaultSpec::Rejoin { node, .. } => write!(f, "{node} loses its data, and will rejoin"),
+            FaultSpec::NewIdentity { node, .. } => write!(f, "{node} loses its data, and will be replaced"),
             FaultSpec::Wipe { node } => write!(f, "the disk of {node} loses everything"),
             FaultSpec::GoBack { .. } => write!(f, "the cluster will be rolled back to this instant"),
             FaultSpec::Abandon { client } => write!(f, "client {client} gives up its operation"),
@@ -204,6 +259,13 @@ impl fmt::Display for FaultSpec {
             }
         }
     }
+}
+
+fn numbers(set: u16) -> String {
+    nodes_in(set)
+        .map(|node| node.0.to_string())
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 fn cut_off(hears: bool, is_heard: bool) -> &'static str {

@@ -16,6 +16,7 @@ use trace::{RunEvent, RunEventKind};
 
 use crate::check::{Property, Violation};
 use crate::coverage::Coverage;
+use crate::leader_time::LeaderTime;
 use crate::plan::Scenario;
 use crate::settings::Settings;
 use crate::world::World;
@@ -68,7 +69,7 @@ pub struct Outcome {
     pub elections: u64,
     /// Number of operations that were answered, with those that emptied the queues at the end.
     pub answered: u64,
-    /// Number of nodes.
+    /// Number of nodes that founded the cluster.
     pub nodes: u8,
     /// Number of operations that clients were given while there were faults.
     pub asked: u64,
@@ -78,7 +79,9 @@ pub struct Outcome {
     pub faults: u64,
     /// How often each kind of fault took effect.
     pub coverage: Coverage,
-    /// The first violated guarantee.
+    /// How long the cluster had a leader while there were faults.
+    pub leader_time: LeaderTime,
+    /// The first violated guarantee. A [direct](Property::is_direct) check counts only if no other fails.
     pub violation: Option<Violation>,
     /// Whether one order of operations explains all answers to clients.
     pub linearizable: Option<bool>,
@@ -182,11 +185,12 @@ async fn carry_out_in<'a>(
         events: 0,
         elections: 0,
         answered: 0,
-        nodes: world.settings().nodes,
+        nodes: world.settings().founders(),
         asked: 0,
         acknowledged: 0,
         faults: 0,
         coverage: Coverage::default(),
+        leader_time: LeaderTime::default(),
         violation: None,
         linearizable: None,
         unjudged: None,
@@ -201,9 +205,11 @@ async fn carry_out_in<'a>(
         progress(world).await
     })
     .await;
-    if let Err(Cut::Broken(violation)) = ended {
-        outcome.violation = Some(violation);
-    }
+    outcome.violation = match ended {
+        Err(Cut::Broken(violation)) => Some(violation),
+        _ => world.conduct.first_breach.clone(),
+    };
+    outcome.leader_time = world.leader_time();
     world.take_events().for_each(&mut on_event);
     if let Some(violation) = &outcome.violation {
         on_event(RunEvent {
@@ -286,6 +292,7 @@ async fn settles_within<'a>(
     let end = world.now() + bound;
     loop {
         let until = (world.now() + PROGRESS_EVERY).min(end);
+        world.withdraw_lost();
         let has_settled = world.run_until(until, |world| world.is_idle() && world.has_converged())?;
         world.audit.settle(world.now(), Instant::NEVER)?;
         let continues = progress(world).await;
@@ -314,10 +321,12 @@ async fn drain<'a>(world: &mut World<'a>, progress: &mut impl AsyncFnMut(&mut Wo
     settles_within(world, bound, progress).await
 }
 
-/// Checks what only a finished run can show: equal queues on all nodes, the clients' answers, and where every item
+/// Checks what only a finished run can show: equal queues on all members, the clients' answers, and where every item
 /// went.
 fn finish(world: &mut World<'_>, outcome: &mut Outcome) -> Result<(), Violation> {
-    for node in world.nodes() {
+    let members = world.leading_node().map(|leader| leader.view().configuration);
+    let is_member = |id| members.is_none_or(|members| members.member(id).is_some());
+    for node in world.nodes().filter(|node| is_member(node.view().id)) {
         let same = world.audit.queues().map(|items| items.copied().collect::<Vec<i64>>());
         let held = node
             .queues()

@@ -6,7 +6,7 @@
 use std::fmt;
 
 use cluster::host::WORKERS_MAX;
-use raft_core::{Duration, Features, NodeId, Rule, Rules, Timing};
+use raft_core::{Duration, Feature, Features, NodeId, PRIORITY_DEFAULT, Rule, Rules, Timing};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use serde::{Deserialize, Serialize};
@@ -109,7 +109,29 @@ fault_kinds! {
     /// There is no space for writes. The node waits for space, still takes part, and acknowledges nothing that it did
     /// not flush.
     NoRoom "no-room",
+    /// A node receives nothing for more than ten seconds, also in the calm periods.
+    LongDeaf "long-deaf",
+    /// Each node reaches only its two neighbours in a row.
+    Chain "chain",
+    /// Each node reaches only one node, the hub.
+    Star "star",
+    /// No flush of the leader completes.
+    StalledDisk "stalled-disk",
+    /// The leader is asked to transfer its leadership.
+    Transfer "transfer",
+    /// Members are added, removed and made learners.
+    Members "members",
+    /// A disk is wiped or refused. The node returns without data, as a learner.
+    Rejoin "rejoin",
+    /// A disk is wiped or refused. A node with another id replaces the member.
+    NewIdentity "new-identity",
 }
+
+/// The random stream of everything that concerns the extensions, so that they do not change what a seed draws otherwise.
+const EXTENSIONS_STREAM: u64 = 3;
+
+/// The priority of each node, from node 1 on.
+pub type Priorities = [u8; WORKERS_MAX];
 
 /// A set of kinds of faults.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -119,6 +141,24 @@ impl FaultKinds {
     /// Every kind.
     pub fn all() -> FaultKinds {
         FaultKind::ALL.iter().copied().collect()
+    }
+
+    /// Returns the kinds that are not aimed at the extensions of Raft.
+    pub fn basic() -> FaultKinds {
+        FaultKinds::all()
+            .iter()
+            .filter(|kind| *kind < FaultKind::LongDeaf)
+            .collect()
+    }
+
+    /// Returns this set without the kinds that need a feature which is off.
+    pub fn possible_with(self, features: Features) -> FaultKinds {
+        let is_possible = |kind: &FaultKind| match kind {
+            FaultKind::Members | FaultKind::NewIdentity => features.change_members,
+            FaultKind::Rejoin => features.rejoin_as_learner,
+            _ => true,
+        };
+        self.iter().filter(is_possible).collect()
     }
 
     /// Returns this set without one kind.
@@ -203,7 +243,7 @@ impl FromIterator<FaultKind> for FaultKinds {
 /// The settings that a caller chooses. The seed draws those that are `None`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ScenarioOptions {
-    /// Number of nodes, 1 to 9.
+    /// Number of nodes, 1 to 15. If it is given, all nodes are founders.
     pub nodes: Option<u8>,
     /// Length of the phase with faults, in seconds of virtual time.
     pub seconds: Option<u32>,
@@ -219,6 +259,10 @@ pub struct ScenarioOptions {
     pub timing: Option<Timing>,
     /// The duration of every flush.
     pub flush: Option<Duration>,
+    /// The extensions of Raft that all nodes use.
+    pub features: Option<Features>,
+    /// The priorities of the nodes. A run without any feature draws none.
+    pub priorities: Option<Priorities>,
 }
 
 /// All settings of a run.
@@ -226,7 +270,7 @@ pub struct ScenarioOptions {
 pub struct Settings {
     /// The seed of nodes, links, disks and clients.
     pub seed: u64,
-    /// Number of nodes.
+    /// Number of nodes, members or not.
     pub nodes: u8,
     /// The timers of all nodes.
     pub timing: Timing,
@@ -301,15 +345,40 @@ impl Settings {
         let allowed = options.faults.unwrap_or_else(FaultKinds::all);
         // Each kind is drawn separately, so that some runs have a fault without those that would hide it.
         let odds = draw(1, 4);
-        let drawn: FaultKinds = FaultKind::ALL.iter().copied().filter(|_| draw(0, 4) < odds).collect();
-        let faults = allowed
+        let basic: FaultKinds = FaultKinds::basic().iter().filter(|_| draw(0, 4) < odds).collect();
+        let compact_after = [4, 16, 64, 256, 1024, 4096][draw(0, 5) as usize];
+
+        random.set_stream(EXTENSIONS_STREAM);
+        let mut draw = |low: u64, high: u64| low + random.next_u64() % (high - low + 1);
+        let features = options.features.unwrap_or(drawn_features(&mut draw));
+        let priorities = options
+            .priorities
+            .or(drawn_priorities(&mut draw).filter(|_| features != Features::NONE));
+        let further = FaultKinds::all().iter().filter(|kind| !FaultKinds::basic().has(*kind));
+        let mut drawn: FaultKinds = further.filter(|_| draw(0, 4) < odds).chain(basic.iter()).collect();
+        if !(features.pre_vote && features.check_quorum) {
+            // A deaf node would stop this cluster for the whole run, and hide all other faults.
+            drawn = drawn.without(FaultKind::LongDeaf);
+        }
+        let faults: FaultKinds = allowed
+            .possible_with(features)
             .iter()
             .filter(|kind| options.every_fault || drawn.has(*kind))
             .collect();
-        let compact_after = [4, 16, 64, 256, 1024, 4096][draw(0, 5) as usize];
+        let grows = options.nodes.is_none() && (faults.has(FaultKind::Members) || faults.has(FaultKind::NewIdentity));
+        let spares = if grows {
+            [1, 1, 2, 2, 3, 6][draw(0, 5) as usize]
+        } else {
+            0
+        };
+        let nodes = options.nodes.unwrap_or(nodes + spares).clamp(1, WORKERS_MAX as u8);
+        let priorities = (1..=nodes).map(NodeId).zip(priorities.into_iter().flatten());
+        let priorities = priorities
+            .filter(|(_, priority)| *priority != PRIORITY_DEFAULT)
+            .collect();
         Settings {
             seed,
-            nodes: options.nodes.unwrap_or(nodes).clamp(1, WORKERS_MAX as u8),
+            nodes,
             timing: options.timing.unwrap_or(timing),
             delay_us,
             jitter_us,
@@ -323,9 +392,9 @@ impl Settings {
             fault_interval,
             rules: options.ablate.map_or_else(Rules::default, Rules::without),
             compact_after,
-            features: Features::NONE,
-            priorities: Vec::new(),
-            spares: 0,
+            features,
+            priorities,
+            spares,
         }
     }
 
@@ -338,6 +407,20 @@ impl Settings {
     pub fn losable(&self) -> u8 {
         (self.founders() - 1) / 2
     }
+}
+
+/// Draws the features. Two thirds of the seeds have all of them.
+fn drawn_features(draw: &mut impl FnMut(u64, u64) -> u64) -> Features {
+    let has_all = draw(0, 2) > 0;
+    Feature::ALL.iter().fold(Features::NONE, |features, feature| {
+        features.with(*feature, draw(0, 2) > 0 || has_all)
+    })
+}
+
+/// Draws the priorities. Half of the seeds have none.
+fn drawn_priorities(draw: &mut impl FnMut(u64, u64) -> u64) -> Option<Priorities> {
+    let priorities = std::array::from_fn(|_| [0, 20, 50, 50, 50, 80, 100][draw(0, 6) as usize]);
+    (draw(0, 1) == 0).then_some(priorities)
 }
 
 /// Returns the timers as a clock measures them that runs at `per_mille` thousandths of the normal speed.

@@ -147,6 +147,20 @@ impl<M: FnMut(&Shrunk) -> bool> Search<M> {
             let mut smaller = self.best.scenario.clone();
             smaller.settings.nodes -= 1;
             let last = NodeId(smaller.settings.nodes);
+            smaller.settings.spares = smaller.settings.spares.saturating_sub(1);
+            smaller.settings.priorities.retain(|(node, _)| *node <= last);
+            for fault in &mut smaller.faults {
+                if let FaultSpec::ChangeMembers {
+                    voters,
+                    learners,
+                    removed,
+                } = &mut fault.what
+                {
+                    for set in [voters, learners, removed] {
+                        *set &= (1 << last.0) - 1;
+                    }
+                }
+            }
             smaller.faults.retain(|fault| !names(fault, |node| node > last));
             if !self.try_it(smaller) {
                 return;
@@ -239,8 +253,14 @@ fn names(fault: &Fault, is: impl Fn(NodeId) -> bool) -> bool {
     match fault.what {
         FaultSpec::OneWayCut { from, to } => is(from) || is(to),
         FaultSpec::SlowLink { one, other, .. } | FaultSpec::Flap { one, other, .. } => is(one) || is(other),
-        FaultSpec::GoBack { stays_behind: node, .. } | FaultSpec::NoRoom { node } => node.is_some_and(is),
+        FaultSpec::GoBack { stays_behind: node, .. }
+        | FaultSpec::NoRoom { node }
+        | FaultSpec::Transfer { to: node } => node.is_some_and(is),
         FaultSpec::Deaf { node }
+        | FaultSpec::Star { hub: node, .. }
+        | FaultSpec::Chain { first: node }
+        | FaultSpec::Rejoin { node, .. }
+        | FaultSpec::NewIdentity { node, .. }
         | FaultSpec::Isolated { node, .. }
         | FaultSpec::SlowNode { node, .. }
         | FaultSpec::Crash { node, .. }
@@ -267,6 +287,9 @@ fn names(fault: &Fault, is: impl Fn(NodeId) -> bool) -> bool {
         | FaultSpec::LeaderCut { .. }
         | FaultSpec::UnheardLeaders { .. }
         | FaultSpec::RestartAll { .. }
+        | FaultSpec::StalledDisk
+        | FaultSpec::RemoveLeader { .. }
+        | FaultSpec::ChangeMembers { .. }
         | FaultSpec::Abandon { .. } => false,
     }
 }

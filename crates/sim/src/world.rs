@@ -18,6 +18,8 @@ mod clients;
 mod due;
 mod events;
 mod faults;
+mod leadership;
+mod members;
 mod nodes;
 mod reports;
 mod rollback;
@@ -31,7 +33,7 @@ use cluster::host::{AdminRequest, Fact, Request, RequestId};
 use cluster::node::{Node, NodeConfig, NodeOutbox};
 use cluster::slow_disks::SlowDisks;
 use netem::{Fate, Link, LinkSettings};
-use raft_core::{Config, Duration, Instant, NodeId, Options, Refusal};
+use raft_core::{Config, Duration, Instant, LogIndex, NodeId, Options, Refusal};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use trace::tape::NodeSegment;
@@ -39,12 +41,13 @@ use trace::{Faults, RunEvent};
 
 use self::events::Event;
 use crate::agenda::EventQueue;
-use crate::check::{Checker, History, HistoryChecker, Violation};
+use crate::check::{Checker, Conduct, History, HistoryChecker, Violation};
 use crate::clients::SimClient;
 use crate::coverage::Coverage;
 use crate::disk::{Disk, UnflushedTail};
 use crate::hash::Hash;
-use crate::plan::{Fault, Scenario};
+use crate::leader_time::LeaderTime;
+use crate::plan::{FIRST_FAULT, Fault, FaultSpec, Scenario};
 use crate::settings::{FaultKind, Settings};
 
 /// The random stream of disks and of messages between clients and nodes, separate from that of the plan.
@@ -127,6 +130,14 @@ pub struct World<'a> {
     faults_by_hand: Faults,
     /// Checks each touched node after every event. `None` in a branch, where the recorder checks the run.
     checker: Option<Checker>,
+    /// The members that the clients know.
+    told_members: Vec<NodeId>,
+    /// When the world next looks for a leader.
+    next_sample: Instant,
+    /// The instant by which the repaired cluster must have a leader, until it has one.
+    leader_due: Option<Instant>,
+    leader_time: LeaderTime,
+    pub(crate) conduct: Conduct,
     pub(crate) audit: HistoryChecker,
     pub(crate) coverage: Coverage,
     pub(crate) slow_disks: SlowDisks,
@@ -145,6 +156,8 @@ struct NodeSlot {
     config: NodeConfig,
     /// Whether the member is lost: it never runs again, unless a person empties its disk.
     lost: bool,
+    /// The last entry that was committed when a fault wiped the disk, until the node has it again and votes.
+    lacks_until: Option<LogIndex>,
     /// If set, the node crashes at its next write, and this is left of its unflushed data.
     doomed: Option<UnflushedTail>,
     /// The disk for the present epoch, if `disk` has the log of an earlier one. It replaces `disk` when the node has
@@ -174,7 +187,14 @@ impl<'a> World<'a> {
 
     fn create(scenario: &'a Scenario, watched: bool) -> Result<World<'a>, Violation> {
         let mut world = World::without_nodes(Cow::Borrowed(scenario), 0);
-        world.checker = Some(Checker::new(scenario.settings.nodes));
+        let checker = world.checker.insert(Checker::new(scenario.settings.nodes));
+        if scenario
+            .faults
+            .iter()
+            .any(|fault| matches!(fault.what, FaultSpec::Rejoin { .. }))
+        {
+            checker.expect_old_snapshots();
+        }
         world.reported = watched.then(Vec::new);
         world.audit.history.reported = watched.then(Vec::new);
         for place in 0..world.slots.len() {
@@ -234,6 +254,11 @@ impl<'a> World<'a> {
             faults_begun: 0,
             faults_by_hand: Faults::from(FAULTS_BY_HAND_FROM),
             checker: None,
+            told_members: members.clone(),
+            next_sample: FIRST_FAULT,
+            leader_due: None,
+            leader_time: LeaderTime::default(),
+            conduct: Conduct::default(),
             audit: HistoryChecker::default(),
             coverage: Coverage::default(),
             slow_disks: SlowDisks::default(),
@@ -401,6 +426,7 @@ impl<'a> World<'a> {
                 self.boot(place)?;
             }
         }
+        self.expect_leader();
         Ok(())
     }
 
@@ -414,6 +440,11 @@ impl<'a> World<'a> {
 }
 
 impl NodeSlot {
+    /// Reports whether the member is lost, or will be at its next start.
+    fn is_gone(&self) -> bool {
+        self.lost || self.restored_disk.as_ref().unwrap_or(&self.disk).is_damaged()
+    }
+
     fn new(id: NodeId, members: &[NodeId], settings: &Settings) -> NodeSlot {
         let raft = Config {
             id,
@@ -440,6 +471,7 @@ impl NodeSlot {
                 links: Vec::new(),
             },
             lost: false,
+            lacks_until: None,
             doomed: None,
             restored_disk: None,
         }

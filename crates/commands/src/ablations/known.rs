@@ -82,9 +82,9 @@ fn read(line: &str) -> Option<Row> {
     let rule = *Rule::ALL.iter().find(|known| known.name() == rule.trim_matches('`'))?;
     // The last of the seeds that were needed is the one that showed it.
     let seed = |needed: &str| needed.parse::<u64>().ok()?.checked_sub(1);
-    let scenario = match seed(needed) {
-        Some(seed) => ordinary(rule, seed),
-        None => special(rule, seed(in_special)?)?,
+    let scenario = match seed(in_special) {
+        Some(seed) => special(rule, seed)?,
+        None => ordinary(rule, seed(needed)?),
     };
     Some(Row {
         rule,

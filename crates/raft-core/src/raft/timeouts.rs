@@ -18,6 +18,8 @@ const MARGIN: u64 = 3;
 const CALM_TIMEOUTS: u64 = 10;
 /// Most places that a node stands behind those with higher priorities. More would delay an election for long when these nodes are down.
 const RANK_MAX: u32 = 4;
+/// A low priority extends no timeout beyond this many of the longest configured ones.
+const RANKED_TIMEOUTS_MAX: u64 = 5;
 
 /// The measurements of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -57,12 +59,13 @@ impl<M: Machine> Raft<M> {
         }
         // The ranges of two ranks do not overlap, and a heartbeat interval between them gives the earlier election its time.
         let place = timing.election_max.0 - timing.election_min.0 + timing.heartbeat.0;
-        let longest = timing.election_max.0 * u64::from(STRETCH_TENTHS_MAX / STRETCH_TENTHS_MIN);
-        let (own, wait) = (
-            self.stretched(drawn).0,
-            self.stretched(place * u64::from(self.rank())).0,
-        );
-        Duration(own + wait.min(longest - self.longest_timeout().0))
+        let wait = place * u64::from(self.rank());
+        // A pre-vote disturbs nobody, and late answers count too. So a pre-candidate asks again at the configured pace.
+        if matches!(self.role, RoleState::PreCandidate(_)) {
+            return Duration(drawn + wait);
+        }
+        let room = (timing.election_max.0 * RANKED_TIMEOUTS_MAX).saturating_sub(self.longest_timeout().0);
+        Duration(self.stretched(drawn).0 + self.stretched(wait).0.min(room))
     }
 
     /// Returns the longest election timeout, stretched.

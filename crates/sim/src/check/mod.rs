@@ -9,6 +9,7 @@
 
 mod accounting;
 mod audit;
+mod conduct;
 mod explain;
 mod forgetting;
 mod history;
@@ -27,11 +28,13 @@ use raft_core::{Instant, NodeId};
 pub use accounting::{Accounts, Items};
 pub(crate) use audit::CLOCKS_DIFFER;
 pub use audit::{HistoryChecker, Judged};
+pub(crate) use conduct::Conduct;
 pub(crate) use forgetting::LossKind;
 pub use history::{Call, CallId, History, Returned};
 pub use linearizability::{Verdict, Window, judge};
 pub(crate) use lost_writes::LostWrites;
 pub use safety::Checker;
+pub(crate) use voters::Voters;
 
 /// A guarantee that the checkers enforce.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,6 +68,17 @@ pub enum Property {
     ItemsAccounted,
     /// Without faults, the cluster elects a leader, agrees and answers its clients.
     Converges,
+    /// Ten election timeouts after the last fault, the cluster has had a leader that a majority follows.
+    ElectsInTime,
+    /// A pre-vote changes no term, and a leader grants none (dissertation 9.6, 4.2.3).
+    LeaderStays,
+    /// A leader has the votes of every majority that its configuration needs, and leaves when it is removed (§6).
+    LedByMandate,
+    /// A node uses the last configuration of its log (§6).
+    MembersFollowLog,
+    /// A leader appends a configuration only after it has committed the previous one, and an entry of its own term
+    /// (dissertation 4.1).
+    OneChangeAtATime,
 }
 
 /// A violated guarantee.
@@ -114,6 +128,14 @@ impl Violation {
 }
 
 impl Property {
+    /// Reports whether this is a direct check of a rule, whose violation need not have done harm.
+    pub fn is_direct(self) -> bool {
+        matches!(
+            self,
+            Property::LeaderStays | Property::LedByMandate | Property::MembersFollowLog | Property::OneChangeAtATime
+        )
+    }
+
     /// Returns the name that commands, tables and the page use.
     pub fn name(self) -> &'static str {
         match self {
@@ -131,6 +153,11 @@ impl Property {
             Property::Linearizable => "Linearizable",
             Property::ItemsAccounted => "Items Accounted",
             Property::Converges => "Converges",
+            Property::ElectsInTime => "Elects in Time",
+            Property::LeaderStays => "Leader Stays",
+            Property::LedByMandate => "Leader Has a Mandate",
+            Property::MembersFollowLog => "Members Follow the Log",
+            Property::OneChangeAtATime => "One Change at a Time",
         }
     }
 }

@@ -32,6 +32,9 @@ use super::{Property, Violation};
 /// Number of events between two releases of data that is no longer needed.
 const CHECKS_BETWEEN_RELEASES: usize = 1024;
 
+/// More entries than a drawn scenario commits while a message is delayed.
+const RETAINED_FOR_LATE_MESSAGES: usize = 1 << 15;
+
 /// Checks the nodes of one cluster.
 ///
 /// Report everything that happens to a node: `booted`, `stepped` after each input, `flushed` after each flush. Each
@@ -62,6 +65,8 @@ pub struct Checker {
     digests: Window<Option<u64>>,
     /// The data that members have lost.
     storage_loss: StorageLoss<Link>,
+    /// Number of entries that remain known after no node has them any more.
+    retained: usize,
     checks: usize,
     now: Instant,
 }
@@ -125,6 +130,7 @@ impl Checker {
             commands: Vec::new(),
             digests: Window::default(),
             storage_loss: StorageLoss::default(),
+            retained: 0,
             checks: 0,
             now: Instant(0),
         }
@@ -138,6 +144,11 @@ impl Checker {
     /// Returns the commands that were committed since the last call, with their log indexes.
     pub fn take_commands(&mut self) -> impl Iterator<Item = (LogIndex, Command)> {
         self.commands.drain(..)
+    }
+
+    /// Makes the checker remember old entries for longer. A node without data accepts the snapshot of a very late message.
+    pub(crate) fn expect_old_snapshots(&mut self) {
+        self.retained = RETAINED_FOR_LATE_MESSAGES;
     }
 
     /// Records that a member never runs again.
@@ -312,7 +323,7 @@ impl Checker {
         };
         let base = alive().filter_map(bases).min().unwrap_or(0);
         // The log is chained to the entry before it.
-        let first = base.saturating_sub(1);
+        let first = base.saturating_sub(1 + self.retained);
         let term = alive().map(|slot| slot.disk.hard_state.term).min().unwrap_or_default();
         for slot in &mut self.slots {
             slot.log.release_before(first);

@@ -9,6 +9,8 @@ pub(crate) struct Voters {
     pub(crate) members: Vec<NodeId>,
     /// One group; in a joint configuration, the old and the new voters.
     pub(crate) groups: Vec<Vec<NodeId>>,
+    /// The voters after the change in progress.
+    pub(crate) planned: Vec<NodeId>,
 }
 
 impl Voters {
@@ -16,6 +18,7 @@ impl Voters {
         Voters {
             members: founders.to_vec(),
             groups: vec![founders.to_vec()],
+            planned: founders.to_vec(),
         }
     }
 
@@ -29,13 +32,11 @@ impl Voters {
                 .collect()
         };
         let mut groups = vec![such(|member| member.is_voter)];
-        groups.extend(
-            configuration
-                .is_joint
-                .then(|| such(|member| member.goal == Standing::Voter)),
-        );
+        let planned = such(|member| member.goal == Standing::Voter);
+        groups.extend(configuration.is_joint.then(|| planned.clone()));
         Voters {
             members: such(|_| true),
+            planned,
             groups,
         }
     }

@@ -8,14 +8,12 @@ use raft_core::{Duration, Instant, NodeId};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 
-use super::{Fault, FaultSpec};
+use super::{DEAF_US_MAX, FIRST_FAULT, Fault, FaultSpec, SHORT_US_MAX, bit_of};
 use crate::disk::{UnflushedTail, WriteCountFault};
 use crate::settings::{FaultKind, Settings};
 
 /// The random stream of the plan, separate from that of the settings.
 const PLAN_STREAM: u64 = 1;
-/// The earliest fault. Before it, the cluster elects its first leader undisturbed.
-const FIRST_FAULT: Instant = Instant(1_000_000);
 /// The time of the first client operation, in microseconds.
 const FIRST_OPERATION_US: u64 = 500_000;
 /// The shortest storm, in microseconds.
@@ -33,7 +31,7 @@ const PAUSE_US_MAX: u64 = 150_000_000;
 const THEME_INTERVAL_MIN: Duration = Duration::from_millis(250);
 
 /// Combinations of faults that cause together what none causes alone.
-const THEMES: [&[FaultKind]; 3] = [
+const THEMES: [&[FaultKind]; 4] = [
     // Leaders change, and messages of one term arrive in another.
     &[
         FaultKind::HeavyTail,
@@ -55,6 +53,17 @@ const THEMES: [&[FaultKind]; 3] = [
         FaultKind::NoRoom,
         FaultKind::CrashInPersist,
         FaultKind::RestartAll,
+    ],
+    // The members change while leaders fail. Only runs in which members change draw this theme.
+    &[
+        FaultKind::Members,
+        FaultKind::Members,
+        FaultKind::Members,
+        FaultKind::Transfer,
+        FaultKind::Rejoin,
+        FaultKind::LeaderCrash,
+        FaultKind::LeaderCut,
+        FaultKind::Partition,
     ],
 ];
 
@@ -123,7 +132,14 @@ impl<'a> Draw<'a> {
             }
             let kind = storm.kinds[self.between(0, storm.kinds.len() as u64 - 1) as usize];
             if let Some(what) = self.fault_spec(kind, at) {
-                let lasts = self.lasts(what, at, storm.ends);
+                let lasts = match what {
+                    FaultSpec::Deaf { node } if kind == FaultKind::LongDeaf => {
+                        let long = self.span(DEAF_US_MAX + 1, LONG_US_MAX);
+                        self.mark_unwell(node, at + long);
+                        long
+                    }
+                    _ => self.lasts(what, at, storm.ends),
+                };
                 faults.push(Fault {
                     at,
                     lasts: lasts.min(end.since(at)),
@@ -150,7 +166,8 @@ impl<'a> Draw<'a> {
             }
             _ => {
                 closer = closer.max(THEME_INTERVAL_MIN);
-                let theme = THEMES[self.between(0, THEMES.len() as u64 - 1) as usize];
+                let themes = THEMES.len() - usize::from(!kinds.contains(&FaultKind::Members));
+                let theme = THEMES[self.between(0, themes as u64 - 1) as usize];
                 theme.iter().copied().filter(|kind| kinds.contains(kind)).collect()
             }
         };
@@ -175,9 +192,12 @@ impl<'a> Draw<'a> {
             FaultSpec::LeaderCut { .. } => self.span(800_000, 6_000_000),
             // Long enough for one or several elections.
             FaultSpec::UnheardLeaders { .. } => self.span(300_000, 3_000_000),
-            FaultSpec::Deaf { .. } | FaultSpec::OldMessages { .. } => self.span(200_000, 10_000_000),
+            FaultSpec::Deaf { .. } | FaultSpec::OldMessages { .. } => self.span(200_000, DEAF_US_MAX),
             FaultSpec::HeavyTail { .. } => self.span(1_000_000, 20_000_000),
-            _ => self.span(20_000, 4_000_000),
+            FaultSpec::Chain { .. } | FaultSpec::Star { .. } | FaultSpec::StalledDisk => {
+                self.span(600_000, SHORT_US_MAX)
+            }
+            _ => self.span(20_000, SHORT_US_MAX),
         };
         let long_us_max = match what {
             FaultSpec::Pause { .. } => PAUSE_US_MAX,
@@ -194,8 +214,7 @@ impl<'a> Draw<'a> {
             // A failed link counts for one of its ends, if possible for one that is not well anyway.
             let node = disabled.iter().find(|node| is_unwell(node)).or(disabled.first());
             if let Some(node) = node.copied().filter(|node| self.may_be_unwell(*node, at)) {
-                let until = &mut self.unwell_until[usize::from(node.0) - 1];
-                *until = (*until).max(at + long);
+                self.mark_unwell(node, at + long);
                 return long;
             }
         }
@@ -205,6 +224,11 @@ impl<'a> Draw<'a> {
         } else {
             short.min(left)
         }
+    }
+
+    fn mark_unwell(&mut self, node: NodeId, until: Instant) {
+        let known = &mut self.unwell_until[usize::from(node.0) - 1];
+        *known = until.max(*known);
     }
 
     /// Reports whether a majority stays well if this node is not, apart from the short faults of the storm.
@@ -334,6 +358,25 @@ impl<'a> Draw<'a> {
                 node,
                 back: self.between(1, 8) as u8,
             },
+            FaultKind::LongDeaf => self.may_be_unwell(node, at).then_some(FaultSpec::Deaf { node })?,
+            FaultKind::Chain => (nodes > 2).then_some(FaultSpec::Chain { first: node })?,
+            FaultKind::Star => {
+                let alone_us = [0, 0, 300_000][self.between(0, 2) as usize];
+                (nodes > 2).then_some(FaultSpec::Star { hub: node, alone_us })?
+            }
+            FaultKind::StalledDisk => FaultSpec::StalledDisk,
+            FaultKind::Transfer => FaultSpec::Transfer {
+                to: (self.between(0, 2) > 0).then_some(node),
+            },
+            FaultKind::Members => self.change(node),
+            FaultKind::Rejoin => FaultSpec::Rejoin {
+                node,
+                is_refused: self.between(0, 2) == 0,
+            },
+            FaultKind::NewIdentity => FaultSpec::NewIdentity {
+                node,
+                is_refused: self.between(0, 2) == 0,
+            },
             FaultKind::Partition
             | FaultKind::Deaf
             | FaultKind::LeaderCut
@@ -343,6 +386,33 @@ impl<'a> Draw<'a> {
             | FaultKind::TornWrite
             | FaultKind::FlipUnacknowledged => return None,
         })
+    }
+
+    /// Draws a change of the members. Nodes join about as often as they leave.
+    fn change(&mut self, node: NodeId) -> FaultSpec {
+        let all = u16::MAX >> (16 - self.settings.nodes);
+        let [some, others] = [(); 2].map(|()| self.between(1, all.into()) as u16);
+        let (voters, learners, removed) = match self.between(0, 11) {
+            0 => (bit_of(node), 0, 0),
+            1 | 2 => (some, 0, 0),
+            3 | 4 => (all, 0, 0),
+            5 => (0, 0, bit_of(node)),
+            6 => (0, some & others, 0),
+            7 => (some & others, 0, some & !others),
+            8 => (some, others & !some, all & !some & !others),
+            // This leaves no voter, so the leader must refuse it.
+            9 => (0, some, all & !some),
+            how => {
+                return FaultSpec::RemoveLeader {
+                    stays_learner: how == 10,
+                };
+            }
+        };
+        FaultSpec::ChangeMembers {
+            voters,
+            learners,
+            removed,
+        }
     }
 
     /// Draws what a crash leaves of data that was not flushed.
@@ -416,9 +486,12 @@ impl<'a> Draw<'a> {
 impl FaultSpec {
     /// Returns the nodes to which this fault can be attributed: without any one of them, the rest of the cluster is
     /// well.
-    fn disables(self) -> Vec<NodeId> {
+    pub(crate) fn disables(self) -> Vec<NodeId> {
         match self {
-            FaultSpec::Pause { node } | FaultSpec::Crash { node, .. } | FaultSpec::SlowNode { node, .. } => vec![node],
+            FaultSpec::Pause { node }
+            | FaultSpec::Crash { node, .. }
+            | FaultSpec::SlowNode { node, .. }
+            | FaultSpec::Deaf { node } => vec![node],
             FaultSpec::OneWayCut { from, to } => vec![from, to],
             FaultSpec::SlowLink { one, other, .. } => vec![one, other],
             _ => Vec::new(),

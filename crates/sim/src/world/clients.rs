@@ -51,6 +51,14 @@ impl World<'_> {
 
     /// Describes why the cluster has not converged: the state of every node, and the clients that still wait.
     pub(crate) fn unsettled(&self) -> String {
+        let busy = self.callers.iter().filter(|caller| !caller.is_idle()).count();
+        format!(
+            "the cluster did not recover after the last fault; clients that still wait: {busy}; {}",
+            self.describe_nodes()
+        )
+    }
+
+    pub(super) fn describe_nodes(&self) -> String {
         let node = |slot: &NodeSlot| match &slot.node {
             None if slot.lost => format!("{} is lost for good", slot.id),
             None => format!("{} is down", slot.id),
@@ -71,11 +79,6 @@ impl World<'_> {
                 )
             }
         };
-        let nodes: Vec<String> = self.slots.iter().map(node).collect();
-        let busy = self.callers.iter().filter(|caller| !caller.is_idle()).count();
-        format!(
-            "the cluster did not recover after the last fault; clients that still wait: {busy}; {}",
-            nodes.join("; ")
-        )
+        self.slots.iter().map(node).collect::<Vec<_>>().join("; ")
     }
 }

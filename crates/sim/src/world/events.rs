@@ -7,6 +7,7 @@ use cluster::node::NodeInput;
 use raft_core::{Duration, Instant, NodeId, Term};
 
 use super::due::{Next, Touched};
+use super::members::FAULTS_NUMBER;
 use super::{World, place};
 use crate::check::Violation;
 use crate::plan::{Fault, FaultSpec};
@@ -48,7 +49,11 @@ pub(super) enum Event {
     AdminDue {
         deadline: Instant,
     },
-    /// A flapping link is cut or restored.
+    /// A fault repeats its request.
+    Ask {
+        fault: usize,
+    },
+    /// A fault that changes over time cuts or restores links.
     Flap {
         fault: usize,
     },
@@ -78,6 +83,7 @@ impl<'a> World<'a> {
     /// A checker found a violation.
     pub fn step(&mut self, until: Instant) -> Result<bool, Violation> {
         let (at, next) = self.next();
+        self.watch_leader(at.min(until))?;
         if at > until {
             return Ok(false);
         }
@@ -148,7 +154,8 @@ impl<'a> World<'a> {
         match event {
             Event::Frame { to, .. } | Event::Request { to, .. } => Touched::Node(place(*to)),
             Event::Reply { request, .. } => Touched::Client(self.caller_of(*request)),
-            Event::AdminDue { .. }
+            Event::Ask { .. }
+            | Event::AdminDue { .. }
             | Event::Leading { .. }
             | Event::Boot { .. }
             | Event::FaultEnds { .. }
@@ -169,6 +176,10 @@ impl<'a> World<'a> {
                 }
                 if let Some(kind) = by {
                     self.coverage.note(kind);
+                    if self.leader_due.is_some() {
+                        // The fault still acts: a late heartbeat makes its receiver wait for a leader that is gone.
+                        self.expect_leader();
+                    }
                 }
                 self.input(place(to), NodeInput::Arrive { from, bytes })
             }
@@ -181,6 +192,16 @@ impl<'a> World<'a> {
             }
             Event::Reply { from, request, reply } if number_of(request) == ADMIN_NUMBER => {
                 self.admin_receives(from, request, reply);
+                Ok(())
+            }
+            Event::Ask { fault } => {
+                self.ask_leaders(fault);
+                Ok(())
+            }
+            Event::Reply { request, reply, .. } if number_of(request) == FAULTS_NUMBER => {
+                if let Reply::Admin(result) = reply {
+                    self.fault_answered(request, result.is_ok());
+                }
                 Ok(())
             }
             Event::Reply { .. } if self.loses_answers => Ok(()),
@@ -220,6 +241,8 @@ impl<'a> World<'a> {
                     if next < at + lasts {
                         self.schedule(next, Event::Flap { fault });
                     }
+                    self.set_links();
+                } else if let FaultSpec::Star { .. } = what {
                     self.set_links();
                 }
                 Ok(())

@@ -3,22 +3,23 @@
 
 use cluster::node::{Node, NodeInput};
 use netem::{Fate, LinkSettings};
-use raft_core::{NodeId, Role, Timing};
+use raft_core::{Duration, Features, NodeId, Role, Timing};
 use trace::RunEventKind;
 use trace::tape::TapeSegment;
 
 use super::{Event, World, link_place, place};
 use crate::check::Violation;
 use crate::disk::{Disk, Harm, UnflushedTail};
-use crate::plan::{Fault, FaultSpec};
+use crate::plan::{DEAF_US_MAX, Fault, FaultSpec, bit_of};
 use crate::settings::{FaultKind, FaultKinds, Settings, skewed};
 
 impl World<'_> {
     pub(super) fn fault_begins(&mut self, fault: usize) -> Result<(), Violation> {
         let Fault { at, lasts, what } = self.scenario.faults[fault];
         let Some(what) = self.with_target(what) else {
-            return Ok(()); // There is no leader, or another rollback is already pending.
+            return Ok(()); // There is no leader, a rollback is already pending, or too much data would be lost.
         };
+        let lasts = self.bearable(what, lasts);
         self.faults_begun += 1;
         self.report(|| RunEventKind::FaultBegan {
             fault,
@@ -97,7 +98,23 @@ impl World<'_> {
             }
             FaultSpec::GoBack { .. } => self.save_checkpoint(fault),
             FaultSpec::Flap { .. } => self.schedule(self.now, Event::Flap { fault }),
+            FaultSpec::Star { alone_us, .. } => {
+                self.set_links();
+                self.schedule(at + Duration(alone_us), Event::Flap { fault });
+            }
+            FaultSpec::Transfer { .. } | FaultSpec::ChangeMembers { .. } => self.ask_leaders(fault),
+            FaultSpec::Rejoin { node, is_refused } => {
+                self.destroy_disk(node, is_refused)?;
+                self.prepare_rejoin(node);
+            }
+            FaultSpec::NewIdentity { node, is_refused } => {
+                self.destroy_disk(node, is_refused)?;
+                if !self.slots[place(node)].lost {
+                    self.mark_lost(place(node));
+                }
+            }
             FaultSpec::Partition { .. }
+            | FaultSpec::Chain { .. }
             | FaultSpec::OneWayCut { .. }
             | FaultSpec::SlowLink { .. }
             | FaultSpec::Delay { .. }
@@ -111,8 +128,11 @@ impl World<'_> {
             FaultSpec::OldMessages { count } => self.send_again(count, lasts),
             FaultSpec::Miscount { node, .. } => self.set_miscount(node),
             FaultSpec::NoRoom { .. } => self.set_full(),
-            // `met` has replaced these by faults of a given node.
-            FaultSpec::LeaderCrash { .. } | FaultSpec::LeaderCut { .. } => {}
+            // `with_target` has replaced these by faults of a given node.
+            FaultSpec::LeaderCrash { .. }
+            | FaultSpec::LeaderCut { .. }
+            | FaultSpec::StalledDisk
+            | FaultSpec::RemoveLeader { .. } => {}
             FaultSpec::UnheardLeaders { .. }
             | FaultSpec::SlowFlush { .. }
             | FaultSpec::LateFlush { .. }
@@ -138,6 +158,20 @@ impl World<'_> {
             FaultSpec::LeaderCut { hears, is_heard } => {
                 self.leader().map(|node| FaultSpec::Isolated { node, hears, is_heard })
             }
+            FaultSpec::StalledDisk => self.leader().map(|node| FaultSpec::LateFlush { node }),
+            FaultSpec::RemoveLeader { stays_learner } => {
+                let leader = bit_of(self.leader()?);
+                let (learners, removed) = if stays_learner { (leader, 0) } else { (0, leader) };
+                Some(FaultSpec::ChangeMembers {
+                    voters: 0,
+                    learners,
+                    removed,
+                })
+            }
+            FaultSpec::Rejoin { node, .. } => self.may_rejoin(node).then_some(what),
+            FaultSpec::NewIdentity { node, .. } => {
+                (self.told_members.contains(&node) && self.spare().is_some() && self.may_lose(node)).then_some(what)
+            }
             _ => Some(what),
         }
     }
@@ -159,6 +193,7 @@ impl World<'_> {
             FaultSpec::Crash { node, .. }
             | FaultSpec::DiskFull { node }
             | FaultSpec::FailedFlush { node }
+            | FaultSpec::Rejoin { node, .. }
             | FaultSpec::FlipAcknowledged { node, .. } => {
                 self.schedule(self.now, Event::Boot { node });
             }
@@ -176,6 +211,7 @@ impl World<'_> {
             }
             FaultSpec::Skew { node, .. } => self.input(place(node), NodeInput::SetTiming(self.timing(node)))?,
             FaultSpec::GoBack { .. } => self.roll_back(fault, what)?,
+            FaultSpec::NewIdentity { node, .. } => self.replace(node),
             _ => self.set_links(),
         }
         Ok(())
@@ -191,6 +227,7 @@ impl World<'_> {
             FaultSpec::Crash { node, .. }
             | FaultSpec::FlipAcknowledged { node, .. }
             | FaultSpec::FailedFlush { node }
+            | FaultSpec::Rejoin { node, .. }
             | FaultSpec::Miscount { node, .. } => node == id,
             FaultSpec::RestartAll { .. } => true,
             _ => false,
@@ -239,6 +276,9 @@ impl World<'_> {
 
     /// Reports whether a majority remains without the node.
     pub(super) fn may_lose(&self, id: NodeId) -> bool {
+        if self.scenario.settings.features != Features::NONE {
+            return !self.slots[place(id)].lost && self.works_without(&[id]);
+        }
         let lost = self.slots.iter().filter(|slot| slot.lost).count();
         !self.slots[place(id)].lost && lost < usize::from(self.scenario.settings.losable())
     }
@@ -315,6 +355,15 @@ impl World<'_> {
                 let is_cut = (node == to && !hears) || (node == from && !is_heard);
                 is_cut.then_some(FaultKind::LeaderCut)
             }
+            FaultSpec::Chain { first } => {
+                let position = |id| (place(id) + self.slots.len() - place(first)) % self.slots.len();
+                (position(from).abs_diff(position(to)) > 1).then_some(FaultKind::Chain)
+            }
+            FaultSpec::Star { hub, alone_us } => {
+                let is_alone = self.now.since(fault.at).0 < alone_us;
+                ((from == hub || to == hub) == is_alone).then_some(FaultKind::Star)
+            }
+            FaultSpec::Deaf { node } if fault.lasts.0 > DEAF_US_MAX => (node == to).then_some(FaultKind::LongDeaf),
             FaultSpec::Deaf { node } => (node == to).then_some(FaultKind::Deaf),
             FaultSpec::Flap { one, other, period_us } if joins(one, other, from, to) => {
                 let turns = self.now.since(fault.at).0 / period_us.max(1);

@@ -1,11 +1,12 @@
 //! Boots nodes, gives them inputs, and carries out what they ask for: writes, flushes and messages.
 
 use cluster::codec;
+use cluster::host::Fact;
 use cluster::node::{BootError, Node, NodeConfig, NodeInput, NodeOutbox};
 use cluster::record::Durability;
 use cluster::wal::{Damage, Flaw};
 use netem::Fate;
-use raft_core::{Config, Duration, Instant, Message, NodeId, Term};
+use raft_core::{Config, Duration, Features, Instant, Message, NodeId, Term};
 use rand::Rng;
 use trace::RunEventKind;
 use trace::tape::{Origin, TapeSegment};
@@ -200,11 +201,35 @@ impl World<'_> {
             }
             stepped?;
         }
+        self.watch_extensions(place);
         self.note_slow_disk(place);
         self.collect_commits();
         self.carry_out(place, &mut outbox)?;
+        self.inform_clients();
         self.outbox = Some(outbox);
         Ok(())
+    }
+
+    /// Checks and counts what the extensions of Raft did in a node's last step.
+    fn watch_extensions(&mut self, place: usize) {
+        let slot = &mut self.slots[place];
+        let (Some(node), Some(checker)) = (&slot.node, &self.checker) else {
+            return;
+        };
+        if self.scenario.settings.features != Features::NONE {
+            self.conduct.stepped(self.now, checker, node, &self.facts);
+        }
+        for (_, fact) in &self.facts {
+            if let Fact::Raft(event) = fact {
+                self.coverage.note_event(slot.id, node.options(), event);
+            }
+        }
+        slot.lacks_until.take_if(|needed| {
+            let view = node.view();
+            !view.is_rejoining
+                && view.durable_hard_state.voted_for != Some(NodeId::NOBODY)
+                && view.durable_index >= *needed
+        });
     }
 
     /// Records whether the node's last or present flush takes longer than the shortest election timeout.
@@ -308,12 +333,17 @@ impl World<'_> {
         let (low, high) = self.scenario.settings.flush_us;
         let mut took = low + self.random.next_u64() % (high - low + 1);
         let (mut not_before, mut is_slow, mut outlasts) = (self.now, false, false);
-        for fault in self.active.iter().map(|(_, fault)| fault) {
+        for (number, fault) in &self.active {
             match fault.what {
                 FaultSpec::SlowFlush { node, us } if node == id => (took, is_slow) = (took + us, true),
                 FaultSpec::SlowNode { node, delay_us } if node == id => took += delay_us,
                 FaultSpec::OutlastingFlush { node, us } if node == id => (took, outlasts) = (took.max(us), true),
-                FaultSpec::LateFlush { node } if node == id => not_before = fault.at + fault.lasts,
+                FaultSpec::LateFlush { node } if node == id => {
+                    not_before = fault.at + fault.lasts;
+                    if self.scenario.faults[*number].what == FaultSpec::StalledDisk {
+                        self.coverage.note(FaultKind::StalledDisk);
+                    }
+                }
                 _ => {}
             }
         }

@@ -11,7 +11,7 @@
 
 use cluster::Epoch;
 use cluster::node::{Node, NodeConfig, NodeInput, NodeOutbox};
-use raft_core::{Duration, NodeId};
+use raft_core::{Duration, EmptyDisk, LogIndex, NodeId};
 use trace::RunEventKind;
 
 use super::{Event, SEED_STRIDE, World};
@@ -41,6 +41,8 @@ struct NodeCheckpoint {
     state: Option<Vec<u8>>,
     disk: Disk,
     lost: bool,
+    lacks_until: Option<LogIndex>,
+    empty_disk: EmptyDisk,
 }
 
 impl World<'_> {
@@ -50,6 +52,8 @@ impl World<'_> {
             state: slot.node.as_ref().map(Node::save),
             disk: slot.restored_disk.as_ref().unwrap_or(&slot.disk).clone(),
             lost: slot.lost,
+            lacks_until: slot.lacks_until,
+            empty_disk: slot.config.options.empty_disk,
         });
         self.checkpoint = Some(Box::new(Checkpoint {
             fault,
@@ -89,6 +93,11 @@ impl World<'_> {
             slots, checker, audit, ..
         } = *checkpoint;
         self.checker = checker;
+        self.cancel_admin();
+        // Nodes that were added since then had no data.
+        for slot in &mut self.slots[slots.len()..] {
+            slot.disk = Disk::new(&slot.config.raft.rules);
+        }
         let mut undone = std::mem::replace(&mut self.audit, audit);
         self.audit.history.restore_after(&mut undone.history);
         // Connections between clients and nodes are closed with the epoch, so their messages are dropped.
@@ -120,6 +129,7 @@ impl World<'_> {
         let slot = &mut self.slots[place];
         let id = slot.id;
         (slot.lost, slot.doomed, slot.restored_disk) = (marked.lost, None, None);
+        (slot.lacks_until, slot.config.options.empty_disk) = (marked.lacks_until, marked.empty_disk);
         let mut disk = marked.disk;
         match marked.state {
             _ if marked.lost => slot.disk = disk,

@@ -5,6 +5,7 @@ mod branches;
 mod chronicle;
 mod epochs;
 mod exports;
+mod extensions;
 mod forgetting;
 mod node_pieces;
 mod plain;

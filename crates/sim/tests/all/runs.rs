@@ -2,7 +2,7 @@
 //! failures are reduced.
 
 use ftqueue::{ITEMS_AT_ONCE_MAX, Label, Operation, QueueId, Read, Write};
-use raft_core::{Duration, Instant, NodeId, Rule, Rules, Timing};
+use raft_core::{Duration, Features, Instant, NodeId, Rule, Rules, Timing};
 use sim::ablations::{self, hunt};
 use sim::check::Property;
 use sim::shrink::{TRIES_MAX, shrink};
@@ -45,6 +45,7 @@ fn no_guarantee_is_violated_and_every_fault_takes_effect() {
         coverage.add(&outcome.coverage);
     }
     assert_eq!(coverage.lacking(FaultKinds::all()), []);
+    assert_eq!(coverage.of_extensions().find(|(_, count)| *count == 0), None);
 }
 
 /// A fault that leaves no working cluster would hide all others.
@@ -105,10 +106,17 @@ fn only_the_chosen_faults_happen() {
         FaultKind::RestartAll,
         FaultKind::Abandon,
         FaultKind::NoRoom,
+        FaultKind::Chain,
+        FaultKind::Star,
+        FaultKind::StalledDisk,
+        FaultKind::Transfer,
+        FaultKind::Members,
+        FaultKind::Rejoin,
     ] {
         let options = ScenarioOptions {
             faults: Some([kind].into_iter().collect()),
             every_fault: true,
+            features: Some(Features::default()),
             nodes: Some(5),
             ..seconds(20)
         };
@@ -397,6 +405,12 @@ fn a_cluster_that_cannot_agree_is_not_blamed() {
         (0, slow_disks, "slower than the timers"),
         (4, slow_links, "too short for the links"),
     ] {
+        // Stretched timeouts would save some of these clusters.
+        let options = ScenarioOptions {
+            features: Some(Features::NONE),
+            faults: options.faults.or(Some(FaultKinds::basic())),
+            ..options
+        };
         let outcome = outcome(seed, options);
         assert_eq!((outcome.violation, outcome.converged), (None, None));
         let reason = outcome.convergence_unjudged.unwrap();

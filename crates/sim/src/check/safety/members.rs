@@ -38,6 +38,28 @@ impl Checker {
         self.voters_at(self.slot(id).and_then(|slot| slot.log.last()))
     }
 
+    /// Reports whether any log has had a configuration.
+    pub(crate) fn has_seen_changes(&self) -> bool {
+        !self.configurations.is_empty()
+    }
+
+    /// Returns the groups of voters of which decisions need a majority now, or may need one without a further request.
+    pub(crate) fn open_groups(&self) -> impl Iterator<Item = &Vec<NodeId>> {
+        let open = self.slots.iter().flat_map(|slot| slot.log.since(self.committed.end()));
+        let all = open
+            .map(|(_, link)| self.voters_at(Some(link)))
+            .chain([self.committed_voters()]);
+        all.flat_map(|voters| [&voters.groups[0], &voters.planned])
+    }
+
+    /// Returns all groups of voters that the cluster has had or planned.
+    pub(crate) fn all_groups(&self) -> impl Iterator<Item = &Vec<NodeId>> {
+        self.configurations
+            .values()
+            .chain([&self.founders])
+            .map(|voters| &voters.planned)
+    }
+
     pub(super) fn voters_at(&self, link: Option<&Link>) -> &Voters {
         self.voters_by(link.map_or(FOUNDERS, |link| link.configuration))
     }

@@ -1,0 +1,216 @@
+//! The faults that change the members or the leader, and those after which a node has no data.
+//!
+//! A plan cannot know who the voters will be. So the world decides when a fault begins whether Raft can survive it.
+
+use cluster::admin::ADMIN_NUMBER;
+use cluster::host::{AdminRequest, Request, RequestId};
+use cluster::node::Node;
+use raft_core::{Change, Duration, EmptyDisk, NodeId, Role, Standing};
+use trace::RunEventKind;
+use trace::tape::TapeSegment;
+
+use super::{Event, World, place};
+use crate::check::{Checker, Violation};
+use crate::disk::{Disk, UnflushedTail};
+use crate::plan::{FaultSpec, SHORT_US_MAX, nodes_in};
+use crate::settings::FaultKind;
+
+/// The client number in the requests of faults. The rest of a request's id is the number of its fault.
+pub(super) const FAULTS_NUMBER: u16 = ADMIN_NUMBER - 1;
+/// The time after which a fault repeats a request that has no final answer.
+const ASKS_EVERY: Duration = Duration::from_millis(40);
+
+fn request_of(fault: usize) -> RequestId {
+    RequestId(u64::from(FAULTS_NUMBER) << 40 | fault as u64)
+}
+
+impl World<'_> {
+    /// Sends the request of a fault to every node that considers itself leader, until one has answered or the fault
+    /// ends. The requests of several faults overlap.
+    pub(super) fn ask_leaders(&mut self, fault: usize) {
+        let body = match self
+            .active
+            .iter()
+            .find(|(active, _)| *active == fault)
+            .map(|(_, active)| active.what)
+        {
+            Some(FaultSpec::Transfer { to }) => AdminRequest::TransferLeadership(to),
+            Some(FaultSpec::ChangeMembers {
+                voters,
+                learners,
+                removed,
+            }) => {
+                let sets = [
+                    (voters, Standing::Voter),
+                    (learners, Standing::Learner),
+                    (removed, Standing::Outside),
+                ];
+                change(
+                    sets.into_iter()
+                        .flat_map(|(set, goal)| nodes_in(set).map(move |id| (id, goal))),
+                )
+            }
+            _ => return,
+        };
+        let leaders = self.nodes().map(Node::view).filter(|view| view.role == Role::Leader);
+        for to in leaders.map(|view| view.id).collect::<Vec<_>>() {
+            if let Some(at) = self.client_way() {
+                let (request, body) = (request_of(fault), Request::Admin(Box::new(body.clone())));
+                self.schedule(at, Event::Request { to, request, body });
+            }
+        }
+        self.schedule(self.now + ASKS_EVERY, Event::Ask { fault });
+    }
+
+    /// Ends the fault whose request has its final answer.
+    pub(super) fn fault_answered(&mut self, request: RequestId, is_done: bool) {
+        if let Some(&(fault, ref active)) = self.active.iter().find(|(fault, _)| request_of(*fault) == request) {
+            if is_done && matches!(active.what, FaultSpec::ChangeMembers { .. }) {
+                self.coverage.note(FaultKind::Members);
+            }
+            self.schedule(self.now, Event::FaultEnds { fault });
+        }
+    }
+
+    /// Tells the clients the committed members, if these have changed.
+    pub(super) fn inform_clients(&mut self) {
+        let Some(checker) = &self.checker else { return };
+        let members = &checker.committed_voters().members;
+        if *members == self.told_members {
+            return;
+        }
+        self.told_members.clone_from(members);
+        let known: Vec<NodeId> = self.ids().into_iter().filter(|id| members.contains(id)).collect();
+        let running = known.iter().find(|id| self.slots[place(**id)].node.is_some());
+        for client in 0..self.callers.len() {
+            self.callers[client].set_members(&known);
+            // A client whose members were all down waits for this.
+            if let Some(id) = running {
+                self.callers[client].client.node_up(self.now, *id);
+                self.client_works(client);
+            }
+        }
+        self.due.is_stale = true;
+    }
+
+    /// Reports whether a node has lost its data, and has not caught up.
+    fn lacks_data(&self, id: NodeId) -> bool {
+        self.slots
+            .get(place(id))
+            .is_none_or(|slot| slot.is_gone() || slot.lacks_until.is_some())
+    }
+
+    /// Reports whether every configuration that is in force, or can come in force, has a working majority without these
+    /// nodes. Short faults do not count.
+    pub(super) fn works_without(&self, nodes: &[NodeId]) -> bool {
+        let long = self.active().filter(|fault| fault.lasts.0 > SHORT_US_MAX);
+        let unwell: Vec<NodeId> = long
+            .filter_map(|fault| fault.what.disables().first().copied())
+            .collect();
+        let works = |id: &&NodeId| !nodes.contains(id) && !unwell.contains(id) && !self.lacks_data(**id);
+        let mut groups = self.checker.iter().flat_map(Checker::open_groups);
+        groups.all(|group| group.iter().filter(works).count() * 2 > group.len())
+    }
+
+    /// Returns how long a fault lasts. After a change of the members or a loss of data, a long fault becomes a short one
+    /// if it would leave no majority for the calm periods.
+    pub(super) fn bearable(&self, what: FaultSpec, lasts: Duration) -> Duration {
+        let has_changed = self.checker.as_ref().is_some_and(Checker::has_seen_changes)
+            || self.slots.iter().any(|slot| slot.lacks_until.is_some())
+            || self
+                .active()
+                .any(|fault| matches!(fault.what, FaultSpec::NewIdentity { .. }));
+        let disabled = what.disables();
+        if has_changed && !disabled.is_empty() && !disabled.iter().any(|id| self.works_without(&[*id])) {
+            return lasts.min(Duration(SHORT_US_MAX));
+        }
+        lasts
+    }
+
+    /// Reports whether a node can lose its data and rejoin. The nodes without data must be no majority of any
+    /// configuration, present or earlier. If they are half of the voters, they need the answers of all nodes.
+    pub(super) fn may_rejoin(&self, id: NodeId) -> bool {
+        let is_empty = |other: &&NodeId| **other == id || self.lacks_data(**other);
+        let mut groups = self.checker.iter().flat_map(Checker::all_groups);
+        let all_answer =
+            !self.slots.iter().any(|slot| slot.is_gone()) && self.active().all(|fault| fault.lasts.0 <= SHORT_US_MAX);
+        !self.slots[place(id)].is_gone()
+            && groups.all(|group| group.iter().filter(is_empty).count() * 2 <= group.len())
+            && (all_answer || self.works_without(&[id]))
+    }
+
+    /// Crashes a node and empties its disk. If `is_refused`, a bit flips first, and the node must refuse its log.
+    pub(super) fn destroy_disk(&mut self, id: NodeId, is_refused: bool) -> Result<(), Violation> {
+        let place = place(id);
+        let is_damaged = is_refused && self.slots[place].disk.flip_acknowledged(500, 0);
+        self.crash(place, UnflushedTail::Kept);
+        if is_damaged {
+            self.boot(place)?;
+            self.crash(place, UnflushedTail::Kept);
+        }
+        let slot = &mut self.slots[place];
+        (slot.disk, slot.restored_disk) = (Disk::new(&slot.config.raft.rules), None);
+        self.record_segment(
+            place,
+            TapeSegment::Down {
+                at: self.now,
+                starts_as: None,
+            },
+        );
+        Ok(())
+    }
+
+    /// Lets a node with an emptied disk start again under its old id.
+    pub(super) fn prepare_rejoin(&mut self, id: NodeId) {
+        let slot = &mut self.slots[place(id)];
+        slot.config.options.empty_disk = EmptyDisk::Wiped;
+        if let Some(checker) = &mut self.checker {
+            slot.lacks_until = Some(checker.committed_index());
+            checker.lost_data(self.now, id);
+        }
+        if !std::mem::take(&mut slot.lost) {
+            self.report(|| RunEventKind::Lost { node: id });
+        }
+        self.coverage.note(FaultKind::Rejoin);
+    }
+
+    /// Returns a node that can join.
+    pub(super) fn spare(&self) -> Option<NodeId> {
+        self.ids()
+            .into_iter()
+            .find(|id| !self.told_members.contains(id) && !self.lacks_data(*id))
+    }
+
+    /// Asks the leader to replace a lost member by a spare node.
+    pub(super) fn replace(&mut self, lost: NodeId) {
+        // A rollback may have undone the loss.
+        if let Some(spare) = self.spare().filter(|_| self.slots[place(lost)].lost) {
+            self.coverage.note(FaultKind::NewIdentity);
+            self.submit_admin(change([(lost, Standing::Outside), (spare, Standing::Voter)]));
+        }
+    }
+
+    /// Removes the lost nodes for which a planned change waits, as an operator would.
+    pub(crate) fn withdraw_lost(&mut self) {
+        let Some(leader) = self.leading_node().map(Node::view) else {
+            return;
+        };
+        let is_lost = |id: &NodeId| self.slots.get(place(*id)).is_none_or(|slot| slot.lost);
+        let (lost, alive): (Vec<NodeId>, Vec<NodeId>) = leader.configuration.next_voters().partition(is_lost);
+        let waits = lost.len() >= alive.len()
+            || lost
+                .iter()
+                .any(|id| leader.configuration.standing(*id) == Standing::Learner);
+        if waits && !lost.is_empty() && self.admin.waiting().next().is_none() {
+            let stays = alive.is_empty().then_some((leader.id, Standing::Voter));
+            self.submit_admin(change(lost.into_iter().map(|id| (id, Standing::Outside)).chain(stays)));
+        }
+    }
+}
+
+fn change(goals: impl IntoIterator<Item = (NodeId, Standing)>) -> AdminRequest {
+    AdminRequest::ChangeMembers(Change {
+        goals: goals.into_iter().collect(),
+        addresses: Vec::new(),
+    })
+}
