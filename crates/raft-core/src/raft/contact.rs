@@ -82,6 +82,8 @@ impl<M: Machine> Raft<M> {
         let silence = leader
             .silence_of_majority()
             .min(Duration(leader.silence.0.saturating_add(passed.0)));
+        // If too few followers have their data, they can rejoin only through an election, which heartbeats would prevent.
+        let is_stuck = leader.awaits_rejoin && leader.silence_of_majority() == Duration(u64::MAX);
         let before = std::mem::replace(&mut leader.silence, silence);
         for peer in &mut leader.peers {
             peer.contact.silence.0 = peer.contact.silence.0.saturating_add(passed.0);
@@ -89,7 +91,7 @@ impl<M: Machine> Raft<M> {
         if silence < before {
             self.measured(Delay::RoundTrip, before, out);
         }
-        if silence >= self.longest_timeout() && self.options.features.check_quorum {
+        if silence >= self.longest_timeout() && (self.options.features.check_quorum || is_stuck) {
             return self.step_down(FollowReason::NoMajority { silence }, out);
         }
         if !self.members.in_log.is_empty() {

@@ -198,6 +198,8 @@ fn a_disk_holds_at_every_instant_what_the_next_boot_finds() {
         let options = ScenarioOptions {
             nodes: Some(5),
             seconds: Some(20),
+            // This fault changes a disk while its node is down.
+            faults: Some(FaultKinds::all().without(sim::FaultKind::Rejoin)),
             every_fault: true,
             ..ScenarioOptions::default()
         };

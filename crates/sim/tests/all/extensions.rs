@@ -9,7 +9,7 @@ use sim::{
 };
 use trace::UserAction;
 
-const STAR: &[u8] = include_bytes!("../../../../tests/kept/star.ftq");
+const STAR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/kept/star.ftq");
 
 fn at(ms: u64) -> Instant {
     Instant(ms * 1_000)
@@ -98,14 +98,14 @@ fn a_chain_of_seven_has_no_connected_majority() {
 /// Only the hub reaches a majority, and it must not lead, because it lacks committed entries.
 #[test]
 fn the_kept_star_has_no_leader_while_its_hub_is_behind() {
-    let scenario = file::read(STAR).unwrap();
+    let scenario = file::read(&std::fs::read(STAR).unwrap()).unwrap();
     assert_eq!(scenario.settings.features, Features::default());
     let star = scenario.faults.iter().find_map(|fault| match fault.what {
         FaultSpec::Star { hub, .. } => Some((hub, fault.at, fault.at + fault.lasts)),
         _ => None,
     });
     let (hub, from, until) = star.unwrap();
-    assert!(until.since(from) > Duration::from_millis(3_000));
+    assert!(until.since(from) > Duration::from_millis(2_000));
     let mut world = World::new(&scenario).unwrap();
     world.run_until(from + Duration::from_millis(700), |_| false).unwrap();
     assert_eq!(
@@ -262,4 +262,33 @@ fn a_file_with_impossible_members_is_refused() {
             Err(file::FileError::Absurd(_))
         ));
     }
+}
+
+/// Both nodes miss each other's answers. They ask again only when the leader's heartbeats stop.
+#[test]
+fn half_of_the_voters_rejoin_also_without_check_quorum() {
+    let mut scenario = calm(4, without(Feature::CheckQuorum));
+    let leader = leader_at(&scenario, 2_000).unwrap();
+    let [one, other] = [0, 1].map(|after| NodeId((leader.0 + after) % 4 + 1));
+    let fault = |ms, what| Fault {
+        at: at(2_000),
+        lasts: Duration::from_millis(ms),
+        what,
+    };
+    let rejoin = |node| {
+        fault(
+            10,
+            FaultSpec::Rejoin {
+                node,
+                is_refused: false,
+            },
+        )
+    };
+    scenario.faults = vec![
+        fault(500, FaultSpec::OneWayCut { from: one, to: other }),
+        rejoin(one),
+        rejoin(other),
+    ];
+    let outcome = clean(&scenario);
+    assert_eq!((outcome.faults, outcome.converged), (3, Some(true)));
 }

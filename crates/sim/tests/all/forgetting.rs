@@ -20,7 +20,7 @@ struct Story {
 }
 
 impl Story {
-    /// Creates a cluster that has run for three seconds without faults.
+    /// Creates a cluster that has run for three seconds without faults. It has no extensions, so a wiped node votes at once.
     fn of(nodes: u8, ablate: Option<Rule>) -> Story {
         let options = ScenarioOptions {
             nodes: Some(nodes),
@@ -28,6 +28,7 @@ impl Story {
             rate: Some(20),
             faults: Some(FaultKinds::default()),
             ablate,
+            features: Some(raft_core::Features::NONE),
             ..ScenarioOptions::default()
         };
         let mut scenario = Scenario::drawn(11, options);

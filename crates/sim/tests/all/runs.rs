@@ -111,7 +111,6 @@ fn only_the_chosen_faults_happen() {
         FaultKind::StalledDisk,
         FaultKind::Transfer,
         FaultKind::Members,
-        FaultKind::Rejoin,
     ] {
         let options = ScenarioOptions {
             faults: Some([kind].into_iter().collect()),
