@@ -482,3 +482,26 @@ fn losing_flushed_data_is_a_violation_also_if_another_member_lost_its_disk() {
     while story.chronicle.replay_next(&mut |_| ()) {}
     story.is_red(Property::RecoveredWhole);
 }
+
+/// The wiped node knows of its loss, so it must not elect the node that lacks the entries.
+#[test]
+fn a_wiped_node_that_returns_as_a_learner_excuses_nothing() {
+    for ablate in [None, Some(Rule::CatchUpAfterWipe)] {
+        let mut story = Story::of(3, ablate);
+        story.act([UserAction::SetFeatures(raft_core::Features::default())]);
+        let leader = story.leader();
+        let [one, other] = story.others(leader)[..] else {
+            panic!("three members")
+        };
+        story.act([UserAction::Crash(one)]);
+        story.push_five();
+        story.act([UserAction::Crash(leader)]);
+        story.lose_data(other);
+        story.act([UserAction::Start(one)]);
+        story.run_for(3_000);
+        match ablate {
+            None => assert_eq!(story.judgement().violations, []),
+            Some(_) => story.is_red(Property::LeaderCompleteness),
+        }
+    }
+}
