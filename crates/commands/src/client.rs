@@ -1,5 +1,7 @@
 //! `ftq client`: sends operations to a cluster, from the arguments, from a pipe or from a prompt.
 
+mod members;
+
 use std::fmt::Display;
 use std::io::{self, IsTerminal, stdin};
 use std::path::PathBuf;
@@ -22,6 +24,7 @@ use server::cluster_client::{ClusterClient, ClusterEvent, Listener};
 use server::config::ClusterConfig;
 use server::os;
 
+use self::members::MembersCommand;
 use crate::cluster_file::ClusterFile;
 use crate::exit::Exit;
 use crate::out;
@@ -33,6 +36,7 @@ const EXAMPLES: &str = "Examples:
   ftq client push 1 42 43     adds two items to queue 1
   printf 'pop 1\\nqsize 1\\n' | ftq client
                               one operation a line, one answer a line
+  ftq client members          lists the nodes; `members --help` has more
 
 Exit codes:
   0  the operation was answered
@@ -42,21 +46,23 @@ Exit codes:
      still be";
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, disable_help_subcommand = true, mut_arg("file", |file| file.global(true)))]
 pub(crate) struct Client {
     #[command(flatten)]
     config: ClusterFile,
     /// How long an operation is tried, in seconds (default: 10)
-    #[arg(long, value_name = "SECONDS", value_parser = seconds)]
+    #[arg(long, value_name = "SECONDS", value_parser = seconds, global = true)]
     patience: Option<f64>,
     /// Ends the command when the cluster has answered nothing for this long, in seconds
     ///
     /// Operations from a pipe end after 30 seconds if the cluster has never answered.
-    #[arg(long, value_name = "SECONDS", value_parser = seconds)]
+    #[arg(long, value_name = "SECONDS", value_parser = seconds, global = true)]
     timeout: Option<f64>,
     /// The operation; without it, operations come from a pipe or from a prompt
     #[arg(value_name = "OPERATION", allow_negative_numbers = true, trailing_var_arg = true)]
     operation: Vec<String>,
+    #[command(subcommand)]
+    members: Option<MembersCommand>,
 }
 
 /// The default of `--patience`, in seconds.
@@ -81,6 +87,10 @@ pub(crate) fn client(args: &Client) -> Result<Exit, String> {
     let timeout = args.timeout.map(Duration::from_secs_f64);
     let patience = Duration::from_secs_f64(args.patience.or(args.timeout).unwrap_or(PATIENCE_S));
     let patience = patience.min(timeout.unwrap_or(patience));
+    if let Some(MembersCommand::Members(members)) = &args.members {
+        let session = Session::open(&config, Box::new(|_| {}))?;
+        return members.print(&session, patience);
+    }
     if !args.operation.is_empty() {
         let operation = command_line::parse(&args.operation.join(" "))?;
         let session = Session::open(&config, Box::new(|_| {}))?;
@@ -118,6 +128,7 @@ fn run_lines(session: &Session, patience: Duration, timeout: Option<Duration>) -
             continue;
         }
         let (text, exit) = match command_line::parse(line) {
+            _ if members::is_command(line) => members::answer_line(session, line, patience),
             Ok(operation) => {
                 let started = Instant::now();
                 let done = session.submit(operation, patience.min(silence_max - silence));
@@ -277,6 +288,10 @@ fn prompt(config: &Arc<ClusterConfig>, patience: Duration) -> Result<Exit, Strin
                 "help" => out::print(&help())?,
                 line => {
                     let (text, signal) = match command_line::parse(line) {
+                        _ if members::is_command(line) => (
+                            members::answer_line(&session, line, patience).0,
+                            session.signals.received(),
+                        ),
                         Ok(operation) => {
                             let done = session.submit(operation, patience);
                             (answer(&done, &session.client).0, session.signals.received())
@@ -327,7 +342,11 @@ fn event_text(event: &ClusterEvent) -> String {
 fn help() -> String {
     let lines = Operation::HELP.iter();
     let lines = lines.map(|operation| format!("  {:<22} {}\n", operation.usage, operation.help));
-    lines.collect()
+    let members = format!(
+        "  {:<22} {}\n",
+        "members", "lists the nodes; `members --help` shows how to change them"
+    );
+    lines.chain([members]).collect()
 }
 
 /// Completes operations and shows hints, like the console of the page.
@@ -342,7 +361,11 @@ impl Completer for Operations {
             display: found.word,
             replacement: found.line,
         });
-        Ok((0, pairs.collect()))
+        let members = members::completions(&line[..pos]).map(|line| Pair {
+            display: line.to_owned(),
+            replacement: format!("{line} "),
+        });
+        Ok((0, pairs.chain(members).collect()))
     }
 }
 

@@ -63,3 +63,17 @@ pub(crate) struct DataFolder {
     #[arg(long = "data", value_name = "DIR", env = server::supervisor::DATA_VARIABLE)]
     pub(crate) folder: Option<PathBuf>,
 }
+
+impl DataFolder {
+    /// Reads `cluster.toml`, and returns it with this folder.
+    ///
+    /// # Errors
+    /// As [`ClusterFile::read`].
+    pub(crate) fn config(&self, file: &ClusterFile) -> Result<ClusterConfig, String> {
+        let mut config = ClusterConfig::clone(&*file.read()?);
+        if let Some(folder) = &self.folder {
+            config.folder.clone_from(folder);
+        }
+        Ok(config)
+    }
+}

@@ -7,9 +7,6 @@ use server::config::{ClusterConfig, Member, StorageKind};
 use crate::exit::Exit;
 use crate::{out, servers};
 
-/// The default port of a node. It is the same for all, because each has a machine of its own.
-const PORT: u16 = 7101;
-
 const EXAMPLE: &str = "Example:
   ftq configure one two three
 
@@ -20,7 +17,7 @@ Then copy cluster.toml to each machine, and start node 1 on the machine `one`:
 #[command(after_help = EXAMPLE)]
 pub(crate) struct Configure {
     /// The host of each node, numbered from 1: a name or an address (default port: 7101)
-    #[arg(required = true, value_name = "HOST[:PORT]", value_parser = address)]
+    #[arg(required = true, value_name = "HOST[:PORT]", value_parser = servers::address)]
     addresses: Vec<(String, u16)>,
     /// The storage of the nodes (default: sqlite)
     ///
@@ -36,19 +33,6 @@ pub(crate) struct Configure {
     config: PathBuf,
 }
 
-fn address(text: &str) -> Result<(String, u16), String> {
-    // An IPv6 address with a port has brackets around it.
-    match text.rsplit_once(':') {
-        Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
-            let port = port
-                .parse()
-                .map_err(|_| format!("{port:?} is not a port: use 1 to 65535"))?;
-            Ok((host.to_owned(), port))
-        }
-        _ => Ok((text.to_owned(), PORT)),
-    }
-}
-
 /// Runs the command.
 ///
 /// # Errors
@@ -62,7 +46,7 @@ pub(crate) fn configure(args: &Configure) -> Result<Exit, String> {
         let existing = existing.nodes.into_iter().map(|node| (node.host, node.port));
         if !existing.eq(args.addresses.iter().cloned()) {
             return Err(format!(
-                "{} lists other nodes, and the members of a cluster are fixed. Use another file for a new cluster, and other folders for its nodes",
+                "{} lists other nodes. To change the members of its cluster, use `ftq node --join` and `ftq client members`. Use another file for a new cluster, and other folders for its nodes",
                 file.display()
             ));
         }
@@ -83,9 +67,7 @@ pub(crate) fn configure(args: &Configure) -> Result<Exit, String> {
 /// Returns the next step, with commands to paste.
 fn how_to_start(file: &Path, config: &ClusterConfig) -> String {
     let command = |node: &Member| format!("  ftq node --config {} --id {}", out::quoted(file), node.id.0);
-    let is_local =
-        |node: &Member| node.name().eq_ignore_ascii_case("localhost") || node.name().parse() == Ok(node.loopback());
-    if config.nodes.iter().all(is_local) {
+    if config.nodes.iter().all(Member::is_local) {
         let commands: String = config.nodes.iter().map(|node| command(node) + "\n").collect();
         return format!("All nodes are on this machine. Start each in a terminal of its own:\n{commands}");
     }

@@ -1,6 +1,6 @@
 //! The commands that run servers: `ftq node`, `cluster`, `page`, `front` and `health`.
 
-use std::fs::{File, OpenOptions, TryLockError};
+use std::fs::OpenOptions;
 use std::io::{self, Write as _};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -9,11 +9,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{env, fs, thread};
 
-use raft_core::{MEMBERS_MAX, NodeId};
+use raft_core::{MEMBERS_MAX, NodeId, PRIORITY_MAX, Standing};
+use server::address_book::AddressBook;
 use server::cluster_client::{self, ClusterClient, ClusterEvent};
 use server::config::{self, ClusterConfig, StorageKind};
+use server::join::{self, Join};
 use server::page_server::{self, Nodes, RemoteStart};
-use server::process::{self, Supervised};
+use server::process::{self, PlannedStop, Supervised};
 use server::supervisor::Supervisor;
 use server::{front, os, probe};
 
@@ -30,7 +32,12 @@ const MORE_PORTS: usize = 100;
 
 const NODE_EXAMPLES: &str = "Examples:
   ftq node --id 1             reachable from this machine only
-  ftq node --config cluster.toml --id 1 --listen 0.0.0.0";
+  ftq node --config cluster.toml --id 1 --listen 0.0.0.0
+  ftq node --join 127.0.0.1   a further node for the cluster of this machine
+  ftq node --join one --secret-file secret --listen 0.0.0.0
+
+A node that has joined starts again with the same command, or without --join.
+On Ctrl-C or SIGTERM, a leader first makes another node the leader.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = NODE_EXAMPLES)]
@@ -47,6 +54,30 @@ pub(crate) struct Node {
     /// cluster.toml has a secret.
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<IpAddr>,
+    /// Joins the cluster of the node at this address (default port: 7101)
+    ///
+    /// The node gets a free number, catches up and becomes a voter. If cluster.toml is missing, the
+    /// node fetches it.
+    #[arg(long, value_name = "HOST[:PORT]", value_parser = address)]
+    join: Option<(String, u16)>,
+    /// Where the others reach the node that joins (default: its own address, and a free port)
+    #[arg(long, value_name = "HOST[:PORT]", value_parser = config::parse_address, requires = "join")]
+    advertise: Option<(String, Option<u16>)>,
+    /// A file with the secret, to join without cluster.toml (default: the variable FTQUEUE_SECRET)
+    #[arg(long, value_name = "FILE", requires = "join")]
+    secret_file: Option<PathBuf>,
+    /// Joins as a learner, which receives the log and does not vote
+    #[arg(long, requires = "join")]
+    learner: bool,
+    /// The priority in elections of the node that joins, 0 to 100 (default: 50)
+    #[arg(long, value_name = "N", requires = "join", value_parser = clap::value_parser!(u8).range(0..=i64::from(PRIORITY_MAX)))]
+    priority: Option<u8>,
+    /// States that this founder has never run, so it may vote at once
+    ///
+    /// You need this only if it starts late, and the others have no leader without it. Never use it
+    /// for a node that has lost its data: acknowledged operations could be lost.
+    #[arg(long, conflicts_with = "join")]
+    new: bool,
     /// The format of the log on standard error
     #[arg(long, value_name = "text|json", default_value = "text", value_parser = ["text", "json"])]
     log_format: String,
@@ -61,19 +92,40 @@ pub(crate) struct Node {
     taped: bool,
 }
 
+/// Parses `HOST[:PORT]`.
+pub(crate) fn address(text: &str) -> Result<(String, u16), String> {
+    config::parse_address(text).map(|(host, port)| (host, port.unwrap_or(config::DEFAULT_PORT)))
+}
+
 /// Runs one node until a signal ends the program.
 ///
 /// # Errors
 /// The node refuses to start, or its disk has failed.
 pub(crate) fn node(args: &Node) -> Result<Exit, String> {
-    signals::exit_on_signal()?;
-    args.config.check_exists()?;
+    let stop = PlannedStop::default();
+    let planned = stop.clone();
+    signals::prepare_and_exit_on_signal(move || planned.hand_over())?;
+    if args.join.is_none() {
+        args.config.check_exists()?;
+    }
     let id = args.which.id()?;
     start_log(args.log_format == "json");
     let options = process::Options {
         config: args.config.file.clone(),
         data: args.data.folder.clone(),
         id,
+        join: args.join.clone().map(|contact| Join {
+            contact,
+            advertise: args.advertise.clone(),
+            secret_file: args.secret_file.clone(),
+            goal: if args.learner {
+                Standing::Learner
+            } else {
+                Standing::Voter
+            },
+            priority: args.priority,
+        }),
+        is_new: args.new,
         listen: args.listen,
         supervised: args.supervised.map(|boot| Supervised {
             boot,
@@ -81,7 +133,7 @@ pub(crate) fn node(args: &Node) -> Result<Exit, String> {
             is_recorded: args.taped,
         }),
     };
-    process::run(&options).map(|()| Exit::Clean)
+    process::run(&options, &stop).map(|()| Exit::Clean)
 }
 
 /// Sends the log of a server to standard error.
@@ -99,8 +151,8 @@ fn start_log(is_json: bool) {
 /// The flags that select one node.
 #[derive(Debug, clap::Args)]
 struct WhichNode {
-    /// The number of the node
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=MEMBERS_MAX as i64), required_unless_present = "id_from_hostname")]
+    /// The number of the node (default: the node that has joined with this folder)
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=MEMBERS_MAX as i64))]
     id: Option<u8>,
     /// Uses the number at the end of this machine's name: ftqueue-3 is node 3
     #[arg(long, conflicts_with = "id")]
@@ -108,15 +160,15 @@ struct WhichNode {
 }
 
 impl WhichNode {
-    fn id(&self) -> Result<NodeId, String> {
-        if let Some(id) = self.id {
-            return Ok(NodeId(id));
+    fn id(&self) -> Result<Option<NodeId>, String> {
+        if !self.id_from_hostname {
+            return Ok(self.id.map(NodeId));
         }
         let name = os::name()?;
         let digits = name
             .rfind(|letter: char| !letter.is_ascii_digit())
             .map_or(name.as_str(), |at| &name[at + 1..]);
-        let id = digits.parse().map(NodeId);
+        let id = digits.parse().map(|id| Some(NodeId(id)));
         id.map_err(|_| format!("the name of this machine, {name:?}, does not end in the number of a node: use --id N"))
     }
 }
@@ -125,6 +177,8 @@ impl WhichNode {
 pub(crate) struct Health {
     #[command(flatten)]
     config: ClusterFile,
+    #[command(flatten)]
+    data: DataFolder,
     #[command(flatten)]
     which: WhichNode,
     /// Also checks that the node follows a leader or leads, and can write
@@ -137,7 +191,11 @@ pub(crate) struct Health {
 /// # Errors
 /// The node does not accept clients, or is not ready although `--ready` asks for it. The error has the reason.
 pub(crate) fn health(args: &Health) -> Result<Exit, String> {
-    let (config, id) = (args.config.read()?, args.which.id()?);
+    let config = args.data.config(&args.config)?;
+    let id = match (args.which.id()?, &config.joined()[..]) {
+        (Some(id), _) | (None, &[id]) => id,
+        _ => return Err("name the node with --id N".to_owned()),
+    };
     cluster_client::check_node(&config, id).map_err(|why| format!("{id} does not accept clients: {why}"))?;
     if args.ready {
         probe::check_ready(&config, id).map_err(|why| format!("{id} is not ready: {why}"))?;
@@ -352,8 +410,10 @@ pub(crate) fn cluster(args: &Cluster, packed: &[u8]) -> Result<Exit, String> {
         ClusterEvent::NewLeader(node, term) => out::announce(&format!("{node} is the leader of {term}\n")),
         ClusterEvent::Disconnected(..) => {}
     };
-    let _client = ClusterClient::open(&config, Box::new(print_event))?;
+    let client = ClusterClient::open(&config, Box::new(print_event))?;
+    let mut members = config.members();
     while !signals.received() {
+        announce_members(&file, &config, client.book(), &mut members);
         let mut running = supervisor.lock().unwrap_or_else(PoisonError::into_inner);
         let ended = running.take_ended().into_iter();
         let ended: Vec<_> = ended
@@ -362,6 +422,10 @@ pub(crate) fn cluster(args: &Cluster, packed: &[u8]) -> Result<Exit, String> {
         // The page needs the supervisor, even if this terminal is paused.
         drop(running);
         for (id, status, why) in ended {
+            if !members.contains(&id) {
+                out::announce(&format!("{id}, which is no longer a member, has ended\n"));
+                continue;
+            }
             out::announce(&format!(
                 "{id} has ended ({status}): {why}\nStart it again:  ftq node --config {} --id {}\n",
                 out::quoted(&file),
@@ -378,18 +442,34 @@ pub(crate) fn cluster(args: &Cluster, packed: &[u8]) -> Result<Exit, String> {
     Ok(Exit::Clean)
 }
 
+/// Prints how the members differ from those that were `known`. The command supervises only the founders.
+fn announce_members(file: &Path, config: &ClusterConfig, book: &AddressBook, known: &mut Vec<NodeId>) {
+    let members = book.members();
+    for node in members.iter().filter(|node| !known.contains(&node.id)) {
+        out::announce(&format!("{} at {} is a member\n", node.id, node.address()));
+        if config.member(node.id).is_err() && config.folder_of(node.id).exists() && !join::runs(config, node.id) {
+            out::announce(&format!(
+                "Start it:  ftq node --config {} --id {}\n",
+                out::quoted(file),
+                node.id.0
+            ));
+        }
+    }
+    let members: Vec<NodeId> = members.iter().map(|node| node.id).collect();
+    for id in known.iter().filter(|id| !members.contains(id)) {
+        out::announce(&format!("{id} was removed from the cluster\n"));
+    }
+    *known = members;
+}
+
 /// Checks that a majority of the nodes can listen. A cluster that was created while this one was stopped has the same ports.
 ///
 /// # Errors
 /// Other programs have too many of the ports.
 fn check_ports(file: &Path, config: &ClusterConfig) -> Result<(), String> {
-    let runs = |id| {
-        let lock = File::open(config.folder_of(id).join("lock"));
-        lock.is_ok_and(|lock| matches!(lock.try_lock(), Err(TryLockError::WouldBlock)))
-    };
     let taken = config.nodes.iter().filter(|node| {
         let listener = TcpListener::bind((node.loopback(), node.port));
-        listener.is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse) && !runs(node.id)
+        listener.is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse) && !join::runs(config, node.id)
     });
     let taken: Vec<String> = taken.map(|node| node.port.to_string()).collect();
     if 2 * taken.len() < config.nodes.len() {

@@ -1,6 +1,8 @@
 //! Handles the signals that end a command: SIGINT (Ctrl-C), SIGTERM (a time limit) and SIGHUP (a closed terminal).
 
 use std::fs::File;
+use std::io::Read as _;
+use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
@@ -146,6 +148,35 @@ pub(crate) fn exit_on_signal() -> Result<(), String> {
             .map_err(|error| format!("signals cannot be handled: {error}"))?;
     }
     Ok(())
+}
+
+/// Ends a server like [`exit_on_signal`], but calls `prepare` first, for less than two seconds. A second signal ends the program at once.
+///
+/// # Errors
+/// The system does not allow it.
+pub(crate) fn prepare_and_exit_on_signal(prepare: impl FnOnce() + Send + 'static) -> Result<(), String> {
+    let failed = |error| format!("signals cannot be handled: {error}");
+    on_hangup(|| low_level::exit(EXIT_CODE_OF_SIGNALS + SIGHUP))?;
+    let signals = Signals::handle(ALWAYS_ENDING)?;
+    let (mut woken, wake) = UnixStream::pair().map_err(failed)?;
+    for &signal in ALWAYS_ENDING.iter().filter(|signal| !is_ignored(**signal)) {
+        wake.try_clone()
+            .and_then(|wake| low_level::pipe::register(signal, wake))
+            .map_err(failed)?;
+    }
+    let watch = thread::Builder::new().name("signals".to_owned()).spawn(move || {
+        if signals.received() || woken.read_exact(&mut [0]).is_ok() {
+            let code = signals.exit_code().map_or(0, i32::from);
+            // The preparation can block, for example on a log that nobody reads.
+            let _ = thread::Builder::new().spawn(move || {
+                thread::sleep(SERVER_EXIT_MAX);
+                low_level::exit(code);
+            });
+            prepare();
+            low_level::exit(code);
+        }
+    });
+    watch.map(drop).map_err(failed)
 }
 
 /// Calls `end` if a server receives SIGHUP because its terminal closes.

@@ -6,6 +6,7 @@ use clap::Subcommand;
 use cluster::Replica;
 use raft_core::{MEMBERS_MAX, Machine as _, NodeId, Payload, Rules};
 use server::config::{ClusterConfig, StorageKind};
+use server::roster::LoggedAddress;
 use server::store::{self, ReadError, StoredState};
 
 use crate::cluster_file::{ClusterFile, DataFolder};
@@ -66,6 +67,7 @@ enum StoreCommand {
     /// Stop all nodes first. Operations that were acknowledged after the backup are lost. The replaced data is
     /// moved to a folder `replaced-1` in the folder of each node. If the nodes run on several machines, put
     /// the copies of all nodes into one folder, and restore from it on every machine before you start any node.
+    /// The restored cluster has the nodes of cluster.toml as its members.
     Restore {
         #[command(flatten)]
         config: ClusterFile,
@@ -97,14 +99,12 @@ struct NodeSelection {
 impl NodeSelection {
     /// Returns the configuration, with the folder of `--data`, and the selected nodes.
     fn nodes(&self) -> Result<(ClusterConfig, Vec<NodeId>), String> {
-        let config = config_with(&self.config, &self.data)?;
-        let nodes = match self.id {
-            Some(id) => vec![config.member(NodeId(id)).map_err(|error| error.to_string())?.id],
-            None => {
-                let mut here = config.members();
-                here.retain(|id| config.folder_of(*id).exists());
-                here
-            }
+        let config = self.data.config(&self.config)?;
+        let here = store::Store::of(&config).nodes();
+        let nodes = match self.id.map(NodeId) {
+            Some(id) if here.contains(&id) => vec![id],
+            Some(id) => vec![config.node(id).map_err(|error| error.to_string())?.id],
+            None => here,
         };
         if nodes.is_empty() {
             return Err(format!(
@@ -114,15 +114,6 @@ impl NodeSelection {
         }
         Ok((config, nodes))
     }
-}
-
-/// Returns the configuration, with the folder of `--data`.
-fn config_with(file: &ClusterFile, data: &DataFolder) -> Result<ClusterConfig, String> {
-    let mut config = ClusterConfig::clone(&*file.read()?);
-    if let Some(data) = &data.folder {
-        config.folder.clone_from(data);
-    }
-    Ok(config)
 }
 
 /// Restores the data of all nodes, or of one if no other has data on this machine or it joins a named epoch. Returns the text for the person.
@@ -232,7 +223,7 @@ pub(crate) fn store(args: &Store) -> Result<Exit, String> {
             from,
             epoch,
         } => {
-            out::print(&restore(&config_with(config, data)?, *id, from, *epoch)?)?;
+            out::print(&restore(&data.config(config)?, *id, from, *epoch)?)?;
         }
     }
     Ok(Exit::Clean)
@@ -240,14 +231,27 @@ pub(crate) fn store(args: &Store) -> Result<Exit, String> {
 
 /// Returns the data of a node as text, with the last entries of its log.
 fn text_of(state: &StoredState, entries: usize) -> String {
-    let voted = state.hard_state.voted_for;
-    let voted = voted.map_or("no vote".to_owned(), |node| format!("voted for {node}"));
+    let voted = match state.hard_state.voted_for {
+        None => "no vote".to_owned(),
+        Some(NodeId::NOBODY) => "no vote until it has caught up".to_owned(),
+        Some(node) => format!("voted for {node}"),
+    };
     let mut text = format!(
         "{}: {}, {voted}; storage = \"{}\"\n",
         state.node, state.hard_state.term, state.storage
     );
+    if let Some((index, configuration)) = state.configuration() {
+        text += &format!("  members since entry {}: {configuration}\n", index.0);
+        for node in configuration
+            .members
+            .iter()
+            .filter_map(|member| LoggedAddress::decode(&member.address)?.of(member.id))
+        {
+            text += &format!("    {} at {}\n", node.id, node.address());
+        }
+    }
     if let Some(snapshot) = &state.snapshot {
-        let replica = Replica::new(&Rules::default()).restored(&snapshot.data);
+        let replica = Replica::new(&Rules::default()).restored(snapshot.contents().map_or(&[], |(_, queues)| queues));
         let queues = replica.map_or(0, |replica| replica.queues().queues().count());
         text += &format!(
             "  a snapshot replaces the entries up to {} of {}: {}\n",

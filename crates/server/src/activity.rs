@@ -16,13 +16,15 @@ use cluster::host::{Report, Status};
 use raft_core::{LogIndex, NodeId, Role, Term};
 use serde::{Deserialize, Serialize};
 
+use crate::roster::Part;
+
 /// The number of reports that wait to be written. Further ones are left out.
 const REPORTS_MAX: usize = 1_024;
 /// The size from which the log is renamed to `node-3.log.1`, in bytes. That name's earlier file is deleted.
 const LOG_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
 /// The state of a node, as its file contains it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct State {
     /// The node.
     pub id: NodeId,
@@ -40,10 +42,31 @@ pub struct State {
     pub commit_index: LogIndex,
     /// The last entry that it has applied.
     pub last_applied: LogIndex,
+    /// Its part in the configuration of its log.
+    #[serde(default)]
+    pub standing: Part,
+    /// Whether it started without data, and does not vote yet.
+    #[serde(default)]
+    pub is_rejoining: bool,
+    /// The factor of its election timeouts, 1 to 10.
+    #[serde(default)]
+    pub stretch: f64,
+    /// The entry with its configuration; 0 for the founders.
+    #[serde(default)]
+    pub configuration_index: LogIndex,
+    /// The voters; during a change, the old ones.
+    #[serde(default)]
+    pub voters: Vec<NodeId>,
+    /// The voters after the change in progress.
+    #[serde(default)]
+    pub next_voters: Vec<NodeId>,
+    /// The members that do not vote.
+    #[serde(default)]
+    pub learners: Vec<NodeId>,
 }
 
 impl State {
-    fn of(id: NodeId, status: &Status) -> State {
+    pub(crate) fn of(id: NodeId, status: &Status) -> State {
         State {
             id,
             role: status.role,
@@ -53,6 +76,13 @@ impl State {
             last_index: status.last_index,
             commit_index: status.commit_index,
             last_applied: status.last_applied,
+            standing: status.configuration.standing(id).into(),
+            is_rejoining: status.is_rejoining,
+            stretch: f64::from(status.stretch_tenths) / 10.0,
+            configuration_index: status.configuration_index,
+            voters: status.configuration.voters().collect(),
+            next_voters: status.configuration.next_voters().collect(),
+            learners: status.configuration.learners().collect(),
         }
     }
 }
@@ -164,7 +194,7 @@ impl Writer {
         }
         self.log.flush()?;
         let state = reports.last().map(|report| State::of(self.id, &report.status));
-        if let Some(now) = state.filter(|now| Some(*now) != self.state) {
+        if let Some(now) = state.filter(|now| Some(now) != self.state.as_ref()) {
             // A reader finds the old file or the new one, never a part of it.
             let temporary = self.state_file.with_extension("new");
             fs::write(&temporary, serde_json::to_string(&now)? + "\n")?;

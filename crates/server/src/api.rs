@@ -10,6 +10,7 @@ mod access;
 pub mod body;
 mod health;
 mod keys;
+mod members;
 mod problem;
 
 use std::sync::{Arc, OnceLock};
@@ -33,8 +34,9 @@ use utoipa::{Modify, OpenApi, ToSchema};
 
 pub use self::access::Access;
 use self::body::{NewItems, NewQueue, Whole};
-pub(crate) use self::health::{PROBE, READY_MAX, readiness};
+pub(crate) use self::health::{READY_MAX, readiness};
 use self::problem::{Problem, Problems};
+use crate::address_book::AddressBook;
 use crate::cluster_client::ClusterClient;
 use crate::config::ClusterConfig;
 use crate::obstacles;
@@ -51,7 +53,7 @@ const BODY_MAX: Duration = Duration::from_secs(5);
 
 /// The context of all requests.
 pub(crate) struct Api {
-    config: Arc<ClusterConfig>,
+    book: AddressBook,
     access: Access,
     /// Opened by the first request, because most nodes receive none.
     client: OnceLock<Result<ClusterClient, String>>,
@@ -63,7 +65,8 @@ pub(crate) struct Api {
         title = "FTQueue",
         description = "Queues of integers in a Raft cluster. Every node and every front end answers all requests and finds the leader by itself."
     ),
-    paths(create, find, push, pop, top, size),
+    paths(create, find, push, pop, top, size, members::list_members, members::add_members, members::remove_members,
+        members::promote_members, members::transfer_leadership),
     components(schemas(Problem)),
     modifiers(&Token),
     // The first, empty one is for servers without a token.
@@ -117,14 +120,14 @@ struct Size {
     size: u64,
 }
 
-/// Returns the routes for the queues.
-pub(crate) fn routes(config: &Arc<ClusterConfig>, access: Access) -> Router {
-    routes_of(Api::new(config, access))
+/// Returns the routes for the queues and the members.
+pub(crate) fn routes(book: AddressBook, access: Access) -> Router {
+    routes_of(Api::new(book, access))
 }
 
 /// Returns all routes of a front end.
 pub(crate) fn front_routes(config: &Arc<ClusterConfig>, access: Access, tls: Option<Arc<Identity>>) -> Router {
-    let api = Api::new(config, access);
+    let api = Api::new(AddressBook::open(config), access);
     // Connects to the nodes before the first request. If this fails, each request reports it.
     let _ = api.client();
     health::front_routes(Arc::clone(&api), tls).merge(routes_of(api))
@@ -140,6 +143,11 @@ fn routes_of(api: Arc<Api>) -> Router {
         .route("/v1/queues/{qid}/pop", post(pop))
         .route("/v1/queues/{qid}/top", get(top))
         .route("/v1/queues/{qid}/size", get(size))
+        .route("/v1/members", get(members::list_members))
+        .route("/v1/members/add", post(members::add_members))
+        .route("/v1/members/remove", post(members::remove_members))
+        .route("/v1/members/promote", post(members::promote_members))
+        .route("/v1/members/transfer", post(members::transfer_leadership))
         .route("/openapi.json", get(description))
         .fallback(|| async { Problem::no_such_route() })
         .method_not_allowed_fallback(|| async { Problem::other_method() })
@@ -332,9 +340,9 @@ async fn read_body<T: DeserializeOwned>(request: Request) -> Result<T, Problem> 
 }
 
 impl Api {
-    fn new(config: &Arc<ClusterConfig>, access: Access) -> Arc<Api> {
+    fn new(book: AddressBook, access: Access) -> Arc<Api> {
         Arc::new(Api {
-            config: Arc::clone(config),
+            book,
             access,
             client: OnceLock::new(),
         })
@@ -345,7 +353,7 @@ impl Api {
     /// # Errors
     /// The system starts no thread, or provides no random numbers.
     fn client(&self) -> Result<&ClusterClient, &str> {
-        let open = || ClusterClient::open(&self.config, Box::new(|_| {}));
+        let open = || ClusterClient::with_book(self.book.clone(), Box::new(|_| {}));
         self.client.get_or_init(open).as_ref().map_err(String::as_str)
     }
 
@@ -353,7 +361,7 @@ impl Api {
     async fn submit(&self, operation: Operation, headers: &HeaderMap) -> Result<Answer, Problem> {
         let key = keys::read(headers, &operation)?;
         let client = self.client().map_err(Problem::unavailable)?;
-        let is_reachable = client.unreachable().len() < self.config.nodes.len();
+        let is_reachable = client.unreachable().len() < self.book.members().len();
         let patience = if is_reachable { PATIENCE } else { UNREACHABLE_MAX };
         let (sender, result) = oneshot::channel();
         client.start(operation, key, patience, move |done| {

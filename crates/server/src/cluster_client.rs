@@ -1,7 +1,8 @@
 //! Sends operations to a cluster of processes. Each operation finds the leader, and is retried through crashes and elections.
 //!
 //! One thread runs up to 1,024 instances of [`cluster::client::Client`], the client that the page uses, too. Each has one operation at a time.
-//! All share one connection to every node, which is opened again whenever it breaks.
+//! All share one connection to every node, which is opened again whenever it breaks. Nodes name the present members, so the client also finds
+//! those that `cluster.toml` does not list.
 
 mod network;
 
@@ -17,6 +18,7 @@ use raft_core::{Instant, NodeId, Term};
 use tokio::sync::mpsc as queue;
 
 use self::network::NetworkEvent;
+use crate::address_book::AddressBook;
 use crate::config::ClusterConfig;
 use crate::handshake::{ConnectionRole, Refusal};
 use crate::obstacles::{self, Obstacles};
@@ -46,6 +48,7 @@ pub type Listener = Box<dyn Fn(&ClusterEvent) + Send>;
 #[derive(Clone)]
 pub struct ClusterClient {
     events: Arc<EventSender>,
+    book: AddressBook,
     unreachable: Obstacles,
     /// The obstacles that nodes have reported themselves.
     reported: Obstacles,
@@ -81,26 +84,37 @@ impl ClusterClient {
     /// # Errors
     /// The system starts no thread, or provides no random numbers.
     pub fn open(config: &Arc<ClusterConfig>, listener: Listener) -> Result<ClusterClient, String> {
+        ClusterClient::with_book(AddressBook::open(config), listener)
+    }
+
+    /// Returns a client that shares the known nodes with others.
+    pub(crate) fn with_book(book: AddressBook, listener: Listener) -> Result<ClusterClient, String> {
         let (sender, events) = mpsc::channel();
         let network_events = sender.clone();
-        let nodes = network::open(config, move |event| network_events.send(Event::Network(event)).is_ok())?;
+        let network = network::open(book.clone(), move |event| {
+            network_events.send(Event::Network(event)).is_ok()
+        })?;
         let (unreachable, reported) = (Obstacles::default(), Obstacles::default());
         let clients = Clients {
-            members: config.members(),
+            members: Vec::new(),
             seed: u64::from_le_bytes(os::random()?),
             started: std::time::Instant::now(),
             slots: Vec::new(),
             waiting: VecDeque::new(),
             connected: Vec::new(),
             leader: None,
-            nodes,
+            nodes: BTreeMap::new(),
             unreachable: unreachable.clone(),
             reported: reported.clone(),
             listener,
         };
-        os::spawn("clients", move || clients.run(&events))?;
+        os::spawn("clients", move || {
+            clients.run(&events);
+            drop(network);
+        })?;
         Ok(ClusterClient {
             events: Arc::new(EventSender(sender)),
+            book,
             unreachable,
             reported,
         })
@@ -153,9 +167,16 @@ impl ClusterClient {
         }
     }
 
-    /// Returns the nodes that cannot be reached, each with the reason.
+    /// Returns the nodes that the client knows.
+    pub fn book(&self) -> &AddressBook {
+        &self.book
+    }
+
+    /// Returns the members that cannot be reached, each with the reason.
     pub fn unreachable(&self) -> BTreeMap<NodeId, String> {
-        self.unreachable.all()
+        let mut all = self.unreachable.all();
+        all.retain(|node, _| self.book.is_member(*node));
+        all
     }
 
     /// Returns the known reasons why nodes cannot serve, in one line for a person.
@@ -268,6 +289,14 @@ impl Clients {
                     (submission.callback)(cancelled(submission.operation));
                 }
                 self.clients().for_each(|client| client.cancel(now));
+            }
+            Event::Network(NetworkEvent::Found(node, queue)) => {
+                self.nodes.insert(node, queue);
+                self.members = self.nodes.keys().copied().collect();
+                for slot in &mut self.slots {
+                    slot.client.set_members(self.members.clone());
+                    slot.client.node_down(now, node);
+                }
             }
             Event::Network(NetworkEvent::Connected(node)) => {
                 self.connected.push(node);

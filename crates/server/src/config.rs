@@ -1,15 +1,20 @@
-//! Reads and writes `cluster.toml`: the nodes of a cluster, and the settings that all of them share. `docs/servers.md` describes every key.
+//! Reads and writes `cluster.toml`: the founders of a cluster, and the settings that all of them share. `docs/servers.md` describes every key.
 
-use std::collections::BTreeSet;
+mod joined;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::fmt::Write as _;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use raft_core::{COMPACT_AFTER_ENTRIES, Duration, MEMBERS_MAX, NodeId, Timing};
+use raft_core::{
+    COMPACT_AFTER_ENTRIES, Duration, Feature, Features, MEMBERS_MAX, NodeId, PRIORITY_DEFAULT, PRIORITY_MAX, Timing,
+};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::joined::quoted;
 use crate::handshake::Secret;
 use crate::os;
 use crate::tls::TlsFiles;
@@ -18,8 +23,10 @@ use crate::tls::TlsFiles;
 const HOST_BYTES_MAX: usize = 253;
 /// The minimum length of a secret and of a token, in characters.
 const SECRET_LENGTH_MIN: usize = 16;
-/// The first port that [`free_addresses`] tries.
-const FIRST_PORT: u16 = 7101;
+/// The port of a node unless another one is named, and the first port that [`free_addresses`] tries.
+pub const DEFAULT_PORT: u16 = 7101;
+/// The comment above the nodes in a new file.
+const FOUNDERS_COMMENT: &str = "\n# The founders. Do not add or remove any later: `ftq node --join` and `ftq client members` change the members.\n";
 
 /// The configuration of a cluster.
 #[derive(Clone, Debug)]
@@ -40,14 +47,16 @@ pub struct ClusterConfig {
     pub timing: Timing,
     /// The number of applied entries after which a node takes a snapshot, at least 1.
     pub compact_after: u64,
-    /// The nodes, in rising order of their ids.
+    /// The extensions of Raft that the nodes use.
+    pub features: Features,
+    /// The founders, in rising order of their ids. The log has the present members.
     pub nodes: Vec<Member>,
     /// The folder with the data of the nodes. By default the folder of `cluster.toml`.
     pub folder: PathBuf,
 }
 
 /// A node of the cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Member {
     /// The number of the node, 1 to [`MEMBERS_MAX`].
@@ -58,9 +67,43 @@ pub struct Member {
     pub host: String,
     /// Its port, for peers, clients and HTTP.
     pub port: u16,
+    /// Its priority, 0 to [`PRIORITY_MAX`]. The voter with the highest one starts the first election.
+    #[serde(default = "priority")]
+    pub priority: u8,
 }
 
 impl Member {
+    /// Returns a node with the default priority.
+    pub(crate) fn at(id: NodeId, host: String, port: u16) -> Member {
+        Member {
+            id,
+            host,
+            port,
+            priority: PRIORITY_DEFAULT,
+        }
+    }
+
+    /// Checks that all values are possible.
+    pub(crate) fn check(&self) -> Result<(), String> {
+        let why = if !(1..=MEMBERS_MAX).contains(&usize::from(self.id.0)) {
+            format!("id must be 1 to {MEMBERS_MAX}")
+        } else if !is_host(&self.host) {
+            "host must be a name or an address, like 127.0.0.1".to_owned()
+        } else if self.port == 0 {
+            "port must be 1 to 65535".to_owned()
+        } else if self.priority > PRIORITY_MAX {
+            format!("priority must be 0 to {PRIORITY_MAX}")
+        } else {
+            return Ok(());
+        };
+        Err(format!("node {}: {why}", self.id.0))
+    }
+
+    /// Reports whether only its own machine reaches the node at this host.
+    pub fn is_local(&self) -> bool {
+        self.name().eq_ignore_ascii_case("localhost") || self.name().parse() == Ok(self.loopback())
+    }
+
     /// Returns the host for sockets and certificates. They expect an IPv6 address without brackets.
     pub fn name(&self) -> &str {
         without_brackets(&self.host)
@@ -147,6 +190,8 @@ struct RawConfig {
     compact_after: u64,
     #[serde(default)]
     timing: RawTiming,
+    #[serde(default)]
+    extensions: BTreeMap<String, bool>,
     #[serde(rename = "node", default)]
     nodes: Vec<Member>,
 }
@@ -250,6 +295,7 @@ impl ClusterConfig {
             storage: raw.storage,
             timing,
             compact_after: raw.compact_after,
+            features: features(&raw.extensions)?,
             nodes,
             folder: folder.to_owned(),
         })
@@ -272,7 +318,7 @@ impl ClusterConfig {
 
     /// Returns a node with the host at which its own machine reaches it.
     pub(crate) fn local_member(&self, id: NodeId) -> Result<Member, ConfigError> {
-        let mut node = self.member(id)?.clone();
+        let mut node = self.node(id)?;
         // With TLS, the name must stay: the certificate is for this name.
         if self.tls.is_none() {
             node.host = node.loopback().to_string();
@@ -280,7 +326,17 @@ impl ClusterConfig {
         Ok(node)
     }
 
-    /// Returns the numbers of all nodes, in rising order.
+    /// Checks that a node may listen on this address.
+    pub(crate) fn check_listen(&self, listen: IpAddr) -> Result<(), String> {
+        if listen.is_loopback() || !self.secret.is_empty() {
+            return Ok(());
+        }
+        Err(format!(
+            "other machines can reach {listen}, so the cluster needs a secret: add secret = \"…\" to cluster.toml"
+        ))
+    }
+
+    /// Returns the numbers of the founders, in rising order.
     pub fn members(&self) -> Vec<NodeId> {
         self.nodes.iter().map(|node| node.id).collect()
     }
@@ -362,6 +418,7 @@ pub fn new_cluster_toml(
          # Encrypts all connections. These are the certificate and the key of this machine, and the authority that signed all certificates.\n\
          # [tls]\n# certificate = \"node.pem\"\n# key = \"node.key\"\n# authority = \"ca.pem\"\n"
     );
+    text += FOUNDERS_COMMENT;
     for ((host, port), id) in addresses.iter().zip(1..) {
         let _ = write!(text, "\n[[node]]\nid = {id}\nhost = \"{host}\"\nport = {port}\n");
     }
@@ -370,7 +427,7 @@ pub fn new_cluster_toml(
 
 /// Returns the ports of this machine that are free now.
 fn free_ports() -> impl Iterator<Item = u16> {
-    (FIRST_PORT..=u16::MAX).filter(|port| std::net::TcpListener::bind(("127.0.0.1", *port)).is_ok())
+    (DEFAULT_PORT..=u16::MAX).filter(|port| std::net::TcpListener::bind(("127.0.0.1", *port)).is_ok())
 }
 
 fn check_nodes(nodes: &[Member]) -> Result<(), ConfigError> {
@@ -380,22 +437,52 @@ fn check_nodes(nodes: &[Member]) -> Result<(), ConfigError> {
     }
     let (mut ids, mut addresses) = (BTreeSet::new(), BTreeSet::new());
     for node in nodes {
-        let Member { id, host, port } = node;
+        let Member { id, host, port, .. } = node;
         let id = id.0;
         if !ids.insert(id) {
             return refused(&format!("node: two nodes have the id {id}"));
         }
-        if !is_host(host) {
-            return refused(&format!("node {id}: host must be a name or an address, like 127.0.0.1"));
-        }
-        if *port == 0 {
-            return refused(&format!("node {id}: port must be 1 to 65535"));
-        }
+        node.check().map_err(ConfigError)?;
         if !addresses.insert(node.address()) {
             return refused(&format!("node {id}: another node also has host {host} and port {port}"));
         }
     }
     Ok(())
+}
+
+/// Returns the features for the section `[extensions]`.
+fn features(switches: &BTreeMap<String, bool>) -> Result<Features, ConfigError> {
+    switches
+        .iter()
+        .try_fold(Features::default(), |features, (name, is_on)| {
+            let Some(feature) = Feature::ALL.iter().find(|feature| feature.name() == name) else {
+                let names: Vec<&str> = Feature::ALL.iter().map(|feature| feature.name()).collect();
+                return refused(&format!("extensions: unknown key {name:?}: use {}", names.join(", ")));
+            };
+            Ok(features.with(*feature, *is_on))
+        })
+}
+
+/// Parses `HOST` or `HOST:PORT`.
+///
+/// # Errors
+/// The host or the port is not possible.
+pub fn parse_address(text: &str) -> Result<(String, Option<u16>), String> {
+    // An IPv6 address with a port has brackets around it.
+    let (host, port) = match text.rsplit_once(':') {
+        Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
+            let number = port.parse().ok().filter(|port| *port > 0);
+            (
+                host,
+                Some(number.ok_or_else(|| format!("{port:?} is not a port: use 1 to 65535"))?),
+            )
+        }
+        _ => (text, None),
+    };
+    if !is_host(host) || host.bytes().all(|letter| letter.is_ascii_digit()) {
+        return Err("host must be a name or an address, like 127.0.0.1".to_owned());
+    }
+    Ok((host.to_owned(), port))
 }
 
 /// Reports whether this is a name, an IPv4 address, or an IPv6 address with or without brackets.
@@ -412,6 +499,10 @@ fn without_brackets(host: &str) -> &str {
 
 fn refused<T>(why: &str) -> Result<T, ConfigError> {
     Err(ConfigError(why.to_owned()))
+}
+
+fn priority() -> u8 {
+    PRIORITY_DEFAULT
 }
 
 fn compact_after() -> u64 {
@@ -470,6 +561,21 @@ mod tests {
             let text = local(1, 1).replace("sqlite", name).replace('\n', end);
             assert_eq!(parsed(&text).map(|config| config.storage), Ok(storage));
         }
+    }
+
+    #[test]
+    fn extensions_and_priorities_are_read_and_reach_a_joiner() {
+        assert_eq!(parsed(&local(1, 1)).unwrap().features, Features::default());
+        let config = parsed(&(local(2, 1) + "priority = 90\n[extensions]\npre_vote = false\n")).unwrap();
+        for config in [parsed(&config.text_for_joiner()).unwrap(), config] {
+            assert_eq!(config.features, Features::default().with(Feature::PreVote, false));
+            assert_eq!([config.nodes[0].priority, config.nodes[1].priority], [50, 90]);
+        }
+        assert_eq!(
+            with("id = 2", "id = 2\npriority = 101"),
+            "node 2: priority must be 0 to 100"
+        );
+        assert!(with("[timing]", "[extensions]\nprevote = true\n[timing]").contains("use pre_vote, "));
     }
 
     /// Programs of the same machine need no token.

@@ -25,24 +25,27 @@ use hyper::server::conn::http1;
 use hyper::service::{Service as _, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use raft_core::NodeId;
+use raft_core::{NodeId, Standing};
 use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{sleep, timeout};
 
+use crate::activity;
 use crate::api;
 use crate::client_connections::{ClientConnection, ClientConnections};
 use crate::config::ClusterConfig;
-use crate::handshake::{self, ConnectionRole, Refusal, ServerHandshake};
+use crate::directory::Directory;
+use crate::handshake::{self, ConnectionRole, Greeting, Refusal, ServerHandshake};
 use crate::keyed_requests::KeyedRequests;
 use crate::metrics::{self, Metrics};
 use crate::observers::Observers;
 use crate::obstacles::{self, Obstacles};
 use crate::os;
 use crate::platform::Arrival;
+use crate::roster::{ASK_ROSTER, ASK_SETTINGS};
 use crate::sockets::{SEND_MAX, has_left, left, receive, send};
 use crate::tls::{Identity, Stream};
-use crate::to_client::ToClient;
+use crate::to_client::{PROBE, ToClient};
 
 /// The time that the other end has for the handshake.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
@@ -62,6 +65,8 @@ const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// The number of requests of one client that wait for a reply. A client with more is disconnected.
 const UNANSWERED_MAX: usize = 4_096;
 
+const REMOVED: &str = "this node was removed from the cluster";
+
 /// The context of all connections.
 pub(crate) struct ConnectionContext {
     pub(crate) config: Arc<ClusterConfig>,
@@ -74,8 +79,7 @@ pub(crate) struct ConnectionContext {
     pub(crate) observers: Observers,
     /// The certificate of the node, if connections are encrypted.
     pub(crate) tls: Option<Arc<Identity>>,
-    /// The peers that the node cannot reach.
-    pub(crate) unreachable: Obstacles,
+    pub(crate) directory: Arc<Directory>,
     /// The peers whose messages the node ignores, because they belong to another epoch.
     pub(crate) other_epochs: Obstacles,
     /// Whether the node has read its data.
@@ -203,6 +207,7 @@ pub(crate) fn routes(context: Arc<ConnectionContext>) -> Router {
         .route("/metrics", get(metrics_text))
         .route("/health", get(health))
         .route("/health/ready", get(ready))
+        .route("/health/state", get(state))
         .with_state(context)
 }
 
@@ -210,8 +215,17 @@ pub(crate) fn routes(context: Arc<ConnectionContext>) -> Router {
 async fn health(State(context): State<Arc<ConnectionContext>>) -> String {
     let out_of_space = context.out_of_space.borrow();
     match &*out_of_space {
+        None if context.directory.is_removed() => format!("ok, but {REMOVED}\n"),
         None => "ok\n".to_owned(),
         Some(why) => format!("ok, but this node cannot write to its disk and acknowledges no new writes: {why}\n"),
+    }
+}
+
+/// Returns the state of the node, as its state file has it.
+async fn state(State(context): State<Arc<ConnectionContext>>) -> Response {
+    match context.directory.status() {
+        Some(status) => axum::Json(activity::State::of(context.me, &status)).into_response(),
+        None => api::readiness(Err("this node still reads its data".to_owned())),
     }
 }
 
@@ -225,15 +239,27 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
     if let Some(why) = context.out_of_space.borrow().as_deref() {
         return Err(cannot_write(why));
     }
-    let why = match timeout(api::READY_MAX, ask_node(context)).await.ok().flatten() {
+    if context.directory.is_removed() {
+        return Err(REMOVED.to_owned());
+    }
+    let reply = timeout(api::READY_MAX, ask_node(context, Request::Read(PROBE))).await;
+    let status = context.directory.status();
+    let is_rejoining = status.as_ref().is_some_and(|status| status.is_rejoining);
+    let is_outside = status.is_some_and(|status| status.configuration.standing(context.me) == Standing::Outside);
+    let why = match reply.ok().flatten() {
+        Some(Reply::NotLeader { leader: None }) if is_rejoining => {
+            "this node knows no leader, and does not vote yet because it started without data"
+        }
         Some(Reply::NotLeader { leader: None } | Reply::Lost { leader: None }) => "this node knows no leader",
+        Some(_) if is_rejoining => "this node started without data, and still catches up",
+        Some(_) if is_outside => "this node is not a member as far as its log says",
         Some(_) => return Ok(()),
         None if !context.has_booted.load(Ordering::Relaxed) => "this node still reads its data",
         None if context.clients.is_leading() => "this node leads, but no majority has confirmed this in time",
         None => "this node is paused, or too busy to answer",
     };
     let mut peers = context.other_epochs.all();
-    peers.extend(context.unreachable.all());
+    peers.extend(context.directory.unreachable.all());
     Err(obstacles::explained(why, obstacles::summary(peers)))
 }
 
@@ -242,12 +268,12 @@ fn cannot_write(why: &str) -> String {
     format!("it cannot write to its disk: {why}. It continues by itself when the cause is removed")
 }
 
-/// Sends the node a read, as a client does. Returns the reply, or `None` if the node does not keep up.
-async fn ask_node(context: &ConnectionContext) -> Option<Reply> {
+/// Sends the node a request, as a client does. Returns the reply, or `None` if the node does not keep up.
+pub(crate) async fn ask_node(context: &ConnectionContext, body: Request) -> Option<Reply> {
     let mut client = context.clients.open();
     let message = ToNode::Request {
         request: client.next_request(),
-        body: Request::Read(api::PROBE),
+        body,
     };
     context.node.try_send(Arrival::Message(Box::new(message), None)).ok()?;
     loop {
@@ -282,8 +308,8 @@ async fn upgrade(
 async fn serve_socket(context: &ConnectionContext, mut socket: WebSocket) -> Result<(), Refusal> {
     let role = timeout(HANDSHAKE_MAX, perform_handshake(context, &mut socket)).await;
     let role = role.unwrap_or_else(|_| Err(Refusal("the handshake took too long".to_owned())));
-    let role = match role {
-        Ok(role) => role,
+    let (role, greeting) = match role {
+        Ok(greeted) => greeted,
         Err(why) => {
             // The connection ends, whether the other end reads the reason or not.
             let _ = timeout(SEND_MAX, socket.send(Message::text(handshake::refused(&why)))).await;
@@ -292,12 +318,15 @@ async fn serve_socket(context: &ConnectionContext, mut socket: WebSocket) -> Res
     };
     match role {
         ConnectionRole::Peer(peer) => receive_frames(context, peer, socket).await,
-        ConnectionRole::Client => serve_client(context, context.clients.open(), socket).await,
+        ConnectionRole::Client => serve_client(context, context.clients.open(), &greeting, socket).await,
         ConnectionRole::Observer => context.observers.serve(&context.node, socket).await,
     }
 }
 
-async fn perform_handshake(context: &ConnectionContext, socket: &mut WebSocket) -> Result<ConnectionRole, Refusal> {
+async fn perform_handshake(
+    context: &ConnectionContext,
+    socket: &mut WebSocket,
+) -> Result<(ConnectionRole, Greeting), Refusal> {
     let ConnectionContext { config, me, .. } = context;
     let random = os::random().map_err(Refusal)?;
     let hello = receive_text(socket).await?;
@@ -305,14 +334,14 @@ async fn perform_handshake(context: &ConnectionContext, socket: &mut WebSocket) 
     send(socket, Message::text(answer)).await?;
     let proof = receive_text(socket).await?;
     let role = handshake.check(&proof)?;
+    let greeting = Greeting::of(&proof);
+    greeting.check(role)?;
     if let ConnectionRole::Peer(peer) = role {
-        if peer == *me || config.member(peer).is_err() {
-            return Err(Refusal(format!("{peer} is not a peer of {me}")));
-        }
-        context.keys.set_peer(peer, handshake::knows_keys(&proof));
+        context.directory.admit(peer, &greeting)?;
+        context.keys.set_peer(peer, greeting.knows_keys);
     }
     send(socket, Message::text(handshake::welcome())).await?;
-    Ok(role)
+    Ok((role, greeting))
 }
 
 async fn receive_text(socket: &mut WebSocket) -> Result<String, Refusal> {
@@ -345,6 +374,7 @@ async fn receive_frames(context: &ConnectionContext, peer: NodeId, mut socket: W
 async fn serve_client(
     context: &ConnectionContext,
     mut client: ClientConnection<'_>,
+    greeting: &Greeting,
     mut socket: WebSocket,
 ) -> Result<(), Refusal> {
     // By the id of a request inside the node: the client's own id.
@@ -353,8 +383,15 @@ async fn serve_client(
     if out_of_space.borrow().is_some() {
         out_of_space.mark_changed();
     }
+    let mut news = context.directory.news.subscribe();
+    news.mark_changed();
     loop {
         tokio::select! {
+            Ok(()) = news.changed(), if greeting.has_extensions() => {
+                if let Some(roster) = context.directory.roster() {
+                    send(&mut socket, Message::text(serde_json::to_string(&roster).unwrap_or_default())).await?;
+                }
+            }
             Ok(()) = out_of_space.changed() => {
                 // A text message has the obstacle of the node, or is empty when that is gone. Clients may ignore it.
                 let obstacle = out_of_space.borrow_and_update().as_deref().map(cannot_write);
@@ -384,6 +421,10 @@ async fn serve_client(
                     if context.node.try_send(Arrival::Message(Box::new(message), None)).is_ok() {
                         waiting.insert(request, client_id);
                     }
+                }
+                Some(Ok(Message::Text(text))) if text.as_str() == ASK_ROSTER => news.mark_changed(),
+                Some(Ok(Message::Text(text))) if text.as_str() == ASK_SETTINGS => {
+                    send(&mut socket, Message::text(ASK_SETTINGS.to_owned() + &context.config.text_for_joiner())).await?;
                 }
                 Some(Ok(Message::Close(_))) | None => return Ok(()),
                 Some(Ok(_)) => {}

@@ -59,8 +59,8 @@ impl EpochGuard {
     /// # Errors
     /// The sender is in another epoch. The error says what helps.
     pub(crate) fn check(&mut self, frame: &[u8]) -> Result<(), String> {
-        // The node itself counts the frames that cannot be read.
-        let Some(theirs) = codec::term_of(frame).map(epoch_of) else {
+        // The node itself counts the frames that cannot be read. A sender in term 0 has no data, and learns the epoch from the answer.
+        let Some(theirs) = codec::term_of(frame).filter(|term| *term > Term(0)).map(epoch_of) else {
             return Ok(());
         };
         if std::mem::take(&mut self.is_empty) {

@@ -7,6 +7,8 @@
 //!
 //! A proof is an HMAC over both numbers, the side, and everything that the client claimed. So no proof can be used a second time, by the
 //! other side, or for another purpose. The messages are JSON, so that a node can refuse another version with a readable reason.
+//!
+//! With its proof, each end names its revision of the messages. Both then use only what the lower revision has.
 
 use std::fmt;
 
@@ -18,6 +20,58 @@ use sha2::Sha256;
 
 /// The maximum length of a message of the handshake, in bytes.
 pub const HANDSHAKE_BYTES_MAX: usize = 4 * 1024;
+
+/// The revision of the messages within [`PROTOCOL_VERSION`]. Revision 1 has added the extensions of Raft, and the members for clients.
+const REVISION: u8 = 1;
+
+/// Why a page cannot observe a node. Their messages differ between revisions.
+pub(crate) const OTHER_REVISION: &str = "page and node have different versions: install the same ftq";
+
+/// What the other end has said about itself with its proof.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Greeting {
+    /// Whether it can read requests and entries that open sessions with keys.
+    pub(crate) knows_keys: bool,
+    revision: u8,
+    pub(crate) peer: Option<Introduction>,
+}
+
+/// What a node says about itself when it connects to a peer.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Introduction {
+    pub(crate) host: String,
+    pub(crate) port: u16,
+    pub(crate) founders: Vec<NodeId>,
+}
+
+impl Greeting {
+    /// Returns the greeting in a message with a proof.
+    pub(crate) fn of(proof: &str) -> Greeting {
+        match parse(proof) {
+            Ok(Answer::Proof {
+                keys, revision, peer, ..
+            }) => Greeting {
+                knows_keys: keys,
+                revision,
+                peer,
+            },
+            _ => Greeting::default(),
+        }
+    }
+
+    /// Reports whether the other end knows the extensions of Raft.
+    pub(crate) fn has_extensions(&self) -> bool {
+        self.revision >= 1
+    }
+
+    /// Checks that the other end can have a connection for this purpose.
+    pub(crate) fn check(&self, role: ConnectionRole) -> Result<(), Refusal> {
+        if role == ConnectionRole::Observer && self.revision != REVISION {
+            return Err(Refusal(OTHER_REVISION.to_owned()));
+        }
+        Ok(())
+    }
+}
 
 /// The secret that all members and clients of a cluster know. Without one, every program that reaches a node may connect.
 #[derive(Clone)]
@@ -79,6 +133,11 @@ enum Answer {
         /// Whether the sender knows sessions with keys. Earlier versions neither send nor read this field.
         #[serde(default)]
         keys: bool,
+        /// The sender's [`REVISION`]. Revision 0 neither sends nor reads this field and the next.
+        #[serde(default)]
+        revision: u8,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        peer: Option<Introduction>,
     },
     Welcome,
     Refused(String),
@@ -126,6 +185,11 @@ impl<'a> ClientHandshake<'a> {
     /// # Errors
     /// The node does not know the secret, or refuses the connection.
     pub fn prove(&self, answer: &str) -> Result<String, Refusal> {
+        self.prove_as(answer, None)
+    }
+
+    /// Returns the proof like [`ClientHandshake::prove`], with the introduction of a peer.
+    pub(crate) fn prove_as(&self, answer: &str, peer: Option<Introduction>) -> Result<String, Refusal> {
         let Answer::Proof { nonce, proof, .. } = parse_answer(answer)? else {
             return Err(unexpected());
         };
@@ -138,6 +202,8 @@ impl<'a> ClientHandshake<'a> {
             nonce,
             proof,
             keys: true,
+            revision: REVISION,
+            peer,
         }))
     }
 
@@ -177,10 +243,12 @@ impl<'a> ServerHandshake<'a> {
             )));
         }
         let hello: Hello = parse(hello)?;
-        if hello.cluster != cluster {
+        // A node that joins knows only an address, and perhaps not the name of the cluster.
+        let wants_any = hello.to == NodeId::NOBODY && hello.caller == ConnectionRole::Client;
+        if hello.cluster != cluster && !(wants_any && hello.cluster.is_empty()) {
             return Err(Refusal("the client belongs to another cluster".to_owned()));
         }
-        if hello.to != me {
+        if hello.to != me && !wants_any {
             return Err(Refusal(format!(
                 "the client wants {}, but this is {me}: check the ports in cluster.toml",
                 hello.to
@@ -191,6 +259,8 @@ impl<'a> ServerHandshake<'a> {
             nonce: random,
             proof,
             keys: true,
+            revision: REVISION,
+            peer: None,
         });
         let handshake = ServerHandshake {
             secret,
@@ -213,11 +283,6 @@ impl<'a> ServerHandshake<'a> {
             .map_err(|_| Refusal("the client does not know the cluster's secret".to_owned()))?;
         Ok(self.hello.caller)
     }
-}
-
-/// Reports whether the sender of this proof knows sessions with keys. Otherwise it cannot read requests and entries that open them.
-pub(crate) fn knows_keys(proof: &str) -> bool {
-    matches!(parse(proof), Ok(Answer::Proof { keys: true, .. }))
 }
 
 /// Returns the node's last message of a successful handshake.
@@ -334,6 +399,18 @@ mod tests {
         assert!(other_version.starts_with("node: the client uses version 99"));
         // The proof covers what the client claimed.
         assert!(refused("ours", "{\"peer\":1}", "{\"peer\":2}").contains("does not know the cluster's secret"));
+    }
+
+    #[test]
+    fn only_an_observer_needs_the_same_revision() {
+        let ours = secret("ours");
+        let (_, hello) = ClientHandshake::begin(&ours, "ours", ConnectionRole::Client, THREE, [1; 16]);
+        let (_, proof) = ServerHandshake::answer(&ours, "ours", THREE, [2; 16], &hello).unwrap();
+        assert_eq!(Greeting::of(&proof).check(ConnectionRole::Observer), Ok(()));
+        let earlier = Greeting::of(&proof.replace(",\"revision\":1", ""));
+        assert!(earlier.knows_keys && !earlier.has_extensions());
+        assert_eq!(earlier.check(ConnectionRole::Client), Ok(()));
+        assert_eq!(earlier.check(ConnectionRole::Observer).unwrap_err().0, OTHER_REVISION);
     }
 
     /// A program that recorded a handshake cannot use its proofs again.

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | one node | [`process`] runs it, [`config`] reads `cluster.toml`, [`store`] reads and converts its data |
 //! | connections | [`handshake`] authenticates both ends, [`tls`] encrypts, [`cluster_client`] sends operations to the leader |
+//! | members | [`admin`] lists and changes them, [`join`] adds this node, [`address_book`] remembers where they are |
 //! | HTTP | [`api`] answers it on every node, [`front`] on a front end |
 //! | many nodes | [`supervisor`] starts them as processes, [`page_server`] shows them on the page, [`controller`] restarts their containers |
 //!
@@ -12,17 +13,21 @@
 //! ([`cluster::pump`]) is that of the Web Workers.
 
 pub mod activity;
+pub mod address_book;
+pub mod admin;
 pub mod api;
 mod client_connections;
 pub mod cluster_client;
 pub mod config;
 mod connections;
 pub mod controller;
+mod directory;
 mod epochs;
 pub mod file_system;
 pub mod files;
 pub mod front;
 pub mod handshake;
+pub mod join;
 mod keyed_requests;
 mod metrics;
 mod observers;
@@ -33,6 +38,7 @@ mod peers;
 mod platform;
 pub mod probe;
 pub mod process;
+pub mod roster;
 pub mod site_files;
 mod sockets;
 pub mod sqlite;

@@ -8,7 +8,7 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
-use raft_core::Role;
+use raft_core::{NodeId, Role, Standing};
 
 /// The content type of [`Metrics::text`].
 pub(crate) const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
@@ -35,6 +35,14 @@ pub(crate) struct Metrics {
     commit_index: Level,
     last_applied: Level,
     disk_bytes: Level,
+    votes: Level,
+    is_member: Level,
+    rejoining: Level,
+    voters: Level,
+    learners: Level,
+    members_changing: Level,
+    configuration_index: Level,
+    stretch: Gauge<f64, AtomicU64>,
     sent: ByKind,
     received: Counter,
     dropped: Counter,
@@ -59,6 +67,19 @@ impl Default for Metrics {
         let disk_bytes = level(
             "log_bytes",
             "The size of the log since the last snapshot replaced its start, in bytes",
+        );
+        let votes = level("votes", "1 if the node is a voter, and may vote");
+        let is_member = level("is_member", "1 if the node is a voter or a learner");
+        let rejoining = level("rejoining", "1 if the node started without data, and does not vote yet");
+        let voters = level("voters", "The number of voters");
+        let learners = level("learners", "The number of learners");
+        let members_changing = level("members_changing", "1 while the voters change");
+        let configuration_index = level("configuration_index", "The entry with the present members");
+        let stretch = Gauge::<f64, AtomicU64>::default();
+        registry.register(
+            "timeout_stretch",
+            "The factor of the election timeouts, 1 to 10",
+            stretch.clone(),
         );
         let sent = ByKind::default();
         registry.register("messages_sent", "Messages to other nodes, by kind", sent.clone());
@@ -94,6 +115,14 @@ impl Default for Metrics {
             commit_index,
             last_applied,
             disk_bytes,
+            votes,
+            is_member,
+            rejoining,
+            voters,
+            learners,
+            members_changing,
+            configuration_index,
+            stretch,
             sent,
             received,
             dropped,
@@ -106,7 +135,7 @@ impl Default for Metrics {
 
 impl Metrics {
     /// Updates the metrics from a report of the node.
-    pub(crate) fn record(&self, report: &Report) {
+    pub(crate) fn record(&self, id: NodeId, report: &Report) {
         let status = &report.status;
         self.leads.set((status.role == Role::Leader).into());
         self.term.set(status.term.0);
@@ -114,6 +143,17 @@ impl Metrics {
         self.commit_index.set(status.commit_index.0);
         self.last_applied.set(status.last_applied.0);
         self.disk_bytes.set(status.disk_bytes);
+        let configuration = &status.configuration;
+        let standing = configuration.standing(id);
+        self.votes
+            .set((standing == Standing::Voter && !status.is_rejoining).into());
+        self.is_member.set((standing != Standing::Outside).into());
+        self.rejoining.set(status.is_rejoining.into());
+        self.voters.set(configuration.voters().count() as u64);
+        self.learners.set(configuration.learners().count() as u64);
+        self.members_changing.set(configuration.is_changing().into());
+        self.configuration_index.set(status.configuration_index.0);
+        self.stretch.set(f64::from(status.stretch_tenths) / 10.0);
         for (_, fact) in &report.facts {
             match fact {
                 Fact::Sent { summary, .. } => drop(self.sent.get_or_create(&[("kind", summary.kind())]).inc()),

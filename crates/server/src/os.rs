@@ -24,6 +24,14 @@ pub(crate) fn network() -> Result<Runtime, String> {
     network.map_err(|error| format!("the system provides no network: {error}"))
 }
 
+/// Runs work that needs the network on this thread. Does not wait for the lookups of names that the work has given up.
+pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> Result<T, String> {
+    let network = network()?;
+    let done = network.block_on(work);
+    network.shutdown_background();
+    Ok(done)
+}
+
 /// Returns random bytes that cannot be predicted.
 pub(crate) fn random<const BYTES: usize>() -> Result<[u8; BYTES], String> {
     let mut random = [0; BYTES];

@@ -20,9 +20,10 @@ use axum::response::{Html, IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use cluster::codec::MESSAGE_BYTES_MAX;
-use raft_core::NodeId;
+use raft_core::{Feature, NodeId, PRIORITY_DEFAULT};
 
-use crate::config::ClusterConfig;
+use crate::cluster_client::ClusterClient;
+use crate::config::{ClusterConfig, Member};
 use crate::os;
 use crate::site_files::SiteFiles;
 use crate::sockets::close;
@@ -51,6 +52,8 @@ pub struct RemoteStart {
 /// The context of all requests.
 struct Context {
     config: Arc<ClusterConfig>,
+    /// Learns of the nodes that join.
+    client: ClusterClient,
     nodes: Nodes,
     /// The HTML document, with `processes.js`.
     index: String,
@@ -73,6 +76,7 @@ pub fn serve(
     let (listener, port) = bind(listen)?;
     let context = Arc::new(Context {
         config: Arc::clone(config),
+        client: ClusterClient::open(config, Box::new(|_| {}))?,
         nodes,
         // It must run before the first script of the page, which starts the nodes.
         index: without_offline(&index).replacen("<script", "<script src=\"/processes.js\"></script>\n  <script", 1),
@@ -133,23 +137,18 @@ fn router(context: Arc<Context>, site: &SiteFiles) -> Router {
 
 /// Returns `processes.js`, after the variables that it needs.
 async fn script(State(context): State<Arc<Context>>) -> Response {
-    let members = context.config.members();
-    let down: Vec<u8> = match &context.nodes {
-        Nodes::Local(nodes) => {
-            let nodes = local::lock(nodes);
-            members.iter().filter(|id| !nodes.runs(**id)).map(|id| id.0).collect()
-        }
-        Nodes::Remote(_) => {
-            let all = remote::reachable(&context.config).await.into_iter();
-            all.filter(|(_, is_reachable)| !is_reachable)
-                .map(|(id, _)| id)
-                .collect()
-        }
-    };
-    let elsewhere = matches!(context.nodes, Nodes::Remote(_));
+    let slots = context.client.book().ids().last().map_or(0, |id| id.0);
+    let separate = context.separate_nodes();
+    let mut running = remote::reachable(&separate).await;
+    if let Nodes::Local(nodes) = &context.nodes {
+        let nodes = local::lock(nodes);
+        running.extend((1..=slots).filter(|id| nodes.runs(NodeId(*id))));
+    }
+    let down: Vec<u8> = (1..=slots).filter(|id| !running.contains(id)).collect();
+    let elsewhere = !separate.is_empty();
     let text = format!(
-        "window.processes = {};\nwindow.processesDown = {down:?};\nwindow.processesElsewhere = {elsewhere};\n{}",
-        members.len(),
+        "window.processes = {};\nwindow.processesSlots = {slots};\nwindow.processesDown = {down:?};\nwindow.processesElsewhere = {elsewhere};\n{}",
+        context.config.nodes.len(),
         include_str!("processes.js")
     );
     let headers = [
@@ -161,12 +160,7 @@ async fn script(State(context): State<Arc<Context>>) -> Response {
 
 /// Returns the numbers of the remote nodes that run. The page asks for them to find nodes that were restarted elsewhere.
 async fn running(State(context): State<Arc<Context>>) -> Json<Vec<u8>> {
-    let all = match &context.nodes {
-        Nodes::Local(_) => Vec::new(),
-        Nodes::Remote(_) => remote::reachable(&context.config).await,
-    };
-    let reachable = all.into_iter().filter(|(_, is_reachable)| *is_reachable);
-    Json(reachable.map(|(id, _)| id).collect())
+    Json(remote::reachable(&context.separate_nodes()).await)
 }
 
 /// Refuses requests from other sites, and requests to another host name: a hostile site can give its own name to this address.
@@ -197,8 +191,20 @@ async fn index(State(context): State<Arc<Context>>, request: Request) -> Respons
     }
     let timing = context.config.timing;
     let ms = |duration: raft_core::Duration| duration.0 / 1_000;
+    let is_off = |feature: &&Feature| !context.config.features.has(**feature);
+    let mut options: String = Feature::ALL
+        .iter()
+        .filter(is_off)
+        .map(|feature| format!("&{}=off", feature.name()))
+        .collect();
+    let members = context.client.book().members();
+    let unusual = members.iter().filter(|node| node.priority != PRIORITY_DEFAULT);
+    let priorities: Vec<String> = unusual.map(|node| format!("{}:{}", node.id.0, node.priority)).collect();
+    if !priorities.is_empty() {
+        options += &format!("&priorities={}", priorities.join(","));
+    }
     Redirect::temporary(&format!(
-        "/?election_min={}&election_max={}&heartbeat={}&snapshot={}&delay=0&jitter=0",
+        "/?election_min={}&election_max={}&heartbeat={}&snapshot={}&delay=0&jitter=0{options}",
         ms(timing.election_min),
         ms(timing.election_max),
         ms(timing.heartbeat),
@@ -220,15 +226,25 @@ async fn attach(
 }
 
 impl Context {
+    /// Returns the founders and members that this process does not start.
+    fn separate_nodes(&self) -> Vec<Member> {
+        let book = self.client.book();
+        let is_separate = |id: &NodeId| matches!(self.nodes, Nodes::Remote(_)) || self.config.member(*id).is_err();
+        book.ids()
+            .into_iter()
+            .filter(is_separate)
+            .filter_map(|id| book.addresses(id).into_iter().next())
+            .collect()
+    }
+
     /// Attaches the page to a node, until the page or the node ends.
     async fn attach(&self, id: NodeId, socket: WebSocket) {
-        let node = match self.config.member(id) {
-            Ok(node) => node,
-            Err(error) => return close(socket, &error.to_string()).await,
-        };
-        match &self.nodes {
-            Nodes::Local(nodes) => local::attach(nodes, id, self.config.made_ms, socket).await,
-            Nodes::Remote(start) => remote::attach(&self.config, node, start, socket).await,
+        let separate = self.separate_nodes().into_iter().find(|node| node.id == id);
+        match (&self.nodes, separate, self.config.member(id).is_ok()) {
+            (Nodes::Local(nodes), _, true) => local::attach(nodes, id, self.config.made_ms, socket).await,
+            (Nodes::Remote(start), Some(node), true) => remote::attach(&self.config, &node, Some(start), socket).await,
+            (_, Some(node), _) => remote::attach(&self.config, &node, None, socket).await,
+            (_, None, _) => close(socket, "it is not a member").await,
         }
     }
 }

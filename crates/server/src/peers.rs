@@ -4,22 +4,24 @@
 //! that opened a connection sends a ping every second, because a broken network does not report itself: without it, a node that was cut off
 //! for long would stay unreachable for as long again after the repair.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use cluster::codec::{FRAME_BYTES_MAX, MESSAGE_BYTES_MAX};
+use cluster::codec::{self, FRAME_BYTES_MAX, MESSAGE_BYTES_MAX};
 use futures_util::{SinkExt, StreamExt};
 use raft_core::NodeId;
 use tokio::net::TcpStream;
+use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use tokio::time::{Interval, MissedTickBehavior, interval, sleep, timeout};
 use tokio_tungstenite::tungstenite::{self, Bytes, Message, protocol::WebSocketConfig};
 use tokio_tungstenite::{WebSocketStream, client_async_with_config};
 
 use crate::config::{ClusterConfig, Member};
-use crate::handshake::{ClientHandshake, ConnectionRole, Refusal, knows_keys};
+use crate::directory::Directory;
+use crate::handshake::{ClientHandshake, ConnectionRole, Greeting, Introduction, Refusal};
 use crate::metrics::FrameCounters;
-use crate::obstacles::Obstacles;
 use crate::os;
 use crate::sockets::is_socket_end;
 use crate::tls::Stream;
@@ -32,6 +34,11 @@ const SEND_MAX: Duration = Duration::from_secs(5);
 const PAUSE_MIN: Duration = Duration::from_millis(10);
 /// The longest pause. It limits how long the others ignore a restarted node.
 const PAUSE_MAX: Duration = Duration::from_millis(250);
+
+/// The number of frames that wait for a peer. Further ones are dropped.
+const FRAMES_MAX: usize = 1_024;
+/// The time without a frame after which the connection to a node that is no member ends.
+const IDLE_MAX: Duration = Duration::from_secs(5);
 
 /// The interval between keep-alive pings.
 const PING_INTERVAL: Duration = Duration::from_secs(1);
@@ -46,16 +53,17 @@ pub(crate) type Socket = WebSocketStream<Box<dyn Stream>>;
 /// # Errors
 /// The node cannot be reached, refuses the connection, or does not answer in time.
 pub(crate) async fn connect(config: &ClusterConfig, to: &Member, role: ConnectionRole) -> Result<Socket, Refusal> {
-    Ok(connect_and_ask(config, to, role).await?.0)
+    Ok(connect_and_greet(config, to, role, None).await?.0)
 }
 
-/// Connects like [`connect`]. Also reports whether the node knows sessions with keys.
-pub(crate) async fn connect_and_ask(
+/// Connects like [`connect`]. Also returns what the node says about itself.
+pub(crate) async fn connect_and_greet(
     config: &ClusterConfig,
     to: &Member,
     role: ConnectionRole,
-) -> Result<(Socket, bool), Refusal> {
-    let connected = timeout(CONNECT_MAX, try_to_connect(config, to, role)).await;
+    me: Option<Introduction>,
+) -> Result<(Socket, Greeting), Refusal> {
+    let connected = timeout(CONNECT_MAX, try_to_connect(config, to, role, me)).await;
     connected.unwrap_or_else(|_| Err(Refusal(format!("no answer within {} s", CONNECT_MAX.as_secs()))))
 }
 
@@ -74,7 +82,12 @@ pub(crate) async fn open_stream(config: &ClusterConfig, to: &Member) -> Result<B
     }
 }
 
-async fn try_to_connect(config: &ClusterConfig, to: &Member, role: ConnectionRole) -> Result<(Socket, bool), Refusal> {
+async fn try_to_connect(
+    config: &ClusterConfig,
+    to: &Member,
+    role: ConnectionRole,
+    me: Option<Introduction>,
+) -> Result<(Socket, Greeting), Refusal> {
     let random = os::random().map_err(Refusal)?;
     let stream = open_stream(config, to).await?;
     let address = format!("ws://{}/cluster", to.address());
@@ -90,10 +103,12 @@ async fn try_to_connect(config: &ClusterConfig, to: &Member, role: ConnectionRol
     let (handshake, hello) = ClientHandshake::begin(&config.secret, &config.name, role, to.id, random);
     send(&mut socket, Message::text(hello)).await?;
     let answer = receive_text(&mut socket).await?;
-    let proof = handshake.prove(&answer)?;
+    let proof = handshake.prove_as(&answer, me)?;
+    let greeting = Greeting::of(&answer);
+    greeting.check(role)?;
     send(&mut socket, Message::text(proof)).await?;
     handshake.finish(&receive_text(&mut socket).await?)?;
-    Ok((socket, knows_keys(&answer)))
+    Ok((socket, greeting))
 }
 
 async fn receive_text(socket: &mut Socket) -> Result<String, Refusal> {
@@ -115,39 +130,118 @@ pub(crate) fn broken(error: &tungstenite::Error) -> Refusal {
     Refusal(error.to_string())
 }
 
-/// Sends frames to a peer until the sender of `frames` is dropped. Connects again whenever the connection breaks.
-pub(crate) async fn send_frames(
-    config: Arc<ClusterConfig>,
-    me: NodeId,
-    peer: Member,
+/// Connects to a node at the first of these addresses that works. Returns the error of the first address if none does.
+pub(crate) async fn connect_to_any(
+    config: &ClusterConfig,
+    addresses: &[Member],
+    role: ConnectionRole,
+    me: Option<Introduction>,
+) -> Result<(Socket, Greeting), Refusal> {
+    let mut first = None;
+    for node in addresses {
+        match connect_and_greet(config, node, role, me.clone()).await {
+            Ok(connected) => return Ok(connected),
+            Err(why) => first = first.or(Some(why)),
+        }
+    }
+    Err(first.unwrap_or_else(|| Refusal("its address is unknown".to_owned())))
+}
+
+/// The queues of frames for other nodes. Each has a task that connects and sends.
+pub(crate) struct Peers {
+    directory: Arc<Directory>,
+    counters: FrameCounters,
+    network: Handle,
+    queues: BTreeMap<NodeId, mpsc::Sender<Vec<u8>>>,
+}
+
+impl Peers {
+    pub(crate) fn new(directory: Arc<Directory>, counters: FrameCounters, network: Handle) -> Peers {
+        Peers {
+            directory,
+            counters,
+            network,
+            queues: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the queue for a node, and starts to connect if there is none.
+    pub(crate) fn open(&mut self, peer: NodeId) -> &mpsc::Sender<Vec<u8>> {
+        if self.queues.get(&peer).is_none_or(mpsc::Sender::is_closed) {
+            let (queue, frames) = mpsc::channel(FRAMES_MAX);
+            self.network.spawn(send_frames(
+                Arc::clone(&self.directory),
+                peer,
+                frames,
+                self.counters.clone(),
+            ));
+            self.queues.insert(peer, queue);
+        }
+        &self.queues[&peer]
+    }
+
+    /// Sends a frame. A peer that does not keep up loses frames, so it slows nobody.
+    pub(crate) fn send(&mut self, peer: NodeId, frame: &[u8]) {
+        if self.open(peer).try_send(frame.to_vec()).is_err() {
+            self.counters.lost.inc();
+        }
+    }
+}
+
+/// Sends frames to a node, as long as it is a member or there are frames for it. Connects again whenever the connection breaks.
+async fn send_frames(
+    directory: Arc<Directory>,
+    peer: NodeId,
     mut frames: mpsc::Receiver<Vec<u8>>,
     counters: FrameCounters,
-    unreachable: Obstacles,
 ) {
-    // A restarted node must hear from the leader before its election timeout. Otherwise it starts an election that deposes the leader.
+    let (config, role) = (&directory.book.config, ConnectionRole::Peer(directory.me.id));
+    // A restarted node should hear from the leader before its election timeout.
     let pause_max = Duration::from_micros(config.timing.heartbeat.0).clamp(PAUSE_MIN, PAUSE_MAX);
-    let mut pause = PAUSE_MIN;
-    while !frames.is_closed() || !frames.is_empty() {
-        let ended = match connect(&config, &peer, ConnectionRole::Peer(me)).await {
-            Ok(socket) => {
-                tracing::debug!(peer = peer.id.0, "connected to {}", peer.id);
+    let (mut pause, mut used) = (PAUSE_MIN, Instant::now());
+    while !frames.is_closed() && (directory.is_member(peer) || used.elapsed() < IDLE_MAX) {
+        let addresses = directory.addresses(peer);
+        let ended = match connect_to_any(config, &addresses, role, Some(directory.introduction())).await {
+            Ok((socket, greeting)) => {
+                tracing::debug!(peer = peer.0, "connected to {peer}");
                 pause = PAUSE_MIN;
-                unreachable.set(peer.id, None);
-                drop_waiting(&mut frames, &counters);
-                match deliver(socket, &mut frames, &counters).await {
+                directory.unreachable.set(peer, None);
+                directory.set_version(peer, &greeting);
+                match deliver(socket, &directory, &addresses[0], &greeting, &mut frames, &counters).await {
                     Some(why) => why,
-                    None => return,
+                    None => break,
                 }
             }
             Err(why) => why,
         };
-        if unreachable.set(peer.id, Some(&ended.0)) {
-            tracing::info!(peer = peer.id.0, "no connection to {}: {ended}", peer.id);
+        if directory.unreachable.set(peer, Some(&ended.0)) {
+            tracing::info!(peer = peer.0, "no connection to {peer}: {ended}");
         }
         sleep(pause).await;
         pause = (pause * 2).min(pause_max);
+        if !frames.is_empty() {
+            used = Instant::now();
+        }
         drop_waiting(&mut frames, &counters);
     }
+    directory.unreachable.set(peer, None);
+}
+
+/// Reports whether a peer without the extensions can read a frame.
+///
+/// The core makes no other frames for a peer whose version it knows. But it learns the version only from the first connection, and the members can
+/// have changed before.
+fn is_basic(frame: &[u8], have_members_changed: bool) -> bool {
+    use raft_core::Message as Raft;
+    codec::decode_envelope(frame).is_ok_and(|envelope| match envelope.frame {
+        Raft::AppendEntries(append) => append.entries.iter().all(|entry| entry.configuration().is_none()),
+        Raft::InstallSnapshot(part) => part.data.is_empty() || !have_members_changed,
+        Raft::RequestVote(_)
+        | Raft::RequestVoteReply(_)
+        | Raft::AppendEntriesReply(_)
+        | Raft::InstallSnapshotReply(_) => true,
+        _ => false,
+    })
 }
 
 /// Drops the frames that waited while there was no connection: they are too old to matter.
@@ -210,22 +304,36 @@ pub(crate) async fn send(socket: &mut Socket, message: Message) -> Result<(), Re
     }
 }
 
-/// Sends frames over one connection. Returns why it broke, or `None` if the sender of `frames` was dropped.
+/// Sends frames over one connection. Returns why it broke, or `None` if it is no longer needed.
 async fn deliver(
     mut socket: Socket,
+    directory: &Directory,
+    peer: &Member,
+    greeting: &Greeting,
     frames: &mut mpsc::Receiver<Vec<u8>>,
     counters: &FrameCounters,
 ) -> Option<Refusal> {
-    let mut keep_alive = KeepAlive::new();
+    let (mut keep_alive, mut used) = (KeepAlive::new(), Instant::now());
     loop {
         tokio::select! {
             () = keep_alive.due() => {
+                if !directory.is_member(peer.id) && used.elapsed() > IDLE_MAX {
+                    return None;
+                }
+                if directory.addresses(peer.id).first().is_some_and(|now| now.address() != peer.address()) {
+                    return Some(Refusal("it has another address now".to_owned()));
+                }
                 if let Err(why) = keep_alive.ping(&mut socket).await {
                     return Some(why);
                 }
             }
             frame = frames.recv() => {
                 let frame = frame?;
+                used = Instant::now();
+                if !greeting.has_extensions() && !is_basic(&frame, directory.has_changed()) {
+                    counters.lost.inc();
+                    continue;
+                }
                 let bytes = frame.len() as u64;
                 if let Err(why) = send(&mut socket, Message::binary(frame)).await {
                     counters.lost.inc();

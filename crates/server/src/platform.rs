@@ -1,7 +1,6 @@
 //! The environment of a node in a process: the clock of the machine, and a queue of frames for each peer.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::iter;
 use std::os::unix::net::UnixStream;
 use std::rc::Rc;
@@ -13,10 +12,9 @@ use cluster::host::ToNode;
 use cluster::pump::{self, Platform};
 use cluster::record::TapeSegment;
 use cluster::storage::Storage;
-use prometheus_client::metrics::counter::Counter;
 use raft_core::NodeId;
-use tokio::sync::mpsc::Sender;
 
+use crate::peers::Peers;
 use crate::supervision::{Kind, NodeStreamWriter};
 
 /// Something that reached the process and that the node has not processed yet. Only [`ToNode::Boot`] has a port: it leads to the page that
@@ -59,9 +57,7 @@ impl WallClock {
 pub(crate) struct ProcessPlatform {
     pub(crate) clock: WallClock,
     /// The queue of frames for each peer.
-    pub(crate) peers: BTreeMap<NodeId, Sender<Vec<u8>>>,
-    /// Counts the frames that were dropped because a queue was full.
-    pub(crate) lost: Counter,
+    pub(crate) peers: Peers,
     /// The stream to the supervisor or the page.
     pub(crate) stream: Rc<RefCell<NodeStreamWriter>>,
 }
@@ -78,12 +74,7 @@ impl Platform for ProcessPlatform {
     fn connect(&mut self, _: NodeId, _: UnixStream) {}
 
     fn send(&mut self, peer: NodeId, frame: &[u8]) {
-        if let Some(frames) = self.peers.get(&peer) {
-            // A peer that does not keep up loses frames, so it slows nobody.
-            if frames.try_send(frame.to_vec()).is_err() {
-                self.lost.inc();
-            }
-        }
+        self.peers.send(peer, frame);
     }
 
     fn is_recorded(&self) -> bool {

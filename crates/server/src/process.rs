@@ -4,10 +4,13 @@
 //! threads are bounded: a frame that finds its queue full is dropped, as a network would drop it, and Raft sends it again. Further threads write
 //! the activity log and read the messages of a supervisor.
 
+mod prepare;
+mod standing;
+mod stop;
+
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::io::stdin;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -20,37 +23,38 @@ use cluster::batch::Batch;
 use cluster::clock::ClockSetting;
 use cluster::codec::{self, FRAME_BYTES_MAX};
 use cluster::disk::DiskError;
-use cluster::host::{Boot, FromNode, Recovery, Remedy, Storage, ToNode};
+use cluster::host::{AdminRequest, Boot, FromNode, Recovery, Remedy, Reply, Request, Storage, ToNode};
 use cluster::node::NodeInput;
 use cluster::pump::{self, NextTurn, Platform, Pump};
 use cluster::record::{Durability, Origin, TapeSegment};
 use cluster::storage::StorageReadError;
 use netem::LinkSettings;
-use raft_core::{Instant, LogIndex, NodeId, Role, Rules};
+use raft_core::{EmptyDisk, Instant, LogIndex, NodeId, Role, Rules};
 
+use self::prepare::{Prepared, prepare};
+pub use self::stop::PlannedStop;
 use crate::activity::Activity;
 use crate::api::{self, Access};
 use crate::client_connections::ClientConnections;
 use crate::config::{ClusterConfig, StorageKind};
 use crate::connections::{self, ConnectionContext};
+use crate::directory::Directory;
 use crate::epochs::EpochGuard;
 use crate::file_system::Lock;
-use crate::files::{Files, NodeFolder, SYSTEM};
+use crate::files::{NodeFolder, SYSTEM};
+use crate::join::Join;
 use crate::keyed_requests::KeyedRequests;
 use crate::metrics::Metrics;
 use crate::observers::Observers;
 use crate::obstacles::Obstacles;
 use crate::os;
-use crate::peers;
+use crate::peers::Peers;
 use crate::platform::{Arrival, ProcessPlatform, WallClock, arrivals};
-use crate::store::Store;
 use crate::supervision::{self, Kind, NodeStreamWriter, StreamLevel};
 use crate::tls::Identity;
 
 /// The number of messages that wait for the next turn. Further frames are dropped.
 const ARRIVALS_MAX: usize = 65_536;
-/// The number of frames that wait for a peer. Further ones are dropped.
-const FRAMES_MAX: usize = 1_024;
 
 /// The options of `ftq node`.
 #[derive(Clone, Debug)]
@@ -59,8 +63,12 @@ pub struct Options {
     pub config: PathBuf,
     /// The folder for data, state and logs. `None`: the folder of `cluster.toml`.
     pub data: Option<PathBuf>,
-    /// The node.
-    pub id: NodeId,
+    /// The node. `None`: one that has joined with this folder, or joins now.
+    pub id: Option<NodeId>,
+    /// How the node becomes a member, unless it has joined before.
+    pub join: Option<Join>,
+    /// Whether the node is a founder that has never run, so it cannot have lost any data.
+    pub is_new: bool,
     /// The address to listen on. `None`: the node's host in `cluster.toml` if that is a loopback address, else 127.0.0.1.
     pub listen: Option<IpAddr>,
     /// The settings of the supervisor that started the process, if there is one.
@@ -98,26 +106,16 @@ impl Supervised {
 ///
 /// # Errors
 /// The node refuses to start, or its disk has failed. The error is a text for a person.
-pub fn run(options: &Options) -> Result<(), String> {
-    let mut config = ClusterConfig::read(&options.config).map_err(|error| error.to_string())?;
-    if let Some(data) = &options.data {
-        config.folder.clone_from(data);
-    }
-    let config = Arc::new(config);
-    let me = config.member(options.id).map_err(|error| error.to_string())?.clone();
-    let listen = options.listen.unwrap_or_else(|| me.loopback());
-    if !listen.is_loopback() && config.secret.is_empty() {
-        return Err(format!(
-            "other machines can reach {listen}, so the cluster needs a secret: add secret = \"…\" to {}",
-            options.config.display()
-        ));
-    }
-    Store::of(&config).check_replaced_members()?;
-    let folder = Files::REAL.open(&config.folder_of(me.id), me.id, config.storage)?;
-    let address = SocketAddr::new(listen, me.port);
-    let listener = std::net::TcpListener::bind(address)
-        .and_then(|listener| listener.set_nonblocking(true).map(|()| listener))
-        .map_err(|error| format!("{} cannot listen on {address}: {error}", me.id))?;
+pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
+    let Prepared {
+        book,
+        me,
+        folder,
+        address,
+        listener,
+        empty_disk,
+    } = prepare(options)?;
+    let config = Arc::clone(&book.config);
     let (inbox, arrivals) = mpsc::sync_channel(ARRIVALS_MAX);
     let stream = match options.supervised {
         Some(_) => connect_supervisor(inbox.clone())?,
@@ -133,19 +131,20 @@ pub fn run(options: &Options) -> Result<(), String> {
         metrics: Metrics::default(),
         observers: Observers::new(options.supervised.is_some(), &config),
         tls: tls.transpose()?,
-        unreachable: Obstacles::default(),
+        directory: Arc::new(Directory::new(me.clone(), book)),
         has_booted: AtomicBool::new(false),
         other_epochs: Obstacles::default(),
         out_of_space: tokio::sync::watch::Sender::new(None),
     });
+    stop.0.get_or_init(|| Arc::clone(&context));
+    standing::watch(Arc::clone(&context.directory))?;
     let access = Access {
         token: config.http_token.clone(),
-        is_public: !listen.is_loopback(),
+        is_public: !address.ip().is_loopback(),
     };
     let platform = ProcessPlatform {
         clock: WallClock::start(),
         peers: start_network(&context, access, listener)?,
-        lost: context.metrics.frames.lost.clone(),
         stream: Rc::new(RefCell::new(stream)),
     };
     let detached_level = options
@@ -163,9 +162,20 @@ pub fn run(options: &Options) -> Result<(), String> {
     } else {
         detached_level
     };
-    let boot = boot.map_or_else(|| default_boot(&config, me.id, number), Ok)?;
+    let mut boot = boot.map_or_else(|| default_boot(&config, me.id, number), Ok)?;
+    // A page does not choose the options of a process.
+    boot.options = context.directory.options(&raft_core::Options {
+        empty_disk,
+        ..raft_core::Options::of(config.features)
+    });
     platform.stream.borrow_mut().set_level(level);
-    let (pump, _lock) = start_node(&config, &boot, folder, platform)?;
+    let (mut pump, _lock) = start_node(&config, &boot, folder, platform)?;
+    let view = pump.node.view();
+    if empty_disk == EmptyDisk::New && view.is_rejoining && view.last_index() == LogIndex::ZERO {
+        // An earlier start without --new has stored that the node waits.
+        boot.options.features.rejoin_as_learner = false;
+        set_options(&mut pump, boot.options);
+    }
     context.has_booted.store(true, Ordering::Relaxed);
     tracing::info!(%address, "{} runs", me.id);
     let activity = Activity::start(&config.folder, me.id)
@@ -202,46 +212,44 @@ fn connect_supervisor(inbox: SyncSender<Arrival>) -> Result<NodeStreamWriter, St
     Ok(stream)
 }
 
-/// Starts the thread that serves `listener` and connects to the peers. Returns the queue of frames for each peer.
+/// Gives the node other options, as a recorded input.
+fn set_options(pump: &mut Pump<ProcessPlatform>, options: raft_core::Options) {
+    if options != *pump.node.options() {
+        let now = pump.clock.now(pump.platform.wall_ms());
+        pump.node
+            .handle_input(now, NodeInput::SetOptions(Box::new(options)), &mut pump.outbox);
+    }
+}
+
+/// Starts the thread that serves `listener` and connects to the peers.
 fn start_network(
     context: &Arc<ConnectionContext>,
     access: Access,
     listener: std::net::TcpListener,
-) -> Result<BTreeMap<NodeId, tokio::sync::mpsc::Sender<Vec<u8>>>, String> {
-    let ConnectionContext { config, me, .. } = &**context;
-    let (mut queues, mut peers) = (BTreeMap::new(), Vec::new());
-    for peer in config.nodes.iter().filter(|peer| peer.id != *me) {
-        let (queue, frames) = tokio::sync::mpsc::channel(FRAMES_MAX);
-        queues.insert(peer.id, queue);
-        let counters = context.metrics.frames.clone();
-        peers.push(peers::send_frames(
-            Arc::clone(config),
-            *me,
-            peer.clone(),
-            frames,
-            counters,
-            context.unreachable.clone(),
-        ));
-    }
-    let network = os::network()?;
-    let routes = connections::routes(Arc::clone(context)).merge(api::routes(config, access));
+) -> Result<Peers, String> {
+    let (network, directory) = (os::network()?, &context.directory);
+    let peers = Peers::new(
+        Arc::clone(directory),
+        context.metrics.frames.clone(),
+        network.handle().clone(),
+    );
+    let routes = connections::routes(Arc::clone(context)).merge(api::routes(directory.book.clone(), access));
     let tls = context.tls.clone();
     os::spawn("network", move || {
         let ended = network.block_on(async move {
-            peers.into_iter().for_each(|peer| drop(tokio::spawn(peer)));
             let listener = tokio::net::TcpListener::from_std(listener)?;
             connections::serve(listener, tls, routes).await;
             Ok::<(), std::io::Error>(())
         });
         tracing::error!("the network has ended: {ended:?}");
     })?;
-    Ok(queues)
+    Ok(peers)
 }
 
 /// Returns the boot configuration of a node without a page: the settings of `cluster.toml`.
 fn default_boot(config: &ClusterConfig, id: NodeId, boot: u32) -> Result<Boot, String> {
     Ok(Boot {
-        options: raft_core::Options::BASIC,
+        options: raft_core::Options::of(config.features),
         id,
         members: config.members(),
         timing: config.timing,
@@ -332,8 +340,8 @@ fn refusal(id: NodeId, why: &str, remedy: Remedy, folder: &Path) -> String {
     }
     format!(
         "{refuses}. It may have acknowledged data that it cannot read, and could now help to elect a leader that lacks this data. If the data \
-         belongs to another version of FTQueue or to an earlier cluster.toml, use that one. Only if the data is damaged: wait until all other \
-         nodes run and follow one leader, then delete {} and start this node. The leader sends it everything",
+         belongs to another version of FTQueue or to an earlier cluster.toml, use that one. Only if the data is damaged: make sure that the \
+         other nodes have a leader, then delete {} and start this node. It votes again when the leader has sent it everything",
         folder.display()
     )
 }
@@ -360,11 +368,25 @@ impl Process<'_> {
     fn run(&self, mut pump: Pump<ProcessPlatform>, arrivals: &Receiver<Arrival>) -> Result<(), String> {
         let post = |batch: Batch<FromNode>| self.post(batch);
         let mut waiting = Vec::new();
+        let directory = &self.context.directory;
+        let (mut news, mut published) = (directory.news.subscribe(), None);
+        directory.set_status(pump.node.status());
         pump.carry_out(&post).map_err(|error| self.disk_failed(&error))?;
         loop {
+            if news.has_changed().unwrap_or(false) {
+                news.mark_unchanged();
+                self.follow_directory(&mut pump);
+            }
             let next = pump
                 .turn(waiting.drain(..), &post)
                 .map_err(|error| self.disk_failed(&error))?;
+            // These changes cannot wait for the next report: the next request may depend on them.
+            let view = pump.node.view();
+            let index = view.configuration_index;
+            let members = (view.term, view.leader, index, index <= view.commit_index);
+            if published.replace(members) != Some(members) {
+                directory.set_status(pump.node.status());
+            }
             let wait = match next {
                 NextTurn::AtOnce { .. } => Duration::ZERO,
                 NextTurn::At { due_wall_ms: None, .. } => Duration::MAX,
@@ -391,9 +413,12 @@ impl Process<'_> {
                             self.attach_page(&mut pump, &boot);
                         }
                         ToNode::PageDetached => self.detach_page(&mut pump),
-                        // A process keeps real data, so it always follows all rules.
+                        // A process keeps real data, so it always follows all rules, and has the options of `cluster.toml`.
                         ToNode::SetRules(_) | ToNode::SetOptions(_) => {}
-                        message => waiting.push(Arrival::Message(Box::new(message), port)),
+                        mut message => match self.add_addresses(&pump, &mut message) {
+                            Some(refusal) => pump.messages.push(refusal),
+                            None => waiting.push(Arrival::Message(Box::new(message), port)),
+                        },
                     },
                     Arrival::Frame(peer, frame) if !self.is_in_epoch(&mut epoch, peer, &frame) => {}
                     arrival => waiting.push(arrival),
@@ -405,6 +430,33 @@ impl Process<'_> {
             }
             self.stream.borrow_mut().send_waiting();
         }
+    }
+
+    /// Connects to all members, and tells the node their priorities and versions.
+    fn follow_directory(&self, pump: &mut Pump<ProcessPlatform>) {
+        for peer in pump.node.view().configuration.ids().filter(|id| *id != self.context.me) {
+            pump.platform.peers.open(peer);
+        }
+        let options = self.context.directory.options(pump.node.options());
+        set_options(pump, options);
+    }
+
+    /// Adds the addresses to a change of the members that reaches a leader. Returns the reply if they do not fit.
+    fn add_addresses(&self, pump: &Pump<ProcessPlatform>, message: &mut ToNode) -> Option<FromNode> {
+        if let ToNode::Request {
+            request,
+            body: Request::Admin(body),
+        } = message
+            && let AdminRequest::ChangeMembers(change) = &mut **body
+            && pump.node.view().role == Role::Leader
+        {
+            let reply = Reply::Admin(Err(self.context.directory.complete(change).err()?));
+            return Some(FromNode::Reply {
+                request: *request,
+                reply,
+            });
+        }
+        None
     }
 
     /// Reports whether a frame belongs to the node's epoch. If not, the log and the readiness of the node say so.
@@ -469,11 +521,7 @@ impl Process<'_> {
         };
         pump.clock.set(real_time);
         let now = pump.clock.now(wall_ms);
-        let peers = self
-            .config
-            .members()
-            .into_iter()
-            .filter(|peer| *peer != pump.node.view().id);
+        let peers = pump.node.links().map(|(peer, _)| peer).chain(pump.node.cut_inbound());
         let links = peers.flat_map(|peer| {
             let settings = LinkSettings::PERFECT;
             [
@@ -509,7 +557,9 @@ impl Process<'_> {
                         self.context.keys.set_leading(None);
                         self.context.clients.set_leading(None);
                     }
-                    self.context.metrics.record(&report);
+                    self.context.metrics.record(self.context.me, &report);
+                    self.context.directory.set_status(report.status.clone());
+                    standing::log_events(&report);
                     self.activity.borrow_mut().record(*report);
                 }
                 FromNode::Room { lacking } => {

@@ -15,7 +15,7 @@ use cluster::node::OpenDisk;
 use cluster::storage::StorageReadError;
 use cluster::wal::{self, Identity, MemberSet, Writer};
 use ftqueue::Command;
-use raft_core::{Entry, HardState, LogIndex, NodeId, Snapshot, Term};
+use raft_core::{Configuration, Entry, HardState, LogIndex, NodeId, Snapshot, Term};
 
 use crate::config::{ClusterConfig, StorageKind};
 use crate::epochs::epoch_of;
@@ -64,6 +64,15 @@ impl StoredState {
         let first = self.snapshot_index().0 as usize + 1;
         let indexed = self.log.iter().enumerate();
         indexed.map(move |(place, entry)| (LogIndex((first + place) as u64), entry))
+    }
+
+    /// Returns the last configuration with the index of its entry, if the members have ever changed.
+    pub fn configuration(&self) -> Option<(LogIndex, Configuration)> {
+        let in_log = self
+            .entries()
+            .rev()
+            .find_map(|(index, entry)| Some((index, entry.configuration()?.clone())));
+        in_log.or_else(|| self.snapshot.as_ref()?.contents()?.0)
     }
 
     /// Returns the term and index of the last entry.
@@ -213,6 +222,15 @@ impl<'a> Store<'a> {
             true => ReadError::Damaged(damage.to_string()),
             false => ReadError::Unavailable(format!("{node}: {damage}")),
         })?;
+        if found
+            .snapshot
+            .as_ref()
+            .is_some_and(|snapshot| snapshot.contents().is_none())
+        {
+            return Err(ReadError::Unavailable(format!(
+                "{node}: this version cannot read the members in its snapshot"
+            )));
+        }
         Ok(StoredState {
             node,
             identity,

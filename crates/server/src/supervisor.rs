@@ -20,9 +20,10 @@ use cluster::batch::Batch;
 use cluster::codec::{self, MESSAGE_BYTES_MAX};
 use cluster::host::ToNode;
 use netem::LinkSettings;
-use raft_core::NodeId;
+use raft_core::{MEMBERS_MAX, NodeId};
 use tokio::sync::mpsc;
 
+use crate::files::LOCK;
 use crate::process::Supervised;
 use crate::supervision::{self, Kind};
 
@@ -48,6 +49,8 @@ pub struct Supervisor {
     nodes: BTreeMap<NodeId, RunningNode>,
     /// The number of boots of each node. It counts over all pages, so that no two boots have the same number.
     boots: BTreeMap<NodeId, u32>,
+    /// Whether no node had ever run when the first one was started. Then no node can have lost data before its first boot.
+    is_founding: bool,
     recorder: Option<SyncSender<RecorderMessage>>,
     /// The thread that forwards the output of each node's latest boot.
     forwarders: BTreeMap<NodeId, JoinHandle<()>>,
@@ -113,6 +116,7 @@ impl Supervisor {
             config: config.to_owned(),
             nodes: BTreeMap::new(),
             boots: BTreeMap::new(),
+            is_founding: false,
             recorder: None,
             forwarders: BTreeMap::new(),
         }
@@ -137,6 +141,11 @@ impl Supervisor {
     fn spawn(&mut self, id: NodeId, waits: bool) -> Result<(), String> {
         if self.nodes.contains_key(&id) {
             return Err(format!("{id} already runs"));
+        }
+        if self.boots.is_empty() {
+            let traces = (1..=MEMBERS_MAX).map(|number| format!("node-{number}/{LOCK}"));
+            let mut traces = traces.chain(["state".to_owned()]);
+            self.is_founding = !traces.any(|name| self.config.with_file_name(name).exists());
         }
         let boots = self.boots.entry(id).or_default();
         *boots += 1;
@@ -167,6 +176,7 @@ impl Supervisor {
             .args(["node", "--id", &id.0.to_string()])
             .args(["--supervised", &supervised.boot.to_string()])
             .args(supervised.waits.then_some("--waits"))
+            .args((self.is_founding && boot == 1).then_some("--new"))
             .args(supervised.is_recorded.then_some("--taped"))
             .arg("--config")
             .arg(&self.config)

@@ -1,8 +1,14 @@
 //! The messages from a node to a connected client.
 
 use cluster::host::{Reply, RequestId};
+use ftqueue::{LABEL_MIN, Label, Read};
 use raft_core::Term;
 use serde::{Deserialize, Serialize};
+
+/// A read that needs a leader. Its answer does not matter.
+pub(crate) const PROBE: Read = Read::GetQid {
+    label: Label(LABEL_MIN),
+};
 
 /// A message from a node to a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

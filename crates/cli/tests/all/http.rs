@@ -33,7 +33,7 @@ fn read(response: Result<Response<ureq::Body>, ureq::Error>) -> (u16, Value) {
     (response.status().as_u16(), response.body_mut().read_json().unwrap())
 }
 
-fn post(address: &str, path: &str, key: Option<&str>, body: &Value) -> (u16, Value) {
+pub(crate) fn post(address: &str, path: &str, key: Option<&str>, body: &Value) -> (u16, Value) {
     let mut request = agent().post(format!("{address}{path}"));
     if let Some(key) = key {
         request = request.header("Idempotency-Key", key);
@@ -41,7 +41,7 @@ fn post(address: &str, path: &str, key: Option<&str>, body: &Value) -> (u16, Val
     read(request.send_json(body))
 }
 
-fn get(address: &str, path: &str) -> (u16, Value) {
+pub(crate) fn get(address: &str, path: &str) -> (u16, Value) {
     read(agent().get(format!("{address}{path}")).call())
 }
 
@@ -363,6 +363,9 @@ fn the_server_behaves_as_its_openapi_document_says() {
         &description,
     ];
     let options = [
+        // These would remove the nodes, or make them connect to random hosts.
+        "--exclude-path-regex",
+        "^/v1/members/",
         "--max-examples",
         "40",
         "--seed",

@@ -163,11 +163,11 @@ impl Servers {
         eventually(limit, "a leader", || self.leader())
     }
 
-    fn ftq(&self, args: &[&str], input: &str) -> Output {
+    pub(crate) fn ftq(&self, args: &[&str], input: &str) -> Output {
         self.ftq_within("60", args, input)
     }
 
-    fn ftq_within(&self, seconds: &str, args: &[&str], input: &str) -> Output {
+    pub(crate) fn ftq_within(&self, seconds: &str, args: &[&str], input: &str) -> Output {
         let mut child = Command::new(env!("CARGO_BIN_EXE_ftq"))
             .args(["client", "--patience", seconds, "--config"])
             .arg(self.file())
@@ -207,12 +207,12 @@ fn staged_start() {
     let mut servers = Servers::new(5);
     for started in 1..=2 {
         servers.supervisor.start(NodeId(started)).unwrap();
-        // Each node becomes a candidate again and again, without a majority.
+        // Each node asks for pre-votes again and again, without a majority.
         let mut candidates = BTreeSet::new();
-        eventually(WITHIN, "each becomes a candidate", || {
+        eventually(WITHIN, "each asks for pre-votes", || {
             for state in servers.states() {
                 assert_ne!(state.role, Role::Leader, "{state:?} with {started} of 5");
-                if state.role == Role::Candidate {
+                if state.role == Role::PreCandidate {
                     candidates.insert(state.id);
                 }
             }
@@ -490,7 +490,7 @@ fn clients_and_readiness_name_a_full_disk() {
 }
 
 /// Mounts a small disk as the folder of a node. Returns the folder, or `None` if the system refuses.
-fn mount_small_disk(servers: &mut Servers, id: NodeId) -> Option<PathBuf> {
+pub(crate) fn mount_small_disk(servers: &mut Servers, id: NodeId) -> Option<PathBuf> {
     let folder = servers.config.folder_of(id);
     fs::create_dir_all(&folder).unwrap();
     let mounted = Command::new("mount")
@@ -506,7 +506,7 @@ fn mount_small_disk(servers: &mut Servers, id: NodeId) -> Option<PathBuf> {
 }
 
 /// Fills a small disk. Returns the file that takes the space.
-fn fill(folder: &Path) -> PathBuf {
+pub(crate) fn fill(folder: &Path) -> PathBuf {
     let ballast = folder.join("ballast");
     let mut file = fs::File::create(&ballast).unwrap();
     while file.write_all(&[1; 4_096]).is_ok() {}

@@ -71,7 +71,7 @@ fn ask(servers: &Servers, operation: &str) -> Answer {
 
 /// Node 1 lacks an item, and could elect a leader together with a new, empty node. Data of the first release learns its members at its next start.
 #[test]
-fn a_member_is_replaced_only_by_a_restore() {
+fn a_founder_is_replaced_in_the_file_only_by_a_restore() {
     let new = [StorageKind::Sqlite, StorageKind::Log].map(|storage| Servers::with(3, storage));
     for servers in new.into_iter().chain(["sqlite", "log"].map(stored_cluster)) {
         let _ = fs::remove_dir_all(servers.folder().join("state"));
@@ -140,15 +140,18 @@ fn a_node_that_was_not_restored_takes_no_part() {
         let printed = fs::read_to_string(servers.folder().join("debug/node-3.err")).ok()?;
         printed.contains(&format!("Node 1 is in epoch {epoch}")).then_some(())
     });
-    // A node without data learns the epoch from the others.
-    fs::remove_dir_all(servers.config.folder_of(NodeId(2))).unwrap();
     servers.supervisor.kill(NodeId(3));
-    servers.supervisor.start(NodeId(2)).unwrap();
-    assert_eq!(ask(&servers, "qsize 1"), Answer::Size(0));
     let (code, printed) = servers.store(&["restore", "--from", &copies, "--id", "3", "--epoch", epoch]);
     assert_eq!(code, 0, "{printed}");
-    servers.supervisor.kill(NodeId(1));
     servers.supervisor.start(NodeId(3)).unwrap();
+    assert_eq!(ask(&servers, "qsize 1"), Answer::Size(0));
+    // A node without data learns the epoch from the others.
+    fs::remove_dir_all(servers.config.folder_of(NodeId(2))).unwrap();
+    servers.supervisor.start(NodeId(2)).unwrap();
+    eventually(WITHIN, "it votes again", || {
+        server::probe::check_ready(&servers.config, NodeId(2)).ok()
+    });
+    servers.supervisor.kill(NodeId(1));
     assert_eq!(ask(&servers, "qsize 1"), Answer::Size(0));
 }
 

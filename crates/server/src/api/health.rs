@@ -8,19 +8,16 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use cluster::client::Failure;
-use ftqueue::{LABEL_MIN, Label, Operation, Read};
+use ftqueue::Operation;
 use tokio::sync::oneshot;
 
 use super::Api;
 use crate::obstacles;
 use crate::tls::Identity;
+use crate::to_client::PROBE;
 
 /// The time for the answer. Container engines wait for one second, unless they are configured otherwise.
 pub(crate) const READY_MAX: Duration = Duration::from_millis(800);
-/// A read that needs a leader. Its answer does not matter.
-pub(crate) const PROBE: Read = Read::GetQid {
-    label: Label(LABEL_MIN),
-};
 
 /// Returns the answer to `/health/ready`. An error has the reason why the server is not ready.
 pub(crate) fn readiness(ready: Result<(), String>) -> Response {

@@ -3,9 +3,11 @@
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use ftqueue::{KEY_LIFETIME_MS, QueueError, QueueId};
+use raft_core::Refusal;
 use serde::Serialize;
 use utoipa::{IntoResponses, ToSchema};
 
+use crate::admin::OrderError;
 use crate::obstacles;
 
 /// An error, and what would help.
@@ -39,10 +41,10 @@ pub(super) enum Problems {
     /// This server does not accept the request without a token, or from a web page
     #[response(status = 403, content_type = "application/problem+json")]
     Forbidden(Problem),
-    /// There is no such queue or label
+    /// There is no such queue, label or member
     #[response(status = 404, content_type = "application/problem+json")]
     NotFound(Problem),
-    /// The label already has a queue, or the queue is empty
+    /// The label already has a queue, the queue is empty, or the cluster refuses the change of its members or leader
     #[response(status = 409, content_type = "application/problem+json")]
     Conflict(Problem),
     /// The body is too long
@@ -169,6 +171,31 @@ impl Problem {
             },
             _ => problem,
         }
+    }
+}
+
+impl From<OrderError> for Problem {
+    fn from(error: OrderError) -> Problem {
+        let refused = |name| Problem::new(StatusCode::CONFLICT, name, "The cluster refused the change");
+        let problem = match error {
+            OrderError::Invalid(_) => Problem::bad_request(""),
+            OrderError::Unavailable(_) => Problem::unavailable(""),
+            OrderError::Unknown(_) => Problem::unknown(None),
+            OrderError::NoSuchMember(_) => {
+                Problem::new(StatusCode::NOT_FOUND, "no-such-member", "The node is not a member")
+            }
+            OrderError::Conflict(_) => refused("member-conflict"),
+            OrderError::Refused(refusal) => refused(match refusal {
+                Refusal::MembersAreFixed => "members-fixed",
+                Refusal::LastVoter => "last-voter",
+                Refusal::TooManyMembers => "too-many-members",
+                Refusal::BadMember(_) => "member-conflict",
+                Refusal::NeedsUpgrade(_) => "needs-upgrade",
+                Refusal::NotAVoter(_) => "not-a-voter",
+                Refusal::NoSuccessor | Refusal::TransferFailed(_) => "transfer-failed",
+            }),
+        };
+        problem.with_detail(&error.to_string())
     }
 }
 

@@ -1,7 +1,6 @@
 //! Keeps a connection from the clients of this process to every node.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use cluster::codec;
@@ -9,10 +8,12 @@ use cluster::host::{Request, RequestId};
 use futures_util::StreamExt;
 use raft_core::NodeId;
 use tokio::sync::mpsc::{self, Receiver, Sender};
-use tokio::time::sleep;
+use tokio::sync::oneshot;
+use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::config::{ClusterConfig, Member};
+use crate::address_book::AddressBook;
+use crate::config::Member;
 use crate::handshake::{self, Refusal};
 use crate::os;
 use crate::peers::{self, KeepAlive, Socket};
@@ -22,9 +23,13 @@ use crate::to_client::ToClient;
 const REQUESTS_MAX: usize = 4_096;
 /// The pause between attempts to reach a node.
 const PAUSE: Duration = Duration::from_millis(100);
+/// The pause between attempts to reach a former member. It can come back, for example after a restore.
+const FORMER_PAUSE: Duration = Duration::from_secs(2);
 
 /// An event of the network.
 pub(super) enum NetworkEvent {
+    /// There is a further node, with this queue of requests. Sent before all other events of the node.
+    Found(NodeId, Sender<(RequestId, Request)>),
     /// A node can be reached.
     Connected(NodeId),
     /// A node cannot be reached, with the reason. Sent after each failed attempt.
@@ -35,80 +40,98 @@ pub(super) enum NetworkEvent {
     Message(NodeId, ToClient),
 }
 
-/// Opens a connection to every node, and opens it again whenever it breaks. Returns the queue of requests for each node.
+/// Opens a connection to every node that is or becomes known, and opens it again whenever it breaks, until the returned value is dropped.
 ///
 /// Calls `handle` for each event. When `handle` returns false, the connection ends for good.
 ///
 /// # Errors
 /// The system starts no thread.
 pub(super) fn open(
-    config: &Arc<ClusterConfig>,
+    book: AddressBook,
     handle: impl Fn(NetworkEvent) -> bool + Clone + Send + Sync + 'static,
-) -> Result<BTreeMap<NodeId, Sender<(RequestId, Request)>>, String> {
-    let (mut queues, mut links) = (BTreeMap::new(), Vec::new());
-    for node in &config.nodes {
-        let (queue, requests) = mpsc::channel(REQUESTS_MAX);
-        queues.insert(node.id, queue);
-        links.push(keep_connected(
-            Arc::clone(config),
-            node.clone(),
-            requests,
-            handle.clone(),
-        ));
-    }
+) -> Result<oneshot::Sender<()>, String> {
+    let (alive, mut dropped) = oneshot::channel();
     let network = os::network()?;
     os::spawn("network", move || {
         network.block_on(async {
-            let links: Vec<_> = links.into_iter().map(tokio::spawn).collect();
-            for link in links {
-                let _ = link.await;
+            let (mut known, mut changes) = (BTreeSet::new(), book.changes());
+            loop {
+                for node in book.ids().into_iter().filter(|node| known.insert(*node)) {
+                    let (queue, requests) = mpsc::channel(REQUESTS_MAX);
+                    handle(NetworkEvent::Found(node, queue));
+                    tokio::spawn(keep_connected(book.clone(), node, requests, handle.clone()));
+                }
+                tokio::select! {
+                    _ = changes.changed() => {}
+                    _ = &mut dropped => return,
+                }
             }
         });
     })?;
-    Ok(queues)
+    Ok(alive)
 }
 
 /// Keeps a connection to a node until the clients are gone.
 async fn keep_connected(
-    config: Arc<ClusterConfig>,
-    node: Member,
+    book: AddressBook,
+    node: NodeId,
     mut requests: Receiver<(RequestId, Request)>,
     handle: impl Fn(NetworkEvent) -> bool,
 ) {
+    let mut changes = book.changes();
     loop {
-        let ended = match peers::connect_and_ask(&config, &node, handshake::ConnectionRole::Client).await {
-            Ok((socket, knows_keys)) => {
+        let addresses = book.addresses(node);
+        let ended = match peers::connect_to_any(&book.config, &addresses, handshake::ConnectionRole::Client, None).await
+        {
+            Ok((socket, greeting)) => {
                 // Requests from before are too old: the clients send them again.
                 while requests.try_recv().is_ok() {}
-                if !handle(NetworkEvent::Connected(node.id)) {
+                if !handle(NetworkEvent::Connected(node)) {
                     return;
                 }
-                match exchange_messages(socket, node.id, knows_keys, &mut requests, &handle).await {
+                match exchange_messages(
+                    socket,
+                    &book,
+                    &addresses[0],
+                    greeting.knows_keys,
+                    &mut requests,
+                    &handle,
+                )
+                .await
+                {
                     Some(why) => why,
                     None => return,
                 }
             }
             Err(why) => why,
         };
-        if requests.is_closed() || !handle(NetworkEvent::Disconnected(node.id, ended)) {
+        if requests.is_closed() || !handle(NetworkEvent::Disconnected(node, ended)) {
             return;
         }
-        sleep(PAUSE).await;
+        let _ = timeout(
+            if book.is_member(node) { PAUSE } else { FORMER_PAUSE },
+            changes.changed(),
+        )
+        .await;
     }
 }
 
 /// Sends requests and receives replies over one connection. Returns why it broke, or `None` if the clients are gone.
 async fn exchange_messages(
     mut socket: Socket,
-    node: NodeId,
+    book: &AddressBook,
+    at: &Member,
     knows_keys: bool,
     requests: &mut Receiver<(RequestId, Request)>,
     handle: &impl Fn(NetworkEvent) -> bool,
 ) -> Option<Refusal> {
-    let mut keep_alive = KeepAlive::new();
+    let (node, mut keep_alive) = (at.id, KeepAlive::new());
     loop {
         tokio::select! {
             () = keep_alive.due() => {
+                if book.addresses(node).first().is_some_and(|now| now.address() != at.address()) {
+                    return Some(Refusal("it has another address now".to_owned()));
+                }
                 if let Err(why) = keep_alive.ping(&mut socket).await {
                     return Some(why);
                 }
@@ -128,6 +151,11 @@ async fn exchange_messages(
                     }
                     Err(error) => return Some(Refusal(format!("the node sent an unreadable message: {error}"))),
                 },
+                Some(Ok(Message::Text(text))) if text.starts_with('{') => {
+                    if let Ok(roster) = serde_json::from_str(&text) {
+                        book.learn(&roster);
+                    }
+                }
                 Some(Ok(Message::Text(why))) => {
                     let why = (!why.is_empty()).then(|| why.as_str().to_owned());
                     handle(NetworkEvent::Obstacle(node, why)).then_some(())?;

@@ -13,7 +13,7 @@ use tokio_tungstenite::tungstenite::Message;
 use super::RemoteStart;
 use crate::config::{ClusterConfig, Member};
 use crate::controller;
-use crate::handshake::{ConnectionRole, Refusal};
+use crate::handshake::{ConnectionRole, OTHER_REVISION, Refusal};
 use crate::observers::KILL;
 use crate::peers::{self, KeepAlive, Socket};
 use crate::sockets::close;
@@ -25,8 +25,8 @@ const PROBE_MAX: Duration = Duration::from_millis(500);
 /// The pause between attempts to reach a node that starts.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Attaches the page to a node, until the page or the node ends.
-pub(super) async fn attach(config: &ClusterConfig, node: &Member, start: &RemoteStart, mut page: WebSocket) {
+/// Attaches the page to a node, until the page or the node ends. A node that has joined has no `start`.
+pub(super) async fn attach(config: &ClusterConfig, node: &Member, start: Option<&RemoteStart>, mut page: WebSocket) {
     let why = match connect(config, node, start).await {
         Ok(node) => exchange_messages(node, &mut page).await,
         Err(Refusal(why)) => Some(why),
@@ -36,13 +36,13 @@ pub(super) async fn attach(config: &ClusterConfig, node: &Member, start: &Remote
     }
 }
 
-/// Reports for each node whether something accepts connections at its address.
-pub(super) async fn reachable(config: &ClusterConfig) -> Vec<(u8, bool)> {
-    let probes = config.nodes.iter().map(|node| async move {
+/// Returns the numbers of the nodes at whose address something accepts connections.
+pub(super) async fn reachable(nodes: &[Member]) -> Vec<u8> {
+    let probes = nodes.iter().map(|node| async move {
         let connected = timeout(PROBE_MAX, TcpStream::connect((node.name(), node.port))).await;
-        (node.id.0, matches!(connected, Ok(Ok(_))))
+        matches!(connected, Ok(Ok(_))).then_some(node.id.0)
     });
-    join_all(probes).await
+    join_all(probes).await.into_iter().flatten().collect()
 }
 
 /// Connects to a node. If it does not run, asks the controller to start it. Without a controller, waits for the node, unless there is a command
@@ -50,10 +50,13 @@ pub(super) async fn reachable(config: &ClusterConfig) -> Vec<(u8, bool)> {
 ///
 /// # Errors
 /// The node does not run. The error says how to start it.
-async fn connect(config: &ClusterConfig, node: &Member, start: &RemoteStart) -> Result<Socket, Refusal> {
-    if let Ok(socket) = peers::connect(config, node, ConnectionRole::Observer).await {
-        return Ok(socket);
+async fn connect(config: &ClusterConfig, node: &Member, start: Option<&RemoteStart>) -> Result<Socket, Refusal> {
+    match peers::connect(config, node, ConnectionRole::Observer).await {
+        Err(why) if !why.0.ends_with(OTHER_REVISION) => {}
+        connected => return connected,
     }
+    let start =
+        start.ok_or_else(|| Refusal(format!("to start it, run  ftq node --id {}  on its machine", node.id.0)))?;
     let (file, id) = (start.config.clone(), node.id);
     let started = spawn_blocking(move || controller::start(&file, id)).await;
     match (started, &start.command) {

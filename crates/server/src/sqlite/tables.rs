@@ -30,7 +30,7 @@ CREATE TABLE node (
 CREATE TABLE log (
   log_index INTEGER PRIMARY KEY,
   term      INTEGER NOT NULL,       -- the term of the leader that created the entry
-  kind      TEXT NOT NULL,          -- no-op, session or write
+  kind      TEXT NOT NULL,          -- no-op, session, write or members
   command   TEXT,                   -- the command as JSON, for readers only
   bytes     BLOB NOT NULL,          -- the entry as nodes send it
   checksum  INTEGER NOT NULL        -- CRC-32 of index, term and bytes

@@ -9,7 +9,7 @@ use raft_core::{MEMBERS_MAX, NodeId};
 
 use super::{Owner, Store};
 
-const ADVICE: &str = "To change the members, stop all nodes, run `ftq store backup` with the old cluster.toml, and then `ftq store restore` with the new one";
+const ADVICE: &str = "cluster.toml must list the founders: put that list back. To change the members, use `ftq node --join` and `ftq client members`";
 
 impl Store<'_> {
     /// Checks that no node without data has taken the place of one whose data is still here. Nodes can run meanwhile.
@@ -18,7 +18,9 @@ impl Store<'_> {
     /// A member was replaced. The error says what helps.
     pub fn check_replaced_members(self) -> Result<(), String> {
         let new = self.config.members().into_iter().find(|node| !self.has_data(*node));
-        match (self.former_members().first(), new) {
+        let mut former = self.former_members();
+        former.retain(|node| !self.files.exists(&self.config.joined_file(*node)));
+        match (former.first(), new) {
             (Some(former), Some(new)) => Err(format!(
                 "{former} has data but is not in cluster.toml, and {new} is in it but has no data here. {ADVICE}. If {} does not belong to this cluster, move it away",
                 self.config.folder_of(*former).display()
@@ -56,7 +58,18 @@ impl Store<'_> {
         }
     }
 
-    /// Returns the nodes that have data here and are no members.
+    /// Returns the founders that have a folder here, and all other nodes that have data here.
+    pub fn nodes(self) -> Vec<NodeId> {
+        let nodes = self
+            .node_folders_in(&self.config.folder)
+            .into_iter()
+            .map(|(node, _)| node);
+        nodes
+            .filter(|node| self.config.member(*node).is_ok() || self.has_data(*node))
+            .collect()
+    }
+
+    /// Returns the nodes that have data here and are no founders.
     pub(super) fn former_members(self) -> Vec<NodeId> {
         let nodes = self
             .node_folders_in(&self.config.folder)

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use cluster::codec;
-use raft_core::{HardState, LogIndex, NodeId, Term};
+use cluster::wal::MemberSet;
+use raft_core::{HardState, LogIndex, NodeId, Payload, Snapshot, Term};
 
 use super::{Owner, ReadError, Store, StoredState};
 use crate::config::StorageKind;
 use crate::epochs::{self, epoch_of, first_term};
 use crate::files::RESTORING;
-use crate::os;
+use crate::{address_book, os};
 
 /// The folders for the new data and for the old data of a node, until each is complete.
 const NEW: &str = "restored";
@@ -23,9 +24,9 @@ pub struct Restored {
     pub copy_of: NodeId,
     /// The last entry of its log.
     pub last_index: LogIndex,
-    /// The number of nodes that were copied.
+    /// The number of voters that were copied.
     pub copies: usize,
-    /// The number of members that the cluster had then.
+    /// The number of voters that the cluster had then.
     pub members: usize,
     /// The new epoch.
     pub epoch: u64,
@@ -40,7 +41,8 @@ impl Store<'_> {
     /// 4. Moves the old data of each node and each former member to a new folder `replaced-1`, and the new data to its place.
     /// 5. Removes the marks.
     ///
-    /// All nodes get the same log, in a new epoch. On further machines, `epoch` must be the one that the first machine has drawn.
+    /// All nodes get the same log, in a new epoch. The nodes of `cluster.toml` found the cluster again, so the log loses its configurations.
+    /// On further machines, `epoch` must be the one that the first machine has drawn.
     ///
     /// # Errors
     /// A node runs, a copy is damaged, there is none, the epoch does not fit, or the system refuses.
@@ -60,19 +62,31 @@ impl Store<'_> {
             }
             terms.extend(self.terms_in(folder, *node)?);
         }
+        let voters: Option<Vec<NodeId>> = state.configuration().map(|(_, members)| members.voters().collect());
         let restored = Restored {
             copy_of: state.node,
             last_index: state.last_entry().1,
-            copies,
-            members: state.identity.members.into(),
+            copies: copies
+                .iter()
+                .filter(|node| voters.as_ref().is_none_or(|voters| voters.contains(node)))
+                .count(),
+            members: voters.map_or(state.identity.members.into(), |voters| voters.len()),
             epoch: choose_epoch(epoch, &state, &terms)?,
         };
         // The new epoch can be lower than the old one, and no entry may have a later term than its node.
         let term = first_term(restored.epoch);
         state.hard_state = HardState { term, voted_for: None };
-        state.log.iter_mut().for_each(|entry| entry.term = term);
+        for entry in &mut state.log {
+            entry.term = term;
+            if entry.configuration().is_some() {
+                entry.payload = Payload::NoOp;
+            }
+        }
         if let Some(snapshot) = &mut state.snapshot {
             snapshot.last_included_term = term;
+            if let Some((Some(_), queues)) = snapshot.contents() {
+                snapshot.data = Snapshot::pack(None, queues.to_vec());
+            }
         }
         for (node, folder) in &folders {
             state.node = *node;
@@ -89,6 +103,11 @@ impl Store<'_> {
             self.files.flush(folder)?;
         }
         former.iter().try_for_each(|(_, folder)| self.move_aside(folder))?;
+        for outdated in [self.config.joined_folder(), self.config.folder.join(address_book::FILE)] {
+            if self.files.exists(&outdated) {
+                self.files.remove(&outdated)?;
+            }
+        }
         for (_, folder) in &folders {
             self.move_aside(folder)?;
             self.move_data(&folder.join(NEW), folder)?;
@@ -101,9 +120,9 @@ impl Store<'_> {
         Ok(restored)
     }
 
-    /// Returns the copy with the latest log, and the number of copies.
-    fn latest_copy(self, from: &Path) -> Result<(StoredState, usize), String> {
-        let (mut latest, mut copies) = (None::<StoredState>, 0);
+    /// Returns the copy with the latest log, and the nodes that have a copy.
+    fn latest_copy(self, from: &Path) -> Result<(StoredState, Vec<NodeId>), String> {
+        let (mut latest, mut copies) = (None::<StoredState>, Vec::new());
         for (node, folder) in self.node_folders_in(from) {
             let copy = self
                 .read_folder(&folder, node, Owner::AnyMembers)
@@ -114,9 +133,11 @@ impl Store<'_> {
                     ),
                     ReadError::Unavailable(why) => format!("{}: {why}", folder.display()),
                 })?;
-            copies += 1;
-            let is_foreign =
-                |other: &&StoredState| !other.is_of_cluster_of(&copy) || copies > usize::from(copy.identity.members);
+            copies.push(node);
+            // Data of the first release names only the number of its members, and no node can have joined it.
+            let is_surplus =
+                copy.identity.member_set == MemberSet::UNKNOWN && copies.len() > usize::from(copy.identity.members);
+            let is_foreign = |other: &&StoredState| !other.is_of_cluster_of(&copy) || is_surplus;
             if let Some(other) = latest.as_ref().filter(is_foreign) {
                 return Err(format!(
                     "the copies of {} and {node} belong to different clusters or epochs: move the wrong one out of {}",

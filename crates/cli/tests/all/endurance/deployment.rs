@@ -174,7 +174,7 @@ impl Supervisor<'_> {
     /// Returns the state of the running leader that a majority follows.
     pub(super) fn leader(&self) -> Option<State> {
         let states: Vec<State> = self.nodes().into_keys().filter_map(|id| self.state(id)).collect();
-        states.iter().copied().find(|leader| {
+        states.clone().into_iter().find(|leader| {
             let follows = |state: &&State| state.leader == Some(leader.id) && state.term == leader.term;
             leader.role == Role::Leader && 2 * states.iter().filter(follows).count() > NODES
         })

@@ -1,0 +1,65 @@
+//! Tests that the leadership leaves a process that stops or cannot write.
+
+use std::fs;
+use std::process::Command;
+
+use raft_core::NodeId;
+use server::config::StorageKind;
+
+use crate::members::under_load;
+use crate::servers::{Servers, WITHIN, eventually, fill, mount_small_disk};
+
+fn log_of(servers: &Servers, id: u8) -> String {
+    fs::read_to_string(servers.folder().join(format!("debug/node-{id}.err"))).unwrap()
+}
+
+#[test]
+fn a_leader_hands_over_before_it_stops() {
+    let mut servers = Servers::started(3);
+    under_load(&mut servers, |servers, more| {
+        // On a busy machine, a transfer can miss its deadline.
+        eventually(WITHIN, "a successor leads before the process ends", || {
+            servers.make_leader(1);
+            more(10);
+            let pid = servers.supervisor.pid(NodeId(1)).unwrap().to_string();
+            assert!(Command::new("kill").args(["-TERM", &pid]).status().unwrap().success());
+            let (_, status) = eventually(WITHIN, "it ends", || servers.supervisor.take_ended().pop());
+            assert_eq!(status.code(), Some(143));
+            more(10);
+            let log = log_of(servers, 1);
+            servers.supervisor.start(NodeId(1)).unwrap();
+            log.contains("has handed over its leadership").then_some(())
+        });
+    });
+}
+
+#[test]
+fn a_transfer_prefers_the_node_with_the_highest_priority() {
+    let servers = Servers::new(3).with_config("priority = 90\n").start_all();
+    eventually(WITHIN, "node 3 takes over", || {
+        servers.make_leader(1);
+        servers.wait_for_all();
+        servers
+            .members("transfer --json")
+            .1
+            .contains("\"leader\":3")
+            .then_some(())
+    });
+}
+
+#[test]
+fn a_leader_with_a_full_disk_hands_over() {
+    let mut servers = Servers::with(3, StorageKind::Log);
+    let Some(folder) = mount_small_disk(&mut servers, NodeId(2)) else {
+        return;
+    };
+    under_load(&mut servers.start_all(), |servers, more| {
+        servers.make_leader(2);
+        fill(&folder);
+        eventually(WITHIN, "another node leads", || {
+            more(10);
+            (log_of(servers, 2).contains("cannot write") && servers.change("").leader != Some(2)).then_some(())
+        });
+        more(10);
+    });
+}

@@ -1,0 +1,452 @@
+//! Tests that members join and leave a cluster of real processes, and come back without their data.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::thread;
+
+use ftqueue::{Answer, Operation, Read, Write};
+use raft_core::NodeId;
+use serde_json::json;
+use server::activity::State;
+use server::config::StorageKind;
+use server::probe::check_ready;
+use server::roster::{Part, Roster};
+
+use crate::http::{addresses, front, get, post};
+use crate::servers::{PATIENCE, Servers, WITHIN, eventually, new_queue};
+
+/// A process of `ftq node`. It is killed when this value is dropped.
+pub(crate) struct Node {
+    child: Child,
+    log: tempfile::NamedTempFile,
+}
+
+impl Node {
+    pub(crate) fn start(config: &Path, args: &[&str]) -> Node {
+        let log = tempfile::NamedTempFile::new().unwrap();
+        let mut command = Command::new(env!("CARGO_BIN_EXE_ftq"));
+        command.args(["node", "--config"]).arg(config).args(args);
+        Node {
+            child: command.stderr(File::create(log.path()).unwrap()).spawn().unwrap(),
+            log,
+        }
+    }
+
+    pub(crate) fn says(&self, text: &str) {
+        eventually(WITHIN, text, || {
+            fs::read_to_string(self.log.path())
+                .unwrap()
+                .contains(text)
+                .then_some(())
+        });
+    }
+}
+
+impl Drop for Node {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+        if thread::panicking() {
+            eprintln!("{}", fs::read_to_string(self.log.path()).unwrap_or_default());
+        }
+    }
+}
+
+impl Servers {
+    /// Runs `ftq client members`. Returns its exit code, and everything that it prints.
+    pub(crate) fn members(&self, line: &str) -> (i32, String) {
+        let args: Vec<&str> = ["members"].into_iter().chain(line.split_whitespace()).collect();
+        let output = self.ftq(&args, "");
+        (
+            output.status.code().unwrap(),
+            String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
+        )
+    }
+
+    /// Runs `ftq client members`, which must succeed. Returns the members after it.
+    pub(crate) fn change(&self, line: &str) -> Roster {
+        let (code, printed) = self.members(&format!("{line} --json"));
+        assert_eq!(code, 0, "{line}: {printed}");
+        serde_json::from_str(printed.lines().next().unwrap()).unwrap()
+    }
+
+    /// Makes a node the leader. On a busy machine, a transfer can miss its deadline.
+    pub(crate) fn make_leader(&self, id: u8) {
+        eventually(WITHIN, "the transfer", || {
+            (self.members(&format!("transfer {id}")).0 == 0).then_some(())
+        });
+    }
+
+    pub(crate) fn wait_until_ready(&self, id: u8) {
+        eventually(WITHIN, "the node is ready", || {
+            check_ready(&self.config, NodeId(id)).ok()
+        });
+    }
+
+    fn wait_for_voters(&self, expected: &[u8]) {
+        eventually(WITHIN, "the voters", || {
+            let roster = self.change("");
+            (!roster.is_changing && voters(&roster) == expected).then_some(())
+        });
+    }
+
+    /// Returns the state of a founder, if it runs.
+    fn state(&self, id: usize) -> Option<State> {
+        ureq::get(format!("{}/health/state", addresses(self)[id - 1]))
+            .call()
+            .ok()?
+            .body_mut()
+            .read_json()
+            .ok()
+    }
+
+    fn ask(&self, operation: &str) -> Answer {
+        self.client()
+            .submit(operation.parse().unwrap(), PATIENCE)
+            .result
+            .unwrap()
+    }
+
+    fn with_snapshots(self) -> Servers {
+        let text = fs::read_to_string(self.file()).unwrap();
+        fs::write(self.file(), format!("compact_after = 16\n{text}")).unwrap();
+        self.with_config("")
+    }
+
+    /// Writes the secret to a file of its own.
+    fn secret_file(&self) -> PathBuf {
+        let text = fs::read_to_string(self.file()).unwrap();
+        let secret = text.lines().find_map(|line| line.strip_prefix("secret = ")).unwrap();
+        fs::write(self.folder().join("secret"), secret.trim_matches('"')).unwrap();
+        self.folder().join("secret")
+    }
+}
+
+fn voters(roster: &Roster) -> Vec<u8> {
+    let voters = roster.members.iter().filter(|member| member.standing == Part::Voter);
+    voters.map(|member| member.id).collect()
+}
+
+/// Pushes for as long as `meanwhile` runs, which can wait for further pushes. Checks that each was answered, and is in the queue once and in order.
+pub(crate) fn under_load(servers: &mut Servers, meanwhile: impl FnOnce(&mut Servers, &dyn Fn(i64))) {
+    struct Stop<'a>(&'a AtomicBool);
+    impl Drop for Stop<'_> {
+        fn drop(&mut self) {
+            self.0.store(true, Ordering::Relaxed);
+        }
+    }
+    let client = servers.client();
+    let qid = new_queue(&client, 7);
+    let (pushed, has_ended) = (AtomicI64::new(0), AtomicBool::new(false));
+    let pop = || client.submit(Operation::Write(Write::Pop { qid }), PATIENCE).result;
+    // The queue keeps this many items, so the check at the end is short.
+    const KEPT: i64 = 50;
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            for item in (0..).take_while(|_| !has_ended.load(Ordering::Relaxed)) {
+                let done = client.submit(Operation::Write(Write::Push { qid, item }), PATIENCE);
+                assert_eq!(done.result, Ok(Answer::Pushed));
+                if item >= KEPT {
+                    assert_eq!(pop(), Ok(Answer::Item(item - KEPT)));
+                }
+                pushed.fetch_add(1, Ordering::Relaxed);
+            }
+        });
+        let _stop = Stop(&has_ended);
+        meanwhile(servers, &|more| {
+            let goal = pushed.load(Ordering::Relaxed) + more;
+            eventually(WITHIN, "further pushes", || {
+                (pushed.load(Ordering::Relaxed) >= goal).then_some(())
+            });
+        });
+    });
+    let pushed = pushed.into_inner();
+    for item in (pushed - KEPT).max(0)..pushed {
+        assert_eq!(pop(), Ok(Answer::Item(item)));
+    }
+    assert_eq!(
+        client.submit(Operation::Read(Read::Qsize { qid }), PATIENCE).result,
+        Ok(Answer::Size(0))
+    );
+}
+
+/// Both new nodes start at once, each with an empty folder. At the end no founder runs, and the clients still have their first `cluster.toml`.
+#[test]
+fn from_three_to_five_and_back_under_load() {
+    for storage in [StorageKind::Sqlite, StorageKind::Log] {
+        let mut servers = Servers::with(3, storage).with_snapshots().start_all();
+        let (_front, front) = front(&servers);
+        let (contact, secret) = (servers.config.nodes[1].address(), servers.secret_file());
+        let join = ["--join", &contact, "--secret-file", secret.to_str().unwrap()];
+        let files = ["a", "b"].map(|name| servers.folder().join(name).join("cluster.toml"));
+        let mut joined = Vec::new();
+        under_load(&mut servers, |servers, more| {
+            more(60);
+            joined.extend(files.iter().map(|file| Node::start(file, &join)));
+            servers.wait_for_voters(&[1, 2, 3, 4, 5]);
+            more(40);
+            // All nodes find the members in their snapshots.
+            joined.clear();
+            servers.kill_all();
+            joined.extend([Node::start(&files[0], &join), Node::start(&files[1], &[])]);
+            servers.supervisor.start(NodeId(3)).unwrap();
+            more(20);
+            for id in [1, 2] {
+                servers.supervisor.start(NodeId(id)).unwrap();
+            }
+            servers.make_leader(1);
+            assert_eq!(voters(&servers.change("remove 1 2")), [3, 4, 5]);
+            eventually(WITHIN, "a removed node says so", || {
+                check_ready(&servers.config, NodeId(1))
+                    .err()
+                    .filter(|why| why.contains("was removed"))
+            });
+            assert_eq!(get(&addresses(servers)[1], "/v1/labels/7").0, 200, "it still forwards");
+            assert!(servers.supervisor.take_ended().is_empty());
+            servers.kill_all();
+            more(20);
+        });
+        assert_eq!(get(&front, "/v1/queues/1/size"), (200, json!({"size": 0})));
+        assert_eq!(servers.ftq(&["qsize", "1"], "").stdout, b"0\n");
+    }
+}
+
+/// Node 3 is down meanwhile, and has a folder of its own: only the greeting of the leader tells it where to answer.
+#[test]
+fn a_node_follows_a_leader_that_its_log_does_not_name() {
+    let mut servers = Servers::new(3);
+    let data = servers.folder().join("third").display().to_string();
+    let third = |servers: &Servers| Node::start(&servers.file(), &["--id", "3", "--data", &data]);
+    let first_boot = third(&servers);
+    for id in [1, 2] {
+        servers.supervisor.start(NodeId(id)).unwrap();
+    }
+    servers.wait_until_ready(3);
+    drop(first_boot);
+    let contact = servers.config.nodes[0].address();
+    let _joined = [(); 2].map(|()| Node::start(&servers.file(), &["--join", &contact]));
+    servers.wait_for_voters(&[1, 2, 3, 4, 5]);
+    servers.change("remove 1 2");
+    servers.kill_all();
+    let _third = third(&servers);
+    eventually(WITHIN, "it catches up", || {
+        servers.state(3).filter(|state| state.voters == [3, 4, 5].map(NodeId))
+    });
+}
+
+#[test]
+fn the_client_explains_what_it_cannot_do() {
+    let servers = Servers::started(1);
+    let (first, host) = (servers.config.nodes[0].address(), &servers.config.nodes[0].host);
+    let check = |line: &str, code, text: &str| {
+        let printed = servers.members(line);
+        assert!(printed.0 == code && printed.1.contains(text), "{line}: {printed:?}");
+    };
+    check("", 0, "leader");
+    check("remov 1", 2, "remove");
+    check("remove 7", 2, "Node 7 is not a member: the members are 1");
+    check("remove 1", 1, "no voter would remain");
+    check("transfer --json", 1, "{\"error\":");
+    check("add 2", 2, "the address of Node 2 is unknown");
+    check(&format!("add 2={first}"), 2, "because Node 1 is at");
+    check(&format!("add {host}:7201 --learner"), 0, "learner");
+    check("transfer 2", 1, "not a voter");
+    eventually(WITHIN, "the client gives up on a node that never starts", || {
+        let output = servers.ftq_within("1", &["members", "promote", "2"], "");
+        let printed = String::from_utf8(output.stderr).unwrap();
+        let has_advice =
+            printed.contains(&format!("ftq node --join {first} --id 2")) && printed.contains("members remove 2");
+        (output.status.code() == Some(3) && has_advice).then_some(())
+    });
+    assert!(servers.ftq(&[], "create_queue 7\nmembers remove 2\n").status.success());
+    let roster = servers.change(&format!("add {host}:7202 --learner"));
+    assert_eq!(
+        roster.members[1].id, 3,
+        "the number of a former member is not used again"
+    );
+    Node::start(&servers.folder().join("other/cluster.toml"), &["--join", &first]).says("--secret-file");
+}
+
+#[test]
+fn members_change_over_http() {
+    let servers = Servers::started(1);
+    servers.wait_until_ready(1);
+    let (url, first) = (addresses(&servers).remove(0), &servers.config.nodes[0]);
+    let send = |action: &str, body| post(&url, &format!("/v1/members/{action}"), None, &body);
+    for (action, body, status, kind) in [
+        ("remove", json!({"ids": [1]}), 409, "last-voter"),
+        ("promote", json!({"ids": [9]}), 404, "no-such-member"),
+        ("remove", json!({"ids": []}), 400, "bad-request"),
+        ("add", json!({"nodes": [{"host": "a b"}]}), 400, "bad-request"),
+    ] {
+        let (found, problem) = send(action, body);
+        assert_eq!(
+            (found, &problem["type"]),
+            (status, &json!(format!("urn:ftqueue:{kind}")))
+        );
+    }
+    let from_page = ureq::post(format!("{url}/v1/members/transfer")).header("Origin", "http://localhost");
+    assert!(matches!(
+        from_page.send_json(json!({})),
+        Err(ureq::Error::StatusCode(403))
+    ));
+    let (status, roster) = send(
+        "add",
+        json!({"nodes": [{"host": first.host, "port": 7201, "priority": 80}], "learner": true}),
+    );
+    assert_eq!((status, &roster["members"][1]["standing"]), (200, &json!("learner")));
+    let second = Node::start(&servers.file(), &["--join", &first.address(), "--id", "2"]);
+    for (action, body) in [("promote", json!({"ids": [2]})), ("transfer", json!({"id": 2}))] {
+        eventually(WITHIN, action, || (send(action, body.clone()).0 == 200).then_some(()));
+    }
+    second.says("this node is the leader");
+    assert_eq!(get(&url, "/v1/members").1["members"][1]["priority"], 80);
+    assert!([200, 202].contains(&send("remove", json!({"ids": [2]})).0));
+    second.says("Node 2 was removed");
+    servers.change("add 2");
+    second.says("Node 2 is a member again");
+}
+
+/// Only the nodes 1 and 2 have the item. If node 2 voted without its data, it would elect node 3, and the item would be lost.
+#[test]
+fn a_wiped_node_votes_only_when_it_has_caught_up() {
+    for storage in [StorageKind::Sqlite, StorageKind::Log] {
+        let mut servers = Servers::with(3, storage).start_all();
+        servers.ask("create_queue 7");
+        servers.wait_for_all();
+        servers.supervisor.kill(NodeId(3));
+        servers.ask("push 1 42");
+        servers.kill_all();
+        fs::remove_dir_all(servers.config.folder_of(NodeId(2))).unwrap();
+        fs::remove_dir_all(servers.folder().join("state")).unwrap();
+        let log = server::activity::activity_file(servers.folder(), NodeId(2));
+        fs::remove_file(&log).unwrap();
+        for id in [2, 3] {
+            servers.supervisor.start(NodeId(id)).unwrap();
+        }
+        eventually(WITHIN, "it has answered node 3", || {
+            let has_answered = fs::read_to_string(&log)
+                .ok()?
+                .lines()
+                .any(|line| line.contains("vote") && line.contains("Node 3"));
+            servers
+                .state(2)
+                .filter(|state| has_answered && state.is_rejoining && state.term.0 > 0)
+        });
+        assert!(check_ready(&servers.config, NodeId(2)).is_err());
+        servers.supervisor.kill(NodeId(2));
+        let (code, printed) = servers.store(&["show", "--id", "2"]);
+        assert!(
+            code == 0 && printed.contains("no vote until it has caught up"),
+            "{printed}"
+        );
+        for id in [2, 1] {
+            servers.supervisor.start(NodeId(id)).unwrap();
+        }
+        servers.wait_until_ready(2);
+        servers.supervisor.kill(NodeId(1));
+        assert_eq!(servers.ask("pop 1"), Answer::Item(42));
+    }
+}
+
+#[test]
+fn nodes_in_memory_restart_one_after_the_other() {
+    let mut servers = Servers::with(3, StorageKind::Memory).start_all();
+    under_load(&mut servers, |servers, more| {
+        for id in 1..=3 {
+            more(10);
+            servers.supervisor.kill(NodeId(id));
+            servers.supervisor.start(NodeId(id)).unwrap();
+            servers.wait_until_ready(id);
+        }
+    });
+}
+
+#[test]
+fn a_majority_founds_a_cluster_and_a_late_founder_can_be_declared_new() {
+    let servers = Servers::new(3);
+    let start = |args: &[&str]| Node::start(&servers.file(), args);
+    let [_first, second] = ["1", "2"].map(|id| start(&["--id", id]));
+    servers.ask("create_queue 7");
+    drop(second);
+    eventually(WITHIN, "no leader", || {
+        servers.state(1).filter(|state| state.leader.is_none())
+    });
+    let third = start(&["--id", "3"]);
+    eventually(WITHIN, "it waits", || {
+        servers.state(3).filter(|state| state.is_rejoining && state.term.0 > 0)
+    });
+    drop(third);
+    let _third = start(&["--id", "3", "--new"]);
+    assert_eq!(servers.ask("push 1 42"), Answer::Pushed);
+}
+
+#[test]
+fn a_node_that_was_only_added_to_the_file_takes_no_part() {
+    let servers = Servers::started(1);
+    servers.ask("create_queue 7");
+    let more = format!(
+        "\n[[node]]\nid = 2\nhost = \"{}\"\nport = 7201\n",
+        servers.config.nodes[0].host
+    );
+    let servers = servers.with_config(&more);
+    // It finds that out itself, or, if node 1 answers late, node 1 refuses its connection.
+    Node::start(&servers.file(), &["--id", "2"]).says("lists the nodes 1, 2");
+    assert_eq!(voters(&servers.change("")), [1]);
+}
+
+#[test]
+fn the_store_handles_joined_nodes_and_a_restore_returns_to_the_founders() {
+    let mut servers = Servers::new(1).with_snapshots().start_all();
+    let second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address()]);
+    servers.wait_for_voters(&[1, 2]);
+    // One configuration is in the snapshot, and a later one in the log.
+    assert!(
+        servers
+            .ftq(&[], &("create_queue 7\n".to_owned() + &"push 1 42\n".repeat(40)))
+            .status
+            .success()
+    );
+    servers.change("remove 1");
+    servers.ask("push 1 43");
+    let copies = servers.folder().join("copies").display().to_string();
+    assert_eq!(servers.store(&["backup", "--to", &copies]).0, 0);
+    drop(second);
+    servers.kill_all();
+    assert_eq!(
+        servers
+            .store(&["convert", "--to", "log"])
+            .1
+            .matches("converted")
+            .count(),
+        2
+    );
+    let (_, printed) = servers.store(&["show", "--id", "2"]);
+    assert!(
+        [": voters 2\n", "Node 2 at 127.", "1 queue"]
+            .iter()
+            .all(|text| printed.contains(text)),
+        "{printed}"
+    );
+    assert_eq!(
+        servers
+            .store(&["check", "--data", &copies])
+            .1
+            .matches("no damage")
+            .count(),
+        2
+    );
+    let (code, printed) = servers.store(&["restore", "--from", &copies]);
+    assert!(
+        code == 0 && printed.contains("copy of Node 2") && !printed.contains("Only"),
+        "{printed}"
+    );
+    let servers = servers.start_all();
+    assert_eq!(servers.ask("qsize 1"), Answer::Size(41));
+    assert_eq!(voters(&servers.change("")), [1]);
+    // A node without data joins in the new epoch.
+    let _second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address()]);
+    servers.wait_for_voters(&[1, 2]);
+}

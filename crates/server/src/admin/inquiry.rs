@@ -1,0 +1,138 @@
+//! Short connections that ask nodes about the members, and find the leader.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use cluster::codec;
+use cluster::host::{Reply, Request, RequestId};
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use raft_core::NodeId;
+use tokio::time::timeout;
+use tokio_tungstenite::tungstenite::Message;
+
+use crate::address_book::AddressBook;
+use crate::config::{ClusterConfig, Member};
+use crate::handshake::{ConnectionRole, Refusal};
+use crate::peers::{self, Socket};
+use crate::roster::{ASK_ROSTER, ASK_SETTINGS, Roster};
+use crate::to_client::{PROBE, ToClient};
+
+/// The time that a node has to answer, unless its timers are slower.
+const ANSWER_MAX: Duration = Duration::from_secs(5);
+
+/// A connection to one node.
+pub(crate) struct Inquiry {
+    socket: Socket,
+    patience: Duration,
+}
+
+impl Inquiry {
+    /// Connects to a node. Returns the connection with the members that the node knows.
+    pub(crate) async fn open(config: &ClusterConfig, node: &Member) -> Result<(Inquiry, Roster), Refusal> {
+        let (socket, greeting) = peers::connect_and_greet(config, node, ConnectionRole::Client, None).await?;
+        if !greeting.has_extensions() {
+            return Err(Refusal("it runs an earlier version; upgrade it first".to_owned()));
+        }
+        let patience = ANSWER_MAX.max(2 * Duration::from_micros(config.timing.election_max.0));
+        let mut inquiry = Inquiry { socket, patience };
+        let roster = inquiry.next_roster().await?;
+        Ok((inquiry, roster))
+    }
+
+    /// Returns the `cluster.toml` for a node that joins, without the secret.
+    pub(crate) async fn settings(&mut self) -> Result<String, Refusal> {
+        peers::send(&mut self.socket, Message::text(ASK_SETTINGS)).await?;
+        self.receive(|message| Some(message.to_text().ok()?.strip_prefix(ASK_SETTINGS)?.to_owned()))
+            .await
+    }
+
+    /// Sends a request, and returns the reply.
+    pub(super) async fn request(&mut self, request: Request) -> Result<Reply, Refusal> {
+        peers::send(
+            &mut self.socket,
+            Message::binary(codec::encode(&(RequestId(0), request))),
+        )
+        .await?;
+        self.receive(|message| match codec::decode(&message.into_data()) {
+            Ok(ToClient::Reply { reply, .. }) => Some(reply),
+            _ => None,
+        })
+        .await
+    }
+
+    /// Returns the present members, if a majority confirms that the node leads.
+    pub(super) async fn confirmed_roster(&mut self) -> Option<Roster> {
+        let Ok(Reply::Answered(_)) = self.request(Request::Read(PROBE)).await else {
+            return None;
+        };
+        peers::send(&mut self.socket, Message::text(ASK_ROSTER)).await.ok()?;
+        self.next_roster().await.ok().filter(Roster::is_from_leader)
+    }
+
+    async fn next_roster(&mut self) -> Result<Roster, Refusal> {
+        self.receive(|message| serde_json::from_str(message.to_text().ok()?).ok())
+            .await
+    }
+
+    /// Returns the first message that `parse` accepts.
+    async fn receive<T>(&mut self, parse: impl Fn(Message) -> Option<T>) -> Result<T, Refusal> {
+        let socket = &mut self.socket;
+        let received = timeout(self.patience, async move {
+            while let Some(message) = socket.next().await {
+                if let Some(parsed) = parse(message.map_err(|error| peers::broken(&error))?) {
+                    return Ok(parsed);
+                }
+            }
+            Err(Refusal("the node closed the connection".to_owned()))
+        });
+        received
+            .await
+            .unwrap_or_else(|_| Err(Refusal("the node does not answer".to_owned())))
+    }
+}
+
+/// The answers of nodes that are not the leader.
+#[derive(Default)]
+pub(crate) struct Search {
+    pub(crate) rosters: BTreeMap<NodeId, Roster>,
+    pub(super) obstacles: BTreeMap<NodeId, String>,
+}
+
+impl Search {
+    /// Asks all known nodes once, and all nodes that they name. Returns the connection to the leader with its members.
+    pub(crate) async fn find_leader(&mut self, book: &AddressBook) -> Option<(Inquiry, Roster)> {
+        let (mut asked, mut open) = (BTreeSet::new(), FuturesUnordered::new());
+        loop {
+            for id in book.ids() {
+                for node in book.addresses(id) {
+                    if asked.insert((id, node.address())) {
+                        open.push(async move { (id, ask(&book.config, &node).await) });
+                    }
+                }
+            }
+            match open.next().await? {
+                (id, Ok((leader, roster))) => {
+                    book.learn(&roster);
+                    self.obstacles.remove(&id);
+                    match leader {
+                        Some(leader) => return Some((leader, roster)),
+                        None => drop(self.rosters.insert(id, roster)),
+                    }
+                }
+                (id, Err(why)) => self.obstacles.extend(book.is_member(id).then_some((id, why.0))),
+            }
+        }
+    }
+}
+
+/// Returns the members that a node knows, and the connection if it is the leader.
+async fn ask(config: &ClusterConfig, node: &Member) -> Result<(Option<Inquiry>, Roster), Refusal> {
+    let (mut inquiry, roster) = Inquiry::open(config, node).await?;
+    if roster.is_from_leader()
+        && let Some(confirmed) = inquiry.confirmed_roster().await
+    {
+        return Ok((Some(inquiry), confirmed));
+    }
+    Ok((None, Roster { leader: None, ..roster }))
+}

@@ -1,0 +1,94 @@
+//! The files `joined/node-N.toml`. Each has the number and the address of a node that has joined, which `cluster.toml` does not list.
+//!
+//! They are outside the folders of the nodes, so a node whose folder was deleted still knows who it is.
+
+use std::path::PathBuf;
+
+use raft_core::{MEMBERS_MAX, NodeId};
+
+use super::{ClusterConfig, ConfigError, Member};
+use crate::os;
+
+impl ClusterConfig {
+    /// Returns the folder with the files of the nodes that have joined.
+    pub(crate) fn joined_folder(&self) -> PathBuf {
+        self.folder.join("joined")
+    }
+
+    /// Returns the path of the file of a node that has joined.
+    pub(crate) fn joined_file(&self, id: NodeId) -> PathBuf {
+        self.joined_folder().join(format!("node-{}.toml", id.0))
+    }
+
+    /// Returns the nodes that have joined with this folder, in rising order.
+    pub fn joined(&self) -> Vec<NodeId> {
+        let all = (1..=MEMBERS_MAX as u8).map(NodeId);
+        all.filter(|id| self.joined_file(*id).exists()).collect()
+    }
+
+    /// Returns a founder, or a node that has joined with this folder.
+    ///
+    /// # Errors
+    /// There is no such node, or its file cannot be read.
+    pub fn node(&self, id: NodeId) -> Result<Member, ConfigError> {
+        let path = self.joined_file(id);
+        if !path.exists() {
+            return self.member(id).cloned();
+        }
+        let wrong = |why: &str| ConfigError(format!("{}: {why}", path.display()));
+        let text = os::read_short(&path).map_err(ConfigError)?;
+        let node: Member = toml::from_str(&text).map_err(|error| wrong(error.message()))?;
+        node.check().map_err(|why| wrong(&why))?;
+        if node.id != id {
+            return Err(wrong(&format!("id must be {}", id.0)));
+        }
+        Ok(node)
+    }
+
+    /// Returns the `cluster.toml` for a node that joins, without the secret and the certificates.
+    pub(crate) fn text_for_joiner(&self) -> String {
+        let token = self.http_token.as_deref();
+        let token = token.map(|token| format!("http_token = {}\n", quoted(token)));
+        let mut text = format!(
+            "name = {}\n{}made_ms = {}\nstorage = \"{}\"\ncompact_after = {}\n\n\
+             [timing]\nelection_min_ms = {}\nelection_max_ms = {}\nheartbeat_ms = {}\n\n[extensions]\n",
+            quoted(&self.name),
+            token.unwrap_or_default(),
+            self.made_ms,
+            self.storage,
+            self.compact_after,
+            self.timing.election_min.0 / 1_000,
+            self.timing.election_max.0 / 1_000,
+            self.timing.heartbeat.0 / 1_000,
+        );
+        for feature in raft_core::Feature::ALL {
+            text += &format!("{} = {}\n", feature.name(), self.features.has(*feature));
+        }
+        text += super::FOUNDERS_COMMENT;
+        for node in &self.nodes {
+            text += &format!("\n[[node]]\n{}", node.to_toml());
+        }
+        text
+    }
+}
+
+impl Member {
+    /// Returns the keys of the node in TOML.
+    pub(crate) fn to_toml(&self) -> String {
+        let Member {
+            id,
+            host,
+            port,
+            priority,
+        } = self;
+        format!(
+            "id = {}\nhost = \"{host}\"\nport = {port}\npriority = {priority}\n",
+            id.0
+        )
+    }
+}
+
+/// Returns a text as a string of TOML, which knows all escapes that JSON writes.
+pub(crate) fn quoted(text: &str) -> String {
+    serde_json::Value::from(text).to_string()
+}

@@ -1,0 +1,289 @@
+//! What the process of a node knows about the other nodes: who is a member, where each is, and which version it runs.
+//!
+//! The run loop writes the node's status here, and the connections write what peers say in their greetings.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use cluster::host::Status;
+use raft_core::{Change, LogIndex, NodeId, Options, Refusal, Standing};
+use tokio::sync::watch;
+
+use crate::address_book::{AddressBook, distinct};
+use crate::config::Member;
+use crate::handshake::{self, Greeting, Introduction};
+use crate::obstacles::Obstacles;
+use crate::roster::{LoggedAddress, Roster, RosterMember, numbers};
+
+/// The nodes that one node knows.
+pub(crate) struct Directory {
+    pub(crate) me: Member,
+    pub(crate) book: AddressBook,
+    /// The peers that the node cannot reach.
+    pub(crate) unreachable: Obstacles,
+    /// Notified when the members, the leader or the version of a peer change.
+    pub(crate) news: watch::Sender<()>,
+    inner: Mutex<Inner>,
+}
+
+#[derive(Default)]
+struct Inner {
+    /// `None` until the node has booted.
+    status: Option<Status>,
+    /// The last address that the log had for each node. Removed nodes stay, so that a leader can inform them.
+    logged: BTreeMap<NodeId, Member>,
+    /// The address that each peer has given in its greeting. With it, a node answers a leader that its log does not name yet.
+    introduced: BTreeMap<NodeId, Member>,
+    /// The peers that knew no extension when they were last connected.
+    basic: BTreeSet<NodeId>,
+    /// The highest number that a member has ever had.
+    highest_id: u8,
+    is_removed: bool,
+}
+
+impl Directory {
+    pub(crate) fn new(me: Member, book: AddressBook) -> Directory {
+        Directory {
+            me,
+            book,
+            unreachable: Obstacles::default(),
+            news: watch::Sender::new(()),
+            inner: Mutex::default(),
+        }
+    }
+
+    /// Records the status of the node.
+    pub(crate) fn set_status(&self, status: Status) {
+        let mut inner = self.inner();
+        let before = inner.status.take();
+        let has_other_members = before
+            .as_ref()
+            .is_none_or(|before| before.configuration != status.configuration);
+        for member in status.configuration.members.iter().filter(|_| has_other_members) {
+            let address = LoggedAddress::decode(&member.address);
+            let highest_id = address.as_ref().map_or(0, |address| address.highest_id);
+            inner.highest_id = inner.highest_id.max(highest_id).max(member.id.0);
+            if let Some(node) = address.and_then(|address| address.of(member.id))
+                && inner
+                    .logged
+                    .insert(node.id, node.clone())
+                    .is_some_and(|old| old != node)
+                && status.leader != Some(node.id)
+            {
+                inner.introduced.remove(&node.id);
+            }
+        }
+        let is_news = has_other_members || before.is_some_and(|before| before.leader != status.leader);
+        inner.status = Some(status);
+        drop(inner);
+        if is_news {
+            self.news.send_replace(());
+        }
+    }
+
+    /// Returns the last status of the node, if it has booted.
+    pub(crate) fn status(&self) -> Option<Status> {
+        self.inner().status.clone()
+    }
+
+    /// Reports whether the configuration of the node has this member.
+    pub(crate) fn is_member(&self, id: NodeId) -> bool {
+        self.inner()
+            .status
+            .as_ref()
+            .is_none_or(|status| status.configuration.member(id).is_some())
+    }
+
+    /// Reports whether the members have ever changed.
+    pub(crate) fn has_changed(&self) -> bool {
+        self.inner()
+            .status
+            .as_ref()
+            .is_some_and(|status| status.configuration_index > LogIndex::ZERO)
+    }
+
+    /// Records whether the node was removed. Reports whether this is a change.
+    pub(crate) fn set_removed(&self, is_removed: bool) -> bool {
+        std::mem::replace(&mut self.inner().is_removed, is_removed) != is_removed
+    }
+
+    /// Reports whether a leader has confirmed that the node is no member.
+    pub(crate) fn is_removed(&self) -> bool {
+        self.inner().is_removed
+    }
+
+    /// Returns what the node says about itself to a peer.
+    pub(crate) fn introduction(&self) -> Introduction {
+        Introduction {
+            host: self.me.host.clone(),
+            port: self.me.port,
+            founders: self.book.config.members(),
+        }
+    }
+
+    /// Records the greeting of a peer that has connected.
+    ///
+    /// # Errors
+    /// The peer does not belong to the same founders, so its log can be of another history.
+    pub(crate) fn admit(&self, peer: NodeId, greeting: &Greeting) -> Result<(), handshake::Refusal> {
+        let (me, founders) = (self.me.id, self.book.config.members());
+        let stranger = || handshake::Refusal(format!("{peer} is not a peer of {me}"));
+        match greeting.peer.clone() {
+            _ if peer == me => return Err(stranger()),
+            None if !founders.contains(&peer) => return Err(stranger()),
+            None => {}
+            Some(other) if other.founders != founders => {
+                return Err(handshake::Refusal(format!(
+                    "the cluster.toml of {peer} lists the nodes {}, and that of {me} lists {}. It must list the founders on every machine",
+                    numbers(other.founders),
+                    numbers(founders)
+                )));
+            }
+            Some(other) => {
+                let node = Member::at(peer, other.host, other.port);
+                node.check().map_err(|_| stranger())?;
+                self.inner().introduced.insert(peer, node);
+            }
+        }
+        self.set_version(peer, greeting);
+        Ok(())
+    }
+
+    /// Records the version of a peer.
+    pub(crate) fn set_version(&self, peer: NodeId, greeting: &Greeting) {
+        if greeting.has_extensions() && self.inner().basic.remove(&peer) {
+            tracing::info!("{peer} was upgraded");
+        } else if !greeting.has_extensions() && self.inner().basic.insert(peer) {
+            tracing::info!("{peer} runs an earlier version: the members cannot change until it is upgraded");
+        } else {
+            return;
+        }
+        self.news.send_replace(());
+    }
+
+    /// Returns the addresses at which a node may be, the most likely first.
+    pub(crate) fn addresses(&self, id: NodeId) -> Vec<Member> {
+        let inner = self.inner();
+        let known = [inner.logged.get(&id).cloned(), inner.introduced.get(&id).cloned()];
+        drop(inner);
+        let ([logged, introduced], others) = (known, self.book.addresses(id));
+        distinct(logged.into_iter().chain(others).chain(introduced))
+    }
+
+    /// Returns a node with its priority, and with the address that it has last given itself: it may have moved.
+    fn node(&self, inner: &Inner, id: NodeId) -> Option<Member> {
+        let founder = self.book.config.member(id).ok();
+        let logged = inner.logged.get(&id);
+        let own = if id == self.me.id {
+            Some(&self.me)
+        } else {
+            inner.introduced.get(&id)
+        };
+        Some(Member {
+            priority: founder.or(logged)?.priority,
+            ..own.or(logged).or(founder)?.clone()
+        })
+    }
+
+    /// Returns these options with the priorities and the versions of the present members.
+    pub(crate) fn options(&self, before: &Options) -> Options {
+        let inner = self.inner();
+        let mut options = Options {
+            priorities: Vec::new(),
+            basic_peers: Vec::new(),
+            ..before.clone()
+        };
+        let members = inner.status.as_ref().map(|status| status.configuration.ids().collect());
+        for id in members.unwrap_or_else(|| self.book.config.members()) {
+            if let Some(node) = self.node(&inner, id) {
+                options.set_priority(id, node.priority);
+            }
+            options.basic_peers.extend(inner.basic.get(&id));
+        }
+        options
+    }
+
+    /// Returns the members as the node knows them, if it has booted.
+    pub(crate) fn roster(&self) -> Option<Roster> {
+        let (mut unreachable, inner) = (self.unreachable.all(), self.inner());
+        let status = inner.status.as_ref()?;
+        let configuration = &status.configuration;
+        let members = configuration.ids().filter_map(|id| {
+            let node = self.node(&inner, id)?;
+            let progress = status.progress.iter().find(|progress| progress.id == id);
+            let own = (id == self.me.id).then_some(status.durable_index);
+            let is_basic = inner.basic.contains(&id);
+            let problem = unreachable.remove(&id).map(|why| format!("cannot be reached: {why}"));
+            Some(RosterMember {
+                id: id.0,
+                host: node.host,
+                port: node.port,
+                priority: node.priority,
+                standing: configuration.standing(id).into(),
+                goal: configuration.goal(id).into(),
+                match_index: progress
+                    .map(|progress| progress.match_index)
+                    .or(own)
+                    .map(|index| index.0),
+                problem: problem.or_else(|| is_basic.then(|| "runs an earlier version".to_owned())),
+            })
+        });
+        Some(Roster {
+            answered_by: self.me.id.0,
+            leader: status.leader.map(|leader| leader.0),
+            term: status.term.0,
+            last_index: status.last_index.0,
+            configuration_index: status.configuration_index.0,
+            is_changing: configuration.is_changing() || status.commit_index < status.configuration_index,
+            founders: self.book.config.members(),
+            highest_id: inner.highest_id,
+            members: members.collect(),
+        })
+    }
+
+    /// Adds the addresses of all members to a change that reaches the leader.
+    ///
+    /// # Errors
+    /// A new member has no address, or another member has its number or its address. So of two nodes that join at once with the same number,
+    /// only one gets it.
+    pub(crate) fn complete(&self, change: &mut Change) -> Result<(), Refusal> {
+        let (unreachable, mut inner) = (self.unreachable.all(), self.inner());
+        let members = inner.status.iter().flat_map(|status| status.configuration.ids());
+        let mut nodes: Vec<Member> = members.filter_map(|id| self.node(&inner, id)).collect();
+        for &(id, goal) in &change.goals {
+            if goal == Standing::Outside {
+                // Nobody can upgrade a machine that is gone.
+                if unreachable.contains_key(&id) && inner.basic.remove(&id) {
+                    self.news.send_replace(());
+                }
+                continue;
+            }
+            let node = match change.addresses.iter().find(|(node, _)| *node == id) {
+                Some((_, bytes)) => LoggedAddress::decode(bytes).and_then(|address| address.of(id)),
+                None => self.node(&inner, id),
+            };
+            let node = node.ok_or(Refusal::BadMember(id))?;
+            if nodes
+                .iter()
+                .any(|other| (other.id == id) != (other.address() == node.address()))
+            {
+                return Err(Refusal::BadMember(id));
+            }
+            nodes.retain(|other| other.id != id);
+            nodes.push(node);
+        }
+        let highest_id = nodes
+            .iter()
+            .fold(inner.highest_id, |highest, node| highest.max(node.id.0));
+        change.addresses = nodes
+            .iter()
+            .map(|node| (node.id, LoggedAddress::encode(node, highest_id)))
+            .collect();
+        Ok(())
+    }
+
+    /// Locks the data. A panic while it is locked leaves it usable.
+    fn inner(&self) -> MutexGuard<'_, Inner> {
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

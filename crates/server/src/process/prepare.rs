@@ -1,0 +1,128 @@
+//! Finds out which node a process runs and what an empty disk means for it, and opens its folder and its port.
+
+use std::net::{SocketAddr, TcpListener};
+use std::sync::Arc;
+use std::time::Duration;
+
+use raft_core::{EmptyDisk, LogIndex, NodeId};
+use tokio::time::timeout;
+
+use super::Options;
+use crate::activity::{State, state_file};
+use crate::address_book::AddressBook;
+use crate::admin::Search;
+use crate::config::{ClusterConfig, Member, StorageKind};
+use crate::files::{Files, NodeFolder};
+use crate::store::Store;
+use crate::{join, os};
+
+/// The time for which a founder without data asks the others before it starts.
+const ASK_MAX: Duration = Duration::from_secs(1);
+
+/// A node that is ready to boot.
+pub(super) struct Prepared {
+    pub(super) book: AddressBook,
+    pub(super) me: Member,
+    pub(super) folder: NodeFolder,
+    pub(super) address: SocketAddr,
+    pub(super) listener: TcpListener,
+    pub(super) empty_disk: EmptyDisk,
+}
+
+/// Reads `cluster.toml`, joins the cluster if the options ask for it, and opens the folder and the port.
+pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
+    if let Some(join) = options.join.as_ref().filter(|_| !options.config.exists()) {
+        join.fetch_config(&options.config)?;
+    }
+    let mut config = ClusterConfig::read(&options.config).map_err(|error| error.to_string())?;
+    if let Some(data) = &options.data {
+        config.folder.clone_from(data);
+    }
+    let config = Arc::new(config);
+    let chooses = options.join.is_some() || (options.id.is_none() && !config.joined().is_empty());
+    let _choice = chooses.then(|| join::lock(&config)).transpose()?;
+    let (me, listener) = identify(&config, options)?;
+    let address = SocketAddr::new(options.listen.unwrap_or_else(|| me.loopback()), me.port);
+    config.check_listen(address.ip())?;
+    Store::of(&config).check_replaced_members()?;
+    let book = AddressBook::open(&config);
+    let empty_disk = empty_disk(&book, me.id, options.is_new)?;
+    let folder = Files::REAL.open(&config.folder_of(me.id), me.id, config.storage)?;
+    let listener = listener
+        .map_or_else(|| TcpListener::bind(address), Ok)
+        .and_then(|listener| listener.set_nonblocking(true).map(|()| listener))
+        .map_err(|error| format!("{} cannot listen on {address}: {error}", me.id))?;
+    Ok(Prepared {
+        book,
+        me,
+        folder,
+        address,
+        listener,
+        empty_disk,
+    })
+}
+
+/// Returns the node to run. A node that has just joined has its port open already.
+fn identify(config: &Arc<ClusterConfig>, options: &Options) -> Result<(Member, Option<TcpListener>), String> {
+    let has_run = |id| config.joined_file(id).exists() || (config.member(id).is_ok() && config.folder_of(id).exists());
+    let known = match options.id {
+        Some(id) if has_run(id) => Some(config.node(id).map_err(|error| error.to_string())?),
+        Some(_) if options.join.is_some() => None,
+        Some(id) => Some(
+            config
+                .node(id)
+                .map_err(|error| format!("{error}. A further node needs --join HOST"))?,
+        ),
+        None => join::earlier_node(config, options.join.as_ref())?,
+    };
+    match (known, &options.join) {
+        (Some(node), _) => Ok((node, None)),
+        (None, Some(join)) => join
+            .enter(config, options.id, options.listen)
+            .map(|(node, port)| (node, Some(port))),
+        (None, None) => Err("name the node with --id N, or start a further one with --join HOST".to_owned()),
+    }
+}
+
+/// Returns what it means if the node finds no data.
+///
+/// # Errors
+/// The node has no data, and the cluster runs with other founders than `cluster.toml` lists.
+fn empty_disk(book: &AddressBook, id: NodeId, is_new: bool) -> Result<EmptyDisk, String> {
+    let config = &book.config;
+    let state = os::read_short(&state_file(&config.folder, id)).unwrap_or_default();
+    let had_entries = serde_json::from_str(&state).is_ok_and(|state: State| state.last_index > LogIndex::ZERO);
+    if is_new && had_entries {
+        tracing::warn!("--new has no effect, because {id} has run before. Leave it out");
+    }
+    // A node that joins can have the number of a former member.
+    if config.joined_file(id).exists() {
+        return Ok(EmptyDisk::Wiped);
+    }
+    let mut search = Search::default();
+    let mut leader = None;
+    if Files::REAL.kinds_in(&config.folder_of(id)).is_empty() {
+        leader = os::block_on(async {
+            timeout(ASK_MAX, search.find_leader(book))
+                .await
+                .ok()
+                .flatten()
+                .map(|(_, roster)| roster)
+        })?;
+    }
+    let founded: Vec<_> = leader
+        .iter()
+        .chain(search.rosters.values())
+        .filter(|roster| roster.has_entries())
+        .collect();
+    founded
+        .iter()
+        .try_for_each(|roster| join::check_founders(config, roster))?;
+    Ok(if is_new && !had_entries {
+        EmptyDisk::New
+    } else if !founded.is_empty() || (had_entries && config.storage != StorageKind::Memory) {
+        EmptyDisk::Wiped
+    } else {
+        EmptyDisk::Unknown
+    })
+}

@@ -1,0 +1,94 @@
+//! Tells the operator about the part that the node has in its cluster.
+//!
+//! The log of a node cannot tell whether the node was removed: it may have been down then, or may be reading old entries to catch up. So the
+//! process asks the leader. A removed node keeps running, because a service manager would restart it again and again.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use cluster::host::{Fact, Report};
+use raft_core::{Event, FollowReason, LeadershipEvent, MembershipEvent, Standing};
+use tokio::time::{Instant, timeout};
+
+use crate::admin::Search;
+use crate::directory::Directory;
+use crate::os;
+
+/// The interval between two checks while nothing changes.
+const INTERVAL: Duration = Duration::from_secs(1);
+/// The time without a leader after which a voter asks whether it still is a member.
+const ALONE_MAX: Duration = Duration::from_secs(5);
+
+/// Why a node without data waits, and what helps.
+const WAITS_TO_REJOIN: &str = "this node started without data, so it does not vote until a leader has sent it the log, or all members have \
+    answered. Start the other nodes. Only if this node has never run before, you can start it with --new instead";
+
+/// Starts the thread that stores the addresses of the members, and notices when the node was removed.
+pub(super) fn watch(directory: Arc<Directory>) -> Result<(), String> {
+    let network = os::network()?;
+    os::spawn("members", move || network.block_on(check_for_ever(&directory)))
+}
+
+async fn check_for_ever(directory: &Directory) {
+    let (me, mut news) = (&directory.me, directory.news.subscribe());
+    let (mut asked, mut has_explained) = (Instant::now(), false);
+    loop {
+        let _ = timeout(INTERVAL, news.changed()).await;
+        let (Some(status), Some(roster)) = (directory.status(), directory.roster()) else {
+            continue;
+        };
+        directory.book.learn(&roster);
+        let standing = status.configuration.standing(me.id);
+        let is_led_voter = standing == Standing::Voter && status.leader.is_some();
+        let is_in_doubt = (standing == Standing::Outside) != directory.is_removed();
+        if !is_led_voter && !is_in_doubt && asked.elapsed() < ALONE_MAX {
+            continue;
+        }
+        asked = Instant::now();
+        let is_removed = if is_led_voter {
+            false
+        } else if let Some((_, roster)) = Search::default().find_leader(&directory.book).await {
+            roster.member(me.id).is_none()
+        } else {
+            if status.is_rejoining && !is_in_doubt && !std::mem::replace(&mut has_explained, true) {
+                tracing::warn!("{WAITS_TO_REJOIN}");
+            }
+            continue;
+        };
+        match (directory.set_removed(is_removed), is_removed) {
+            (true, true) => tracing::warn!(
+                "{} was removed from the cluster. You can stop this process. To bring it back:  ftq client members add {}={}",
+                me.id,
+                me.id.0,
+                me.address()
+            ),
+            (true, false) => tracing::info!("{} is a member again", me.id),
+            (false, _) => {}
+        }
+    }
+}
+
+/// Logs the events of a report that an operator should see.
+pub(super) fn log_events(report: &Report) {
+    for (_, fact) in &report.facts {
+        let Fact::Raft(event) = fact else { continue };
+        match event {
+            // Each node of a new cluster starts to rejoin, although it has lost nothing.
+            Event::Membership(MembershipEvent::StayedOut | MembershipEvent::RejoinStarted) => {}
+            Event::Membership(_)
+            | Event::BecameFollower {
+                reason: FollowReason::NoMajority { .. },
+                ..
+            }
+            | Event::Leadership(LeadershipEvent::TransferStarted { .. } | LeadershipEvent::TransferFailed(_)) => {
+                tracing::info!("{event}")
+            }
+            // The activity log has the smaller factors, which any busy moment causes.
+            Event::Leadership(LeadershipEvent::TimeoutsStretched {
+                tenths: 30..,
+                cause: Some(_),
+            }) => tracing::info!("{event}"),
+            _ => {}
+        }
+    }
+}
