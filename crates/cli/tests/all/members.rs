@@ -352,6 +352,21 @@ fn a_wiped_node_votes_only_when_it_has_caught_up() {
 }
 
 #[test]
+fn the_only_founder_starts_no_second_cluster_without_its_data() {
+    let mut servers = Servers::started(1);
+    let _second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address()]);
+    servers.wait_for_voters(&[1, 2]);
+    servers.ask("create_queue 7");
+    servers.kill_all();
+    // On a new machine, only `cluster.toml` is left, which names no other node.
+    let data = servers.folder().join("new").display().to_string();
+    let _first = Node::start(&servers.file(), &["--id", "1", "--data", &data]);
+    servers.wait_until_ready(1);
+    assert_eq!(servers.state(1).unwrap().voters, [1, 2].map(NodeId));
+    assert_eq!(servers.ask("push 1 42"), Answer::Pushed);
+}
+
+#[test]
 fn nodes_in_memory_restart_one_after_the_other() {
     let mut servers = Servers::with(3, StorageKind::Memory).start_all();
     under_load(&mut servers, |servers, more| {

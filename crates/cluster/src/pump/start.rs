@@ -60,8 +60,8 @@ pub fn start<P: Platform>(
 fn boot_refusal(error: &BootError) -> StorageReadError {
     const OTHER_VERSION: &str = ". Use the version of FTQueue that wrote this data";
     const OTHER_OWNER: &str = ". Use the configuration that belongs to this data";
-    const OTHER_MEMBERS: &str = ". Use the configuration that belongs to this data. To change the members, stop all nodes, run `ftq store backup` \
-                                 with that configuration, and then `ftq store restore` with the new one";
+    const OTHER_MEMBERS: &str = ". Use the configuration that belongs to this data. To change the members, use `ftq node --join` \
+                                 and `ftq client members`";
     let (remedy, advice) = match error {
         BootError::Log(damage) => match damage.what {
             Flaw::Version { .. } | Flaw::Undecodable(_) => (Remedy::Restart, OTHER_VERSION),

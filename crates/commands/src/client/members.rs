@@ -17,7 +17,7 @@ The cluster answers clients during every change.
 Examples:
   ftq client members                lists the members
   ftq node --join one               adds a node and runs it, in one step
-  ftq client members add four five  adds two nodes, and waits until you start them
+  ftq client members add four five  adds two nodes; then start them
   ftq client members promote 4      makes a learner a voter
   ftq client members remove 4 5     removes two nodes; then stop their processes
   ftq client members transfer 2     makes node 2 the leader
@@ -51,7 +51,7 @@ pub(super) struct Members {
     action: Option<Action>,
     /// Prints the members as JSON
     #[arg(long, global = true)]
-    pub(super) json: bool,
+    json: bool,
 }
 
 #[derive(Debug, clap::Subcommand)]
@@ -195,7 +195,7 @@ impl Members {
             let goals = admin::submit(book, &order, patience).await?;
             let (mut said, mut said_at) = (String::new(), Instant::now());
             let mut progress = |roster: &Roster| {
-                let text = waits_for(roster);
+                let text = format!("the change is committed, and waits{}", waits_for(roster));
                 if text != said && said_at.elapsed() >= PROGRESS_PAUSE {
                     out::warn(&text);
                     (said, said_at) = (text, Instant::now());
@@ -288,11 +288,12 @@ fn awaited(roster: &Roster) -> impl Iterator<Item = &RosterMember> {
     })
 }
 
+/// Returns a further line for each node that a change waits for.
 fn waits_for(roster: &Roster) -> String {
     let leader = roster
         .member(NodeId(roster.answered_by))
         .map(|leader| leader.node().address());
-    let mut text = "the change has not ended yet".to_owned();
+    let mut text = String::new();
     for member in awaited(roster) {
         let node = member.node();
         text += &format!("\n  {} at {} {}", node.id, node.address(), state(roster, member));
@@ -309,7 +310,10 @@ fn waits_for(roster: &Roster) -> String {
 
 /// Returns why a change has not ended, and the commands that withdraw it.
 fn unfinished(roster: &Roster) -> String {
-    let mut text = waits_for(roster) + "\nThe cluster finishes the change by itself when it can.";
+    let mut text = format!(
+        "the change has not ended; the cluster finishes it when it can{}",
+        waits_for(roster)
+    );
     for (standing, undo) in [(Part::Learner, "remove"), (Part::Voter, "promote")] {
         let changing = roster
             .members

@@ -46,7 +46,7 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     config.check_listen(address.ip())?;
     Store::of(&config).check_replaced_members()?;
     let book = AddressBook::open(&config);
-    let empty_disk = empty_disk(&book, me.id, options.is_new)?;
+    let empty_disk = empty_disk(&book, me.id, options)?;
     let folder = Files::REAL.open(&config.folder_of(me.id), me.id, config.storage)?;
     let listener = listener
         .map_or_else(|| TcpListener::bind(address), Ok)
@@ -88,8 +88,12 @@ fn identify(config: &Arc<ClusterConfig>, options: &Options) -> Result<(Member, O
 ///
 /// # Errors
 /// The node has no data, and the cluster runs with other founders than `cluster.toml` lists.
-fn empty_disk(book: &AddressBook, id: NodeId, is_new: bool) -> Result<EmptyDisk, String> {
-    let config = &book.config;
+fn empty_disk(book: &AddressBook, id: NodeId, options: &Options) -> Result<EmptyDisk, String> {
+    let (config, is_new) = (&book.config, options.is_new);
+    // A supervisor says this only while it founds the cluster, so there is nobody to ask.
+    if is_new && options.supervised.is_some() {
+        return Ok(EmptyDisk::New);
+    }
     let state = os::read_short(&state_file(&config.folder, id)).unwrap_or_default();
     let had_entries = serde_json::from_str(&state).is_ok_and(|state: State| state.last_index > LogIndex::ZERO);
     if is_new && had_entries {
@@ -118,9 +122,10 @@ fn empty_disk(book: &AddressBook, id: NodeId, is_new: bool) -> Result<EmptyDisk,
     founded
         .iter()
         .try_for_each(|roster| join::check_founders(config, roster))?;
+    let has_had_others = book.members() != config.nodes;
     Ok(if is_new && !had_entries {
         EmptyDisk::New
-    } else if !founded.is_empty() || (had_entries && config.storage != StorageKind::Memory) {
+    } else if !founded.is_empty() || ((had_entries || has_had_others) && config.storage != StorageKind::Memory) {
         EmptyDisk::Wiped
     } else {
         EmptyDisk::Unknown

@@ -41,7 +41,9 @@ async fn check_for_ever(directory: &Directory) {
         let standing = status.configuration.standing(me.id);
         let is_led_voter = standing == Standing::Voter && status.leader.is_some();
         let is_in_doubt = (standing == Standing::Outside) != directory.is_removed();
-        if !is_led_voter && !is_in_doubt && asked.elapsed() < ALONE_MAX {
+        // In a large cluster, the questions of all nodes would disturb the election.
+        let pause = ALONE_MAX.max(INTERVAL * roster.members.len() as u32);
+        if !is_led_voter && !is_in_doubt && asked.elapsed() < pause {
             continue;
         }
         asked = Instant::now();
