@@ -158,7 +158,7 @@ fn an_ablation_has_its_guarantee_and_its_place_in_the_paper() {
 #[test]
 fn errors_say_what_helps() {
     for (arguments, expected) in [
-        (&["sim", "--nodes", "12"][..], "1..=9"),
+        (&["sim", "--nodes", "16"][..], "1..=15"),
         (&["sim", "--faults", "crsh"], "use all, none, or a list of drop,"),
         (&["sim", "--ablate", "nothing"], "use one of vote_once"),
         (&["fuzz", "--seeds", "7"], "write it like 0..1000"),
@@ -474,7 +474,7 @@ fn a_run_without_a_violation_has_no_events_before_it() {
 #[test]
 fn with_json_an_error_is_one_object_too() {
     for (arguments, why) in [
-        (&["sim", "--nodes", "10"][..], "10 is not in 1..=9"),
+        (&["sim", "--nodes", "16"][..], "16 is not in 1..=15"),
         (&["sim", "--election-min", "70000"], "at most 60000 ms"),
         (
             &["sim", "--seconds", "1", "--trace", "/nowhere/x.ftq"],
