@@ -147,7 +147,7 @@ async fn script(State(context): State<Arc<Context>>) -> Response {
     let down: Vec<u8> = (1..=slots).filter(|id| !running.contains(id)).collect();
     let elsewhere = !separate.is_empty();
     let text = format!(
-        "window.processes = {};\nwindow.processesSlots = {slots};\nwindow.processesDown = {down:?};\nwindow.processesElsewhere = {elsewhere};\n{}",
+        "window.processes = {};\nwindow.processesDown = {down:?};\nwindow.processesElsewhere = {elsewhere};\nwindow.processesSlots = {slots};\n{}",
         context.config.nodes.len(),
         include_str!("processes.js")
     );

@@ -161,3 +161,29 @@ fn a_node_that_is_started_separately_ends_the_recording() {
     assert!(supervisor.0.wait().unwrap().success());
     assert_eq!(recorded(&servers).unwrap().violations(), Vec::<String>::new());
 }
+
+/// The second run starts from disks whose members are not the founders, and ends with a node that the command does not record.
+#[test]
+fn changing_members_violate_no_guarantee() {
+    let servers = Servers::new(3);
+    let warnings = || fs::read_to_string(servers.folder().join("warnings")).unwrap();
+    let stop = |mut supervisor: Process| {
+        send("TERM", supervisor.0.id());
+        assert!(supervisor.0.wait().unwrap().success());
+        assert!(!warnings().contains("violated"), "{}", warnings());
+        assert_eq!(recorded(&servers).unwrap().violations(), Vec::<String>::new());
+    };
+    let supervisor = cluster(&servers, Stdio::null());
+    servers.change("remove 1 2");
+    new_queue(&servers.client(), 7);
+    eventually(WITHIN, "the run is written", || recorded(&servers));
+    stop(supervisor);
+    let supervisor = cluster(&servers, Stdio::null());
+    servers.change("add 1");
+    let _joined = crate::members::Node::start(&servers.file(), &["--join", &servers.config.nodes[2].address()]);
+    eventually(WITHIN, "the recording ends", || {
+        warnings().contains("Node 4 was started separately").then_some(())
+    });
+    new_queue(&servers.client(), 8);
+    stop(supervisor);
+}

@@ -149,6 +149,13 @@ fn two_crashed_containers_and_a_cut_one_lose_nothing() {
     assert_eq!(compose.submit(1, "create_queue 7"), "1");
     assert_eq!(compose.submit(5, "push 1 41 42"), "ok");
 
+    // A node that started after the first election votes only when it has caught up.
+    for node in NODES {
+        within("node that votes", || {
+            compose.state(node).filter(|state| state["is_rejoining"] == false)
+        });
+    }
+
     // Two of five nodes crash, and one of them is the leader.
     let first = compose.leader(&[]);
     let second = first % 5 + 1;
