@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use cluster::node::Node;
-use ftqueue::{Command, Label, Operation, Read, Write};
+use ftqueue::{Command, Label, Operation, QueueId, Read, Write};
 use raft_core::{Duration, Instant, NodeId, Payload, Role};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
@@ -129,6 +129,8 @@ pub(super) struct Adversary<'a> {
     agenda: Vec<(Instant, Due)>,
     /// The faults that wait for a cue.
     armed: Vec<(Cue, Harm)>,
+    /// The number of operations that wait until two nodes lead.
+    probes: u8,
     groups: u32,
     /// The last item that was pushed.
     item: i64,
@@ -149,6 +151,7 @@ impl<'a> Adversary<'a> {
             timeout_us: trial.world.settings().timing.election_max.0,
             agenda: Vec::new(),
             armed: Vec::new(),
+            probes: 0,
             groups: 0,
             item: 41,
         };
@@ -165,6 +168,7 @@ impl<'a> Adversary<'a> {
     pub(super) fn play(mut self, trial: &mut Trial) {
         while !trial.is_over() {
             trial.advance(self.agenda.last().map_or(Instant::NEVER, |(at, _)| *at));
+            self.probe_two_leaders(trial);
             let cued = trial.cues.iter().find_map(|(cue, node)| {
                 let place = self.armed.iter().position(|(awaited, _)| awaited == cue)?;
                 Some((place, *node))
@@ -182,12 +186,42 @@ impl<'a> Adversary<'a> {
         }
     }
 
+    /// Writes at a new leader, and then reads at the old one. Check-quorum leaves too little time to meet both by chance.
+    fn probe_two_leaders(&mut self, trial: &Trial) {
+        let awaited = match self.probes {
+            0 => return,
+            1 => Cue::Answered,
+            _ => Cue::Elected,
+        };
+        let Some(&(_, new)) = trial.cues.iter().find(|(cue, _)| *cue == awaited) else {
+            return;
+        };
+        let is_old = |node: &&Node| node.view().role == Role::Leader && node.view().id != new;
+        let Some(old) = trial.world.nodes().find(is_old) else {
+            return;
+        };
+        let Some(qid) = old.queues().queues().next().map(|queue| queue.qid) else {
+            return;
+        };
+        let call = match awaited {
+            Cue::Elected => Change::Call(Some(new), self.push(qid)),
+            _ => Change::Call(Some(old.view().id), Operation::Read(Read::Qsize { qid })),
+        };
+        self.probes -= 1;
+        // The client must have its answer before the read begins.
+        let (at, group) = (trial.now() + Duration::from_millis(1), self.new_group());
+        self.schedule(at, Due::Change(group, call));
+    }
+
     fn plan_faults(&mut self, trial: &Trial, kinds: &[FutureFault], faults: u8) {
         let first = self.some_instant(trial, trial.now());
         let mut tactic = None;
         for fault in 0..faults {
-            // Some goals need the same fault several times.
-            if tactic.is_none() || !self.one_in(5) {
+            // A forgotten vote matters only in a disturbed election. Some other goals need the same fault several times.
+            let is_disturbed = matches!(tactic, Some((Aim::After(Cue::AskedForVotes), _)));
+            if is_disturbed && kinds.contains(&FutureFault::Crash) && !self.one_in(3) {
+                tactic = Some((Aim::After(Cue::Voted), Harm::Reboot));
+            } else if tactic.is_none() || !self.one_in(5) {
                 let allowed = TACTICS.iter().filter(|(_, harm, _)| kinds.contains(&harm.kind()));
                 let lots = allowed.flat_map(|&(aim, harm, weights)| {
                     std::iter::repeat_n((aim, harm), weights[usize::from(fault > 0)])
@@ -230,6 +264,7 @@ impl<'a> Adversary<'a> {
         if self.one_in(2) {
             return;
         }
+        self.probes = if self.one_in(2) { 2 } else { 0 };
         // The first call creates a queue if there is none.
         self.schedule(trial.now() + Duration(1), Due::Call);
         for _ in 0..=self.below(CALLS_MAX) {
@@ -287,8 +322,16 @@ impl<'a> Adversary<'a> {
             _ => others.len(),
         };
         let mut spared = vec![node];
+        // A pre-candidate becomes a rival only if it misses the request of this node, so it is spared last.
+        let is_rival = |id: NodeId| {
+            trial
+                .world
+                .nodes()
+                .any(|it| (it.view().id, it.view().role) == (id, Role::PreCandidate))
+        };
         while others.len() > count {
-            spared.push(others.remove(self.below(others.len() as u64) as usize));
+            let place = self.pick((0..others.len()).filter(|place| !is_rival(others[*place])));
+            spared.push(others.remove(place.unwrap_or(0)));
         }
         others.extend(non_voters);
         match harm {
@@ -322,14 +365,17 @@ impl<'a> Adversary<'a> {
         match self.below(8) {
             0 => Operation::Write(Write::Pop { qid }),
             1 | 2 => Operation::Read(Read::Qsize { qid }),
-            _ => {
-                self.item += 1;
-                while workload.used.contains(&self.item) {
-                    self.item += 1;
-                }
-                Operation::Write(Write::Push { qid, item: self.item })
-            }
+            _ => self.push(qid),
         }
+    }
+
+    /// Returns a push of a new item.
+    fn push(&mut self, qid: QueueId) -> Operation {
+        self.item += 1;
+        while self.workload.used.contains(&self.item) {
+            self.item += 1;
+        }
+        Operation::Write(Write::Push { qid, item: self.item })
     }
 
     /// Draws one of the nodes that believe that they lead.

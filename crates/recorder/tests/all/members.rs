@@ -25,7 +25,7 @@ pub(crate) fn make(nodes: impl IntoIterator<Item = u8>, goal: Standing) -> UserA
     }))
 }
 
-fn transfer(to: u8) -> UserAction {
+pub(crate) fn transfer(to: u8) -> UserAction {
     Admin(AdminRequest::TransferLeadership(Some(NodeId(to))))
 }
 
@@ -402,12 +402,13 @@ fn a_comparison_names_other_voters() {
 #[test]
 fn all_exports_have_the_new_nodes_and_roles() {
     let mut page = eventful();
+    look(&mut page, 4_000_000);
+    page.act(submit("create_queue 1"));
     crate::exports::is_read(&mut page);
     let chrome = page.make_text(ExportKind::Chrome);
     for role in ["pre-candidate", "learner", "rejoining", "outside"] {
         assert!(chrome.contains(&format!("\"{role}, term")), "{role}");
     }
-    page.look(4_100_000);
     let svg = page.make_text(ExportKind::Svg);
     assert!(svg.contains(">learner<") && svg.contains(">outside<"));
 }

@@ -5,7 +5,7 @@
 use std::ops::{Deref, DerefMut};
 
 use cluster::clock::{Clock, ClockSetting};
-use raft_core::{Instant, NodeId};
+use raft_core::{Features, Instant, NodeId};
 use recorder::{FilePart, Recorder};
 use serde_json::Value;
 use sim::{Scenario, ScenarioOptions, World};
@@ -31,7 +31,11 @@ pub(crate) fn busy_scenario(nodes: u8, seconds: u32, rate: u32) -> Scenario {
         faults: Some([].into_iter().collect()),
         ..ScenarioOptions::default()
     };
-    Scenario::drawn(3, options)
+    let mut scenario = Scenario::drawn(3, options);
+    // These are the settings of a new page.
+    let settings = &mut scenario.settings;
+    (settings.features, settings.priorities, settings.spares) = (Features::default(), Vec::new(), 0);
+    scenario
 }
 
 /// Returns the segments that the Workers of such a run post, one for each tenth of a second.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use cluster::host::Status;
-use raft_core::{Duration, NodeId, Role};
+use raft_core::{Duration, Features, NodeId, Role};
 use sim::{Scenario, ScenarioOptions};
 use timeline::Svg;
 use trace::UserAction;
@@ -79,9 +79,9 @@ fn agrees(name: &str, old: Option<&Status>, new: &Status) -> bool {
         "candidate-win" | "next-index" | "match-index" | "leader-announce" => {
             (old.role, new.role) == (Role::Candidate, Role::Leader)
         }
-        "follower-timeout" => (old.role, new.role) == (Role::Follower, Role::Candidate),
+        "follower-timeout" => matches!(old.role, Role::Follower | Role::PreCandidate) && new.role == Role::Candidate,
         "candidate-start" => new.role == Role::Candidate && new.term > old.term,
-        "candidate-retry" => old.role == Role::Candidate && new.term > old.term,
+        "candidate-retry" => matches!(old.role, Role::Candidate | Role::PreCandidate) && new.term > old.term,
         "candidate-yield" => (old.role, new.role) == (Role::Candidate, Role::Follower) && new.leader.is_some(),
         "vote-call" | "candidate-ask" => new.role == Role::Candidate,
         "append-call" | "leader-heartbeat" | "leader-send" | "snapshot-call" | "leader-backtrack" => {
@@ -121,6 +121,7 @@ fn outdate_a_snapshot(page: &mut Page) {
     let arrives = visit(page, "snapshot-save", true).at;
     let to = line(page, "snapshot-save").nodes[0];
     page.look(arrives.0 - 1);
+    page.act(UserAction::SetFeatures(Features::NONE));
     page.act(UserAction::FireTimer(to));
 }
 
@@ -245,6 +246,8 @@ fn an_election_says_why_each_other_node_did_not_win() {
     );
 
     page.look_in(0, 3_000_000);
+    // With the extensions, nobody becomes a candidate while the leader lives.
+    page.act(UserAction::SetFeatures(Features::NONE));
     page.act(UserAction::FireTimer(followers[0]));
     page.act(UserAction::FireTimer(followers[1]));
     let said = account(&mut page, 4_900_000);
@@ -262,4 +265,35 @@ fn no_lane_says_crashed_before_the_recording_starts() {
     page.paint(&mut picture);
     let picture = picture.finish();
     assert!(picture.contains("heartbeats") && !picture.contains("crashed"));
+}
+
+#[test]
+fn a_refused_pre_vote_and_a_transfer_light_no_timeout() {
+    let mut page = Page::after(4);
+    let follower = with_role(&page.look(3_000_000), Role::Follower)[0];
+    let counted =
+        |page: &mut Page| ["follower-timeout", "candidate-yield", "candidate-start"].map(|name| line(page, name).count);
+    let [timeouts, yields, starts] = counted(&mut page);
+    assert_eq!(
+        with_role(&page.act(UserAction::FireTimer(follower)), Role::PreCandidate),
+        [follower]
+    );
+    page.look(4_000_000);
+    page.act(crate::members::transfer(follower.0));
+    assert_eq!(counted(&mut page), [timeouts, yields, starts + 1]);
+}
+
+#[test]
+fn an_election_names_a_node_that_got_no_pre_votes() {
+    let mut page = Page::new(5, 4);
+    page.post(posted(5, 4));
+    let before = page.look(3_000_000);
+    let followers = with_role(&before, Role::Follower);
+    page.act(UserAction::FireTimer(followers[0]));
+    page.act(crate::members::transfer(followers[1].0));
+    let said = account(&mut page, 4_900_000);
+    assert!(
+        said.contains(&format!("{} asked for pre-votes.", followers[0])) && said.contains("the leader was alive"),
+        "{said}"
+    );
 }

@@ -2,7 +2,7 @@
 
 use cluster::node::{Node, NodeConfig, NodeOutbox};
 use netem::LinkSettings;
-use raft_core::{COMPACT_AFTER_ENTRIES, Config, Instant, NodeId, Role, Rule, Rules, Timing};
+use raft_core::{COMPACT_AFTER_ENTRIES, Config, Features, Instant, NodeId, Options, Role, Rule, Rules, Timing};
 use sim::{World, ablations, file};
 use trace::UserAction;
 use trace::protocol::{
@@ -64,7 +64,7 @@ fn disks(rules: Rules) -> Vec<NodeSegment> {
             ..LinkSettings::PERFECT
         };
         let config = NodeConfig {
-            options: raft_core::Options::BASIC,
+            options: Options::default(),
             raft: Config {
                 id,
                 members: members(3),
@@ -128,7 +128,7 @@ fn forgetting(rules: Rules) -> [(u64, UserAction); 3] {
 }
 
 /// Returns the actions by which Node 1 votes for Node 2, restarts, and is asked by Node 3 in the same term.
-fn two_candidates(rules: Rules) -> [(u64, UserAction); 7] {
+fn two_candidates(rules: Rules) -> [(u64, UserAction); 8] {
     let cut = |to| UserAction::SetLink {
         from: NodeId(2),
         to: NodeId(to),
@@ -138,6 +138,8 @@ fn two_candidates(rules: Rules) -> [(u64, UserAction); 7] {
         },
     };
     [
+        // With the extensions, nobody votes while the leader lives.
+        (400, UserAction::SetFeatures(Features::NONE)),
         (400, UserAction::SetRules(rules)),
         (500, cut(3)),
         (500, UserAction::FireTimer(NodeId(2))),

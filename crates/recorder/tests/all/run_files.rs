@@ -32,7 +32,7 @@ fn a_run_of_any_number_of_nodes_is_shown_whole_on_any_page() {
         assert_eq!(lanes, Some(usize::from(run)), "lanes, and timers that may be fired");
         let panel = page.panel_text();
         let strange = usize::from(run.abs_diff(nodes));
-        assert_eq!(panel.matches("membership").count(), strange, "{panel}");
+        assert_eq!(panel.matches("exists").count(), strange, "{panel}");
     }
 }
 

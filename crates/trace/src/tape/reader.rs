@@ -157,14 +157,14 @@ impl TapeReader {
 
     /// Reports whether the next segment says how a member starts, running or not. Such a segment comes by itself.
     pub fn begins(&self) -> bool {
-        let next = self.next_slot().and_then(|place| self.slots[place].next_slice());
-        matches!(next, Some(Slice::Began { .. } | Slice::Down { .. }))
+        self.next_slot().is_some_and(|place| self.slots[place].begins())
     }
 
     fn next_slot(&self) -> Option<usize> {
         let slots = self.slots.iter().enumerate();
         let waiting = slots.filter(|(_, slot)| !slot.incarnations.is_empty());
-        Some(waiting.min_by_key(|(_, slot)| slot.reached)?.0)
+        // Starts come before the steps of the same instant, so that a replay knows whose messages to wait for.
+        Some(waiting.min_by_key(|(_, slot)| (slot.reached, !slot.begins()))?.0)
     }
 
     /// Returns all segments, member by member.
@@ -250,8 +250,9 @@ impl Iterator for TapeReader {
 }
 
 impl NodeSlot {
-    fn next_slice(&self) -> Option<&Slice> {
-        self.incarnations.front()?.slices.front()
+    fn begins(&self) -> bool {
+        let next = self.incarnations.front().and_then(|one| one.slices.front());
+        matches!(next, Some(Slice::Began { .. } | Slice::Down { .. }))
     }
 
     /// Moves on to the member's next segment.
