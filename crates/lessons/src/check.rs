@@ -2,7 +2,6 @@
 
 use raft_core::{Duration, Instant};
 use trace::UserAction;
-use trace::protocol::LessonKind;
 
 use crate::judge::{Judge, judge_attempt};
 use crate::lesson::{Demand, Lesson, Setup, Step, Task};
@@ -15,7 +14,7 @@ use crate::stage::{Simulation, Stage, TimedActions};
 const JUDGED_FOR: Duration = Duration::from_millis(2_000);
 
 /// Plays a lesson with a seed, and solves its tasks with their solutions. A new cluster of five nodes stands in for the
-/// live one.
+/// live one, with the extensions that the page sets for the task.
 ///
 /// # Errors
 /// The run contradicts a line, a solution does not solve its task, or a task solves itself.
@@ -54,7 +53,7 @@ pub fn check(lesson: &Lesson, seed: u64) -> Result<Played, LessonError> {
 /// # Errors
 /// The run contradicts a line.
 pub fn model_solution(lesson: &Lesson, step: &Step, seed: u64) -> Result<(TimedActions, Instant), LessonError> {
-    let (mut stage, names) = start_of_task(lesson, seed)?;
+    let (mut stage, names) = start_of_task(lesson, step, seed)?;
     let before = stage.actions().len();
     let names = Judge::new(step, &stage.moment(), names).names;
     if let Some((_, script)) = step.task.as_ref().and_then(|task| task.solution.as_ref()) {
@@ -72,7 +71,7 @@ fn check_task(lesson: &Lesson, step: &Step, task: &Task, seed: u64) -> Result<()
     if !actions.iter().all(|(_, action)| task.allows(action)) {
         return wrong("the solution has an action that the learner cannot use");
     }
-    let (mut stage, names) = start_of_task(lesson, seed)?;
+    let (mut stage, names) = start_of_task(lesson, step, seed)?;
     let first_names = Judge::new(step, &stage.moment(), names.clone()).names;
     let goals: Vec<_> = (task.demands.iter())
         .filter_map(|demand| {
@@ -90,7 +89,7 @@ fn check_task(lesson: &Lesson, step: &Step, task: &Task, seed: u64) -> Result<()
     if judge_attempt(step, &mut stage, names, &[], until).solved_at.is_some() {
         return wrong("the task is solved without any action");
     }
-    let (mut stage, names) = start_of_task(lesson, seed)?;
+    let (mut stage, names) = start_of_task(lesson, step, seed)?;
     let judge = judge_attempt(step, &mut stage, names, &actions, until);
     if judge.solved_at.is_none() {
         let line = goals
@@ -101,13 +100,15 @@ fn check_task(lesson: &Lesson, step: &Step, task: &Task, seed: u64) -> Result<()
     (step.captions.iter()).try_for_each(|caption| fill(caption, &stage, &judge.names).map(drop))
 }
 
-fn start_of_task(lesson: &Lesson, seed: u64) -> Result<(Simulation, Names), LessonError> {
+fn start_of_task(lesson: &Lesson, step: &Step, seed: u64) -> Result<(Simulation, Names), LessonError> {
     const LIVE: [&str; 4] = ["title: live", "step:", "do: start all", "wait: the cluster agrees"];
-    let live = Lesson::read(&LIVE.join("\n"), None)?;
-    let before = if lesson.about.kind == LessonKind::Challenge {
-        lesson
-    } else {
-        &live
+    let mut live = Lesson::read(&LIVE.join("\n"), None)?;
+    let before = match step.task.as_ref().and_then(|task| task.live_features) {
+        Some(features) => {
+            live.setup.features = features;
+            &live
+        }
+        None => lesson,
     };
     let mut stage = Simulation::new(&Setup { seed, ..before.setup });
     let names = play(before, &mut stage)?.names;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use raft_core::{Instant, LogIndex};
+use raft_core::{Features, Instant, LogIndex};
 use trace::protocol::{AnswerKind, Draft, DraftStep, Truth};
 
 use crate::file::AREAS;
@@ -39,21 +39,39 @@ const OF_NODE: [&str; 10] = [
     "conflicts with the leader",
     "has a snapshot",
 ];
-const ROLES: [&str; 5] = [
+/// What only a cluster with extensions can show.
+const OF_EXTENDED_CLUSTER: [&str; 2] = ["the configuration is joint", "the members are changing"];
+const OF_EXTENDED_NODE: [&str; 5] = [
+    "is a pre-candidate",
+    "is a voter",
+    "is a learner",
+    "is removed",
+    "is rejoining",
+];
+const ROLES: [&str; 9] = [
     "the leader",
     "the candidates",
     "the followers",
     "the crashed nodes",
     "the nodes that lag",
+    "the pre-candidates",
+    "the voters",
+    "the learners",
+    "the removed nodes",
 ];
 
 /// Returns conditions that fit an instant, true and false ones. None counts events, so none depends on other steps.
 pub fn sentences_about(moment: &Moment) -> Vec<String> {
     let mut all = Vec::new();
-    for state in OF_NODE {
+    let is_extended = moment.features() != Features::NONE;
+    for state in OF_NODE.iter().chain(OF_EXTENDED_NODE.iter().filter(|_| is_extended)) {
         all.extend(moment.members.iter().map(|one| format!("node {} {state}", one.id.0)));
     }
     all.extend(OF_CLUSTER.map(str::to_owned));
+    if is_extended {
+        all.extend(OF_EXTENDED_CLUSTER.map(str::to_owned));
+        all.extend((1..=moment.members.len()).map(|count| format!("the number of voters is {count}")));
+    }
     let term = moment.members.iter().map(Member::term).max().unwrap_or_default().0;
     all.extend((term.saturating_sub(1)..=term.saturating_add(1)).map(|term| format!("the term is {term}")));
     let mut entries = BTreeSet::new();

@@ -3,16 +3,18 @@
 use std::iter::Peekable;
 use std::ops::RangeInclusive;
 
-use raft_core::{Instant, Rule, Rules};
+use raft_core::{Feature, Features, Instant, PRIORITY_DEFAULT, PRIORITY_MAX, Rule, Rules};
 use trace::protocol::{Area, LessonKind, Level};
 
-use crate::lesson::{ActionKind, Choice, Demand, Expected, Instruction, Lesson, Step, Task};
+use crate::lesson::{ActionKind, Choice, Demand, Expected, FOUNDERS_MAX, Instruction, Lesson, Step, Task};
 use crate::lines::{self, LessonError, Line};
 use crate::sentence::{Caption, Condition, Declared, Phrase};
 use crate::words::Part;
 
 /// The name of the node that a learner has chosen, in the reply to a wrong answer.
 pub(crate) const GUESS: &str = "guess";
+
+const TOO_MANY_PRIORITIES: &str = "the line “priorities:” has more numbers than the lesson has nodes";
 
 const KINDS: [(&str, LessonKind); 4] = [
     ("lesson", LessonKind::Lesson),
@@ -77,9 +79,14 @@ impl Reader {
         if lesson.about.title.is_empty() || self.lines.peek().is_none() {
             return Err("a lesson needs a line “title:” and then at least one line “step:”".to_owned());
         }
+        let unused = &lesson.setup.priorities[lesson.setup.nodes.into()..];
+        if unused.iter().any(|priority| *priority != PRIORITY_DEFAULT) {
+            return Err(TOO_MANY_PRIORITIES.to_owned());
+        }
         let is_challenge = lesson.about.kind == LessonKind::Challenge;
+        let live_features = (!is_challenge).then(|| for_live_cluster(lesson.setup.features));
         while let Some(line) = self.next_if(|_| true) {
-            lesson.steps.push(self.step(line, is_challenge)?);
+            lesson.steps.push(self.step(line, live_features)?);
         }
         if is_challenge && !matches!(&lesson.steps[..], [step] if step.task.is_some() && lesson.run.is_none()) {
             return Err("a challenge has exactly one step, with a script and a task".to_owned());
@@ -88,7 +95,7 @@ impl Reader {
         Ok(lesson)
     }
 
-    fn step(&mut self, heading: Line, is_challenge: bool) -> Result<Step, String> {
+    fn step(&mut self, heading: Line, live_features: Option<Features>) -> Result<Step, String> {
         let mut step = Step {
             title: heading.text,
             line: heading.number,
@@ -100,8 +107,8 @@ impl Reader {
                 ("say", _) => step.captions.push(self.caption(&line)?),
                 ("task", None) => {
                     // The names of the script mean nothing on the live cluster.
-                    outside_task = (!is_challenge).then(|| std::mem::take(&mut self.declared));
-                    step.task = Some(self.task(&line)?);
+                    outside_task = live_features.map(|_| std::mem::take(&mut self.declared));
+                    step.task = Some(self.task(&line, live_features)?);
                 }
                 (_, Some(task)) => self.add_to_task(task, &line)?,
                 ("right" | "wrong" | "answer", None) => self.add_answer(&mut step.expected, &line)?,
@@ -197,7 +204,7 @@ impl Reader {
         Ok(())
     }
 
-    fn task(&mut self, line: &Line) -> Result<Task, String> {
+    fn task(&mut self, line: &Line, live_features: Option<Features>) -> Result<Task, String> {
         let mut demands = Vec::new();
         // The text of the task can use the names that follow it.
         while let Some(line) = self.next_if(|key| key == "name") {
@@ -205,9 +212,9 @@ impl Reader {
             demands.push(Demand::Name(name, phrase));
         }
         self.number = line.number;
-        let kinds = ActionKind::ALL.into_iter().map(|(_, kind)| kind);
         Ok(Task {
-            allowed: kinds.filter(|kind| *kind != ActionKind::Wipe).collect(),
+            allowed: ActionKind::usual(),
+            live_features,
             text: self.caption(line)?,
             demands,
             solution: None,
@@ -226,6 +233,9 @@ impl Reader {
             ("name", None) => {
                 let (name, phrase) = self.name(&line.text)?;
                 task.demands.push(Demand::Name(name, phrase));
+            }
+            ("extensions", None) if task.live_features.is_some() => {
+                task.live_features = Some(for_live_cluster(features(&line.text)?));
             }
             ("allow", None) => {
                 let kinds = line.text.split(',').map(|word| one_of(word, &ActionKind::ALL));
@@ -246,17 +256,44 @@ fn read_head(lesson: &mut Lesson, Line { key, text, .. }: Line) -> Result<(), St
         "kind" => about.kind = one_of(&text, &KINDS)?,
         "level" => about.level = one_of(&text, &LEVELS)?,
         "minutes" => about.minutes = number(&text, 1..=600)? as u32,
-        "nodes" => setup.nodes = number(&text, 1..=9)? as u8,
+        "nodes" => setup.nodes = number(&text, 1..=FOUNDERS_MAX as u64)? as u8,
         "seed" => setup.seed = number(&text, 0..=u64::MAX)?,
         "snapshots" => setup.compact_after = number(&text, 1..=1_000_000)?,
         "without" if !about.is_ablated => {
             let rules: Vec<_> = Rule::ALL.iter().map(|rule| (rule.name(), *rule)).collect();
             (setup.rules, about.is_ablated) = (Rules::without(one_of(&text, &rules)?), true);
         }
+        "extensions" => setup.features = features(&text)?,
+        "priorities" => {
+            for (place, word) in text.split(',').enumerate() {
+                let priority = setup.priorities.get_mut(place).ok_or(TOO_MANY_PRIORITIES)?;
+                *priority = number(word.trim(), 0..=PRIORITY_MAX.into())? as u8;
+            }
+        }
         "run" => lesson.run = Some(text.split_whitespace().collect()),
         _ => return Err(misplaced(key)),
     }
     Ok(())
+}
+
+/// Parses "all", "none", a list of names, or "all except" with such a list.
+fn features(text: &str) -> Result<Features, String> {
+    let text = text.to_lowercase();
+    let (others, names, are_on) = match text.strip_prefix("all except ") {
+        Some(names) => (Features::default(), names, false),
+        None if text == "all" => return Ok(Features::default()),
+        None if text == "none" => return Ok(Features::NONE),
+        None => (Features::NONE, text.as_str(), true),
+    };
+    let known: Vec<_> = Feature::ALL.iter().map(|feature| (feature.name(), *feature)).collect();
+    names.split(',').try_fold(others, |features, name| {
+        Ok(features.with(one_of(name.trim(), &known)?, are_on))
+    })
+}
+
+/// Returns the extensions with which a task runs. A live cluster can have nodes that joined it, which need one of them.
+fn for_live_cluster(features: Features) -> Features {
+    features.with(Feature::ChangeMembers, true)
 }
 
 /// Checks that the lines of a step fit together.

@@ -1,10 +1,14 @@
 //! A lesson as its file describes it, before any run.
 
-use raft_core::{COMPACT_AFTER_ENTRIES, Instant, Rules};
+use cluster::host::AdminRequest;
+use raft_core::{COMPACT_AFTER_ENTRIES, Features, Instant, PRIORITY_DEFAULT, Rules};
 use trace::UserAction;
 use trace::protocol::{About, Area};
 
 use crate::sentence::{Caption, Condition, Phrase};
+
+/// The most nodes with which a script begins.
+pub(crate) const FOUNDERS_MAX: usize = 9;
 
 /// A situation, lesson, misconception or challenge. [`Lesson::read`] parses one, and [`crate::play()`] runs it.
 #[derive(Clone, Debug, Default)]
@@ -22,12 +26,16 @@ pub struct Lesson {
 /// A cluster whose members are all down, with empty disks.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
-    /// The number of members.
+    /// The number of founders.
     pub nodes: u8,
     /// The seed of all randomness.
     pub seed: u64,
     /// The rules that the nodes follow.
     pub rules: Rules,
+    /// The extensions that the nodes use; by default none.
+    pub features: Features,
+    /// The priority of each founder.
+    pub priorities: [u8; FOUNDERS_MAX],
     /// The number of entries after which a node takes a snapshot.
     pub compact_after: u64,
 }
@@ -38,6 +46,8 @@ impl Default for Setup {
             nodes: 5,
             seed: 1,
             rules: Rules::default(),
+            features: Features::NONE,
+            priorities: [PRIORITY_DEFAULT; FOUNDERS_MAX],
             compact_after: COMPACT_AFTER_ENTRIES,
         }
     }
@@ -105,6 +115,8 @@ pub(crate) struct Choice {
 pub struct Task {
     /// The actions that a challenge accepts.
     pub allowed: Vec<ActionKind>,
+    /// The extensions that the live cluster uses during the task; `None` in a challenge.
+    pub live_features: Option<Features>,
     pub(crate) text: Caption,
     pub(crate) demands: Vec<Demand>,
     /// One way to reach the goals, in words and as a script.
@@ -137,11 +149,19 @@ pub enum ActionKind {
     Operations,
     /// Wipe a disk.
     Wipe,
+    /// Add, remove, promote or demote nodes.
+    Members,
+    /// Transfer the leadership.
+    Transfer,
+    /// Switch extensions on or off.
+    Extensions,
+    /// Set the priority of a node.
+    Priorities,
 }
 
 impl ActionKind {
     /// All kinds, with their words in files.
-    pub(crate) const ALL: [(&str, ActionKind); 8] = [
+    pub(crate) const ALL: [(&str, ActionKind); 12] = [
         ("crash", ActionKind::Crash),
         ("start", ActionKind::Start),
         ("pause", ActionKind::Pause),
@@ -150,7 +170,17 @@ impl ActionKind {
         ("timers", ActionKind::Timers),
         ("operations", ActionKind::Operations),
         ("wipe", ActionKind::Wipe),
+        ("members", ActionKind::Members),
+        ("transfer", ActionKind::Transfer),
+        ("extensions", ActionKind::Extensions),
+        ("priorities", ActionKind::Priorities),
     ];
+
+    /// Returns the kinds that a task accepts if it names none.
+    pub(crate) fn usual() -> Vec<ActionKind> {
+        let kinds = ActionKind::ALL.into_iter().map(|(_, kind)| kind);
+        kinds.take_while(|kind| *kind != ActionKind::Wipe).collect()
+    }
 
     /// Returns the kind in words for a learner.
     pub fn text(self) -> &'static str {
@@ -163,6 +193,10 @@ impl ActionKind {
             ActionKind::Timers => "fire timers",
             ActionKind::Operations => "run operations",
             ActionKind::Wipe => "wipe disks",
+            ActionKind::Members => "change members",
+            ActionKind::Transfer => "transfer the leadership",
+            ActionKind::Extensions => "switch extensions",
+            ActionKind::Priorities => "set priorities",
         }
     }
 }
@@ -179,6 +213,10 @@ impl Task {
             UserAction::FireTimer(_) => ActionKind::Timers,
             UserAction::Submit(_) => ActionKind::Operations,
             UserAction::Wipe(_) => ActionKind::Wipe,
+            UserAction::Admin(AdminRequest::ChangeMembers(_)) => ActionKind::Members,
+            UserAction::Admin(AdminRequest::TransferLeadership(_)) => ActionKind::Transfer,
+            UserAction::SetFeatures(_) => ActionKind::Extensions,
+            UserAction::SetPriority(..) => ActionKind::Priorities,
             _ => return false,
         })
     }

@@ -34,6 +34,8 @@ const SCRIPT_KEYS: [&str; 19] = [
     "if",
     "allow",
 ];
+/// These keys count only at the very start of a line. Older files can have their words in an indented text.
+const UNINDENTED_KEYS: [&str; 2] = ["extensions", "priorities"];
 
 /// The reason why a lesson cannot be read or played.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,8 +101,10 @@ pub(crate) fn split(text: &str) -> Result<Vec<Line>, LessonError> {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
+        let is_indented = whole.starts_with(char::is_whitespace);
         let keyed = line.split_once(':').and_then(|(key, text)| {
-            let mut keys = TEXT_KEYS.into_iter().chain(SCRIPT_KEYS);
+            let unindented = UNINDENTED_KEYS.into_iter().filter(|_| !is_indented);
+            let mut keys = TEXT_KEYS.into_iter().chain(SCRIPT_KEYS).chain(unindented);
             Some((
                 keys.find(|known| known.eq_ignore_ascii_case(key.trim()))?,
                 text.trim().to_owned(),
@@ -108,7 +112,7 @@ pub(crate) fn split(text: &str) -> Result<Vec<Line>, LessonError> {
         });
         match (keyed, lines.last_mut()) {
             (Some((key, text)), _) => lines.push(Line { number, key, text }),
-            (None, Some(last)) if whole.starts_with(char::is_whitespace) => {
+            (None, Some(last)) if is_indented => {
                 let gap = if last.text.is_empty() { "" } else { " " };
                 last.text.extend([gap, line]);
             }

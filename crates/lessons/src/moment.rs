@@ -1,12 +1,16 @@
 //! What a condition looks at: the members at one instant, and what has happened before it.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 
 use cluster::Replica;
 use cluster::host::{Fact, Reply};
 use cluster::node::Node;
 use ftqueue::{Answer, Operation, QueueError};
-use raft_core::{CommitHold, Event, Instant, LogIndex, NodeId, Role, Term, View, VoteRefusal};
+use raft_core::{
+    CommitHold, Configuration, Event, Features, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Role,
+    Standing, Term, View, VoteRefusal,
+};
 use trace::{CallNumber, RunEvent, RunEventKind};
 
 /// The most client calls that are remembered. A load on the live cluster makes thousands in a second.
@@ -17,7 +21,7 @@ const CALLS_MAX: usize = 1_024;
 pub struct Moment<'a> {
     /// The instant.
     pub at: Instant,
-    /// All members, by ascending id.
+    /// All nodes, by ascending id; also those that were removed from the cluster.
     pub members: Vec<Member<'a>>,
     /// What has happened up to the instant.
     pub past: &'a Past,
@@ -65,6 +69,10 @@ impl<'a> Member<'a> {
         self.runs && self.node.is_some_and(|node| !node.is_paused())
     }
 
+    pub(crate) fn is_rejoining(&self) -> bool {
+        self.view().is_some_and(|view| view.is_rejoining)
+    }
+
     /// Reports whether the link from this member to another one is whole.
     pub(crate) fn reaches(&self, other: NodeId) -> bool {
         self.node
@@ -77,8 +85,48 @@ impl<'a> Moment<'a> {
         self.members.iter().find(|member| member.id == id)
     }
 
+    /// Returns the configuration of the leader, or else that of the most up-to-date log.
+    pub(crate) fn configuration(&self) -> Cow<'a, Configuration> {
+        let known = self.members.iter().filter(|one| one.node.is_some());
+        let best = self.leader().or_else(|| known.max_by_key(|one| one.log_end()));
+        match best.and_then(Member::view) {
+            Some(view) => Cow::Borrowed(view.configuration),
+            None => {
+                let all: Vec<NodeId> = self.members.iter().map(|one| one.id).collect();
+                Cow::Owned(Configuration::of_voters(&all))
+            }
+        }
+    }
+
+    /// Returns the nodes that are voters or learners.
+    pub(crate) fn in_cluster(&self) -> impl Iterator<Item = &Member<'a>> {
+        let configuration = self.configuration();
+        self.members
+            .iter()
+            .filter(move |one| configuration.standing(one.id) != Standing::Outside)
+    }
+
+    /// Reports whether a node was a member and is none now. A new node is outside too, until the leader hears of it.
+    pub(crate) fn is_removed(&self, one: &Member) -> bool {
+        let is_founder = one.node.is_some_and(|node| node.members().contains(&one.id));
+        self.configuration().standing(one.id) == Standing::Outside && (is_founder || one.log_end().1 > LogIndex::ZERO)
+    }
+
+    /// Returns the extensions that the nodes use.
+    pub(crate) fn features(&self) -> Features {
+        let node = self.furthest().or_else(|| self.members.iter().find_map(|one| one.node));
+        node.map_or(Features::NONE, |node| node.options().features)
+    }
+
+    /// Returns the size of a majority of the voters; in a joint configuration, of the old ones.
     pub(crate) fn majority(&self) -> usize {
-        self.members.len() / 2 + 1
+        self.configuration().voters().count() / 2 + 1
+    }
+
+    /// Reports whether the nodes that fit are a majority; in a joint configuration, of the old and of the new voters.
+    pub(crate) fn is_majority(&self, fits: impl Fn(&Member) -> bool) -> bool {
+        self.configuration()
+            .is_majority(|id| self.member(id).is_some_and(&fits))
     }
 
     /// Returns the running leader with the highest term.
@@ -90,16 +138,17 @@ impl<'a> Moment<'a> {
     /// Returns the leader if it can exchange messages with a majority that is in its term.
     pub(crate) fn working_leader(&self) -> Option<&Member<'a>> {
         let leader = self.leader().filter(|leader| leader.is_awake())?;
-        let helps = |other: &&Member| {
+        let helps = |other: &Member| {
             other.is_awake() && other.term() == leader.term() && other.reaches(leader.id) && leader.reaches(other.id)
         };
-        (self.members.iter().filter(helps).count() >= self.majority()).then_some(leader)
+        self.is_majority(|other| helps(other) && !other.is_rejoining())
+            .then_some(leader)
     }
 
     /// Reports whether there is a leader, all members run, and no link is cut.
     pub fn is_healthy(&self) -> bool {
-        let is_well = |one: &Member| one.is_awake() && self.members.iter().all(|other| one.reaches(other.id));
-        self.working_leader().is_some() && self.members.iter().all(is_well)
+        let is_well = |one: &Member| one.is_awake() && self.in_cluster().all(|other| one.reaches(other.id));
+        self.working_leader().is_some() && self.in_cluster().all(is_well)
     }
 
     /// Returns the running node that has applied most entries.
@@ -135,6 +184,12 @@ pub(crate) enum Counted {
     StartedRead,
     ConfirmedRead,
     AnsweredClient,
+    AskedForPreVotes,
+    RefusedPreVote,
+    StretchedTimeouts,
+    StartedTransfer,
+    GaveUpTransfer,
+    RefusedChange,
 }
 
 /// A client's operation.
@@ -253,10 +308,7 @@ impl Past {
             Event::BecameFollower { .. } if self.leading.remove(&node).is_some() => Counted::SteppedDown,
             Event::VoteGranted { candidate, .. } => Counted::VotedFor(candidate),
             Event::VoteRefused { candidate, reason, .. } => {
-                self.refusals.insert(candidate, (node, reason));
-                if matches!(reason, VoteRefusal::LogBehind { .. }) {
-                    self.add(node, Counted::RefusedOlderLog);
-                }
+                self.note_refusal(node, candidate, reason);
                 Counted::RefusedVote
             }
             Event::VoteCounted { votes, .. } => {
@@ -282,9 +334,28 @@ impl Past {
             Event::SnapshotInstalled { .. } => Counted::InstalledSnapshot,
             Event::ReadStarted { .. } => Counted::StartedRead,
             Event::ReadConfirmed { .. } => Counted::ConfirmedRead,
+            Event::BecamePreCandidate { .. } => Counted::AskedForPreVotes,
+            Event::Leadership(LeadershipEvent::PreVoteAnswered {
+                candidate,
+                refusal: Some(reason),
+            }) => {
+                self.note_refusal(node, candidate, reason);
+                Counted::RefusedPreVote
+            }
+            Event::Leadership(LeadershipEvent::TimeoutsStretched { cause: Some(_), .. }) => Counted::StretchedTimeouts,
+            Event::Leadership(LeadershipEvent::TransferStarted { .. }) => Counted::StartedTransfer,
+            Event::Leadership(LeadershipEvent::TransferFailed(_)) => Counted::GaveUpTransfer,
+            Event::Membership(MembershipEvent::ChangeRefused(_)) => Counted::RefusedChange,
             _ => return,
         };
         self.add(node, counted);
+    }
+
+    fn note_refusal(&mut self, node: NodeId, candidate: NodeId, reason: VoteRefusal) {
+        self.refusals.insert(candidate, (node, reason));
+        if matches!(reason, VoteRefusal::LogBehind { .. }) {
+            self.add(node, Counted::RefusedOlderLog);
+        }
     }
 
     fn note_leader(&mut self, node: NodeId, term: Term) {

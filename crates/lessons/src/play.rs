@@ -1,6 +1,6 @@
 //! Plays the script of a lesson, and lets the run answer its questions.
 
-use raft_core::{Duration, Instant, NodeId};
+use raft_core::{Duration, Features, Instant, NodeId};
 use trace::protocol::Lights;
 
 use crate::file::GUESS;
@@ -37,6 +37,8 @@ pub struct PlayedStep {
     pub captions: Vec<String>,
     /// What to light at its end.
     pub lights: Lights,
+    /// The extensions that the nodes use at its end.
+    pub features: Features,
 }
 
 /// A question, with what the run answers.
@@ -142,6 +144,7 @@ impl<'a> Player<'a> {
                 .map_err(|why| LessonError::at(*line, why))?;
         }
         played.at = self.stage.now();
+        played.features = self.stage.moment().features();
         self.stopped_at = Some(played.at);
         Ok(played)
     }

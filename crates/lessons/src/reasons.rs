@@ -1,6 +1,6 @@
 //! Says from the events of a run why a node is the wrong answer to a question.
 
-use raft_core::{NodeId, VoteRefusal};
+use raft_core::{NodeId, Standing, VoteRefusal};
 
 use crate::moment::{Counted, Member, Moment};
 
@@ -10,6 +10,12 @@ pub(crate) fn why_not(moment: &Moment, member: &Member, right: &[NodeId]) -> Vec
     let Some(view) = member.view().filter(|_| member.runs) else {
         return vec![format!("{id} is down.")];
     };
+    let configuration = moment.configuration();
+    match configuration.standing(id) {
+        Standing::Outside => return vec![format!("{id} is not a member.")],
+        Standing::Voter if !view.is_rejoining => {}
+        _ => return vec![format!("{id} is a learner, and counts in no majority.")],
+    }
     let did = |node, what| past.count(node, what) > 0;
     let is_election = matches!(right, [one] if did(*one, Counted::StartedElection) || did(*one, Counted::Elected));
     if !is_election || did(id, Counted::Elected) {
@@ -18,7 +24,11 @@ pub(crate) fn why_not(moment: &Moment, member: &Member, right: &[NodeId]) -> Vec
     }
     let Some(votes) = past.votes.get(&id) else {
         let vote = view.voted_for.filter(|other| did(id, Counted::VotedFor(*other)));
-        let first = format!("{id} would have needed to ask for votes first, but its timer did not run out.");
+        let first = if did(id, Counted::AskedForPreVotes) {
+            format!("{id} asked for pre-votes, but started no election.")
+        } else {
+            format!("{id} would have needed to ask for votes first, but its timer did not run out.")
+        };
         return [first]
             .into_iter()
             .chain(vote.map(|other| format!("It voted for {other}.")))
@@ -32,8 +42,10 @@ pub(crate) fn why_not(moment: &Moment, member: &Member, right: &[NodeId]) -> Vec
         VoteRefusal::Rejoining => format!("{voter} refused, because it had lost its disk."),
         VoteRefusal::Leading => format!("{voter} refused, because it was the leader already."),
     });
-    [format!("{id} would have needed {needed} votes and got {votes}.")]
-        .into_iter()
-        .chain(refusal)
-        .collect()
+    let first = if configuration.is_joint {
+        format!("{id} would have needed a majority of the old and of the new voters.")
+    } else {
+        format!("{id} would have needed {needed} votes and got {votes}.")
+    };
+    [first].into_iter().chain(refusal).collect()
 }

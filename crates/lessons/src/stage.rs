@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use cluster::Epoch;
 use cluster::node::{Node, NodeConfig, NodeOutbox};
 use netem::LinkSettings;
-use raft_core::{Config, Duration, Instant, NodeId, Timing};
+use raft_core::{Config, Duration, Instant, NodeId, Options, Timing};
 use sim::World;
 use sim::chronicle::CheckedRun;
 use trace::UserAction;
@@ -53,7 +53,7 @@ pub trait Stage {
 }
 
 impl Setup {
-    /// Returns the members.
+    /// Returns the founders.
     pub fn members(&self) -> Vec<NodeId> {
         (1..=self.nodes).map(NodeId).collect()
     }
@@ -61,6 +61,10 @@ impl Setup {
     /// Returns the tape of the cluster before any node starts. A script's run is a branch from its instant 0.
     pub fn empty_disks(&self) -> Vec<NodeSegment> {
         let at = Instant(0);
+        let mut options = Options::of(self.features);
+        for (id, priority) in self.members().into_iter().zip(self.priorities) {
+            options.set_priority(id, priority);
+        }
         let disk = |id| {
             let raft = Config {
                 id,
@@ -72,7 +76,7 @@ impl Setup {
             };
             let peers = self.members().into_iter().filter(|peer| *peer != id);
             let config = NodeConfig {
-                options: raft_core::Options::BASIC,
+                options: options.clone(),
                 raft,
                 boot: 0,
                 epoch: Epoch::default(),

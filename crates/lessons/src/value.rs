@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use cluster::host::{MessageId, MessageSummary};
 use ftqueue::{Command, Operation, Write};
-use raft_core::{LogIndex, NodeId, Payload, Term};
+use raft_core::{Feature, LogIndex, NodeId, Payload, Term};
 use trace::UserAction;
 
 use crate::moment::{Counted, Member, Moment};
@@ -19,6 +19,9 @@ pub(crate) enum Value {
     /// Nodes by ascending id.
     Nodes(Vec<NodeId>),
     Count(RangeInclusive<u64>),
+    /// A majority of the voters. Things other than nodes are compared with this number.
+    Majority(u64),
+    Feature(Feature),
     Number(u64),
     Numbers(Vec<i64>),
     Entry(WhichEntry),
@@ -140,7 +143,27 @@ impl Value {
 
     /// Reports whether a count such as "at least two" includes this number.
     pub(crate) fn admits(&self, number: impl TryInto<u64>) -> bool {
-        matches!((self, number.try_into()), (Value::Count(range), Ok(number)) if range.contains(&number))
+        match (self, number.try_into()) {
+            (Value::Count(range), Ok(number)) => range.contains(&number),
+            (Value::Majority(least), Ok(number)) => number >= *least,
+            _ => false,
+        }
+    }
+
+    /// Reports whether a count fits these nodes. Only voters count towards a majority.
+    pub(crate) fn admits_nodes(&self, moment: &Moment, nodes: &[NodeId]) -> bool {
+        match self {
+            Value::Majority(_) => moment.configuration().is_majority(|id| nodes.contains(&id)),
+            _ => self.admits(nodes.len()),
+        }
+    }
+
+    pub(crate) fn feature(&self) -> Option<Feature> {
+        if let Value::Feature(feature) = self {
+            Some(*feature)
+        } else {
+            None
+        }
     }
 
     /// Returns the value as a caption shows it: in numbers only, so that it fits every language.

@@ -33,9 +33,10 @@ pub(crate) enum Part {
     Call,
     Messages,
     Message,
+    Extension,
 }
 
-const PARTS: [(Part, &str, &[Form]); 14] = [
+const PARTS: [(Part, &str, &[Form]); 15] = [
     (Part::Action, "ACTION", actions::ACTIONS),
     (Part::Condition, "CONDITION", conditions::CONDITIONS),
     (Part::Nodes, "NODES", nodes::NODES),
@@ -50,6 +51,7 @@ const PARTS: [(Part, &str, &[Form]); 14] = [
     (Part::Call, "CALL", things::CALLS),
     (Part::Messages, "MESSAGES", things::MESSAGES),
     (Part::Message, "MESSAGE", things::MESSAGE_KINDS),
+    (Part::Extension, "EXTENSION", things::EXTENSIONS),
 ];
 
 impl Part {

@@ -150,6 +150,7 @@ impl OpenLesson {
             (None, Some(judge)) => (judge.captions.clone(), &played.lights),
             (None, None) => (played.captions.clone(), &played.lights),
         };
+        let live_features = step.task.as_ref().and_then(|task| task.live_features);
         LessonView {
             name: self.file.name.clone(),
             about: self.lesson.about.clone(),
@@ -162,6 +163,8 @@ impl OpenLesson {
             task: self.judge.as_ref().map(|judge| judge.view.clone()),
             captions,
             lights: lights.clone(),
+            features: live_features.unwrap_or(played.features),
+            is_live: live_features.is_some(),
             is_elsewhere: false,
         }
     }

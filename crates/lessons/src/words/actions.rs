@@ -1,9 +1,9 @@
 //! Sentences that act on the cluster.
 
-use cluster::host::MessageAction;
+use cluster::host::{AdminRequest, MessageAction, WORKERS_MAX};
 use ftqueue::{Operation, QueueId, Write};
 use netem::LinkSettings;
-use raft_core::{Duration, NodeId, Timing};
+use raft_core::{Change, Duration, NodeId, PRIORITY_MAX, Standing, Timing};
 use trace::{SimulatedFault, UserAction};
 
 use super::Form;
@@ -90,7 +90,65 @@ pub(super) const ACTIONS: &[Form] = &[
     ("tear the write of NODES", |_, v| {
         each(&v[0], |id| UserAction::Simulate(SimulatedFault::TornWrite(id)))
     }),
+    ("add COUNT nodes", |m, v| {
+        change_members(&[(&newcomers(m, &v[0])?, Standing::Voter)])
+    }),
+    ("add COUNT learners", |m, v| {
+        change_members(&[(&newcomers(m, &v[0])?, Standing::Learner)])
+    }),
+    ("promote NODES", |_, v| {
+        change_members(&[(v[0].nodes(), Standing::Voter)])
+    }),
+    ("demote NODES", |_, v| {
+        change_members(&[(v[0].nodes(), Standing::Learner)])
+    }),
+    ("remove NODES", |_, v| {
+        change_members(&[(v[0].nodes(), Standing::Outside)])
+    }),
+    ("replace NODES with NODES", |_, v| {
+        change_members(&[(v[0].nodes(), Standing::Outside), (v[1].nodes(), Standing::Voter)])
+    }),
+    ("make NODES leader", |m, v| transfer(Some(v[0].member(m)?.id))),
+    ("transfer the leadership", |_, _| transfer(None)),
+    ("switch on EXTENSION", |m, v| switch(m, &v[0], true)),
+    ("switch off EXTENSION", |m, v| switch(m, &v[0], false)),
+    ("set the priority of NODES to NUMBER", |_, v| {
+        let priority = u8::try_from(v[1].number()?).ok().filter(|it| *it <= PRIORITY_MAX)?;
+        each(&v[0], |id| UserAction::SetPriority(id, priority))
+    }),
 ];
+
+/// Returns the nodes to add, as the page chooses them: first the removed ones, then those with the next numbers.
+fn newcomers(moment: &Moment, count: &Value) -> Option<Vec<NodeId>> {
+    let count = (1..=WORKERS_MAX).find(|number| count.admits(*number))?;
+    let is_free = |id: &NodeId| moment.member(*id).is_none_or(|one| moment.is_removed(one));
+    let free: Vec<NodeId> = (1..=WORKERS_MAX as u8)
+        .map(NodeId)
+        .filter(is_free)
+        .take(count)
+        .collect();
+    (free.len() == count).then_some(free)
+}
+
+/// Returns the one change that gives each group of nodes its goal, unless a group is empty.
+fn change_members(groups: &[(&[NodeId], Standing)]) -> Option<Value> {
+    let mut change = Change::default();
+    for (nodes, goal) in groups {
+        nodes.first()?;
+        change.goals.extend(nodes.iter().map(|id| (*id, *goal)));
+    }
+    one(UserAction::Admin(AdminRequest::ChangeMembers(change)))
+}
+
+fn transfer(to: Option<NodeId>) -> Option<Value> {
+    one(UserAction::Admin(AdminRequest::TransferLeadership(to)))
+}
+
+fn switch(moment: &Moment, extension: &Value, is_on: bool) -> Option<Value> {
+    one(UserAction::SetFeatures(
+        moment.features().with(extension.feature()?, is_on),
+    ))
+}
 
 /// Returns these actions, unless there are none.
 fn some(actions: Vec<UserAction>) -> Option<Value> {
@@ -148,7 +206,15 @@ fn change_links(
     }
     let mut actions = Vec::new();
     for member in &moment.members {
-        for (to, link) in member.node?.links() {
+        for to in moment
+            .members
+            .iter()
+            .map(|other| other.id)
+            .filter(|to| *to != member.id)
+        {
+            // A node need not have a link to a new node yet.
+            let known = member.node?.links().find(|(peer, _)| *peer == to);
+            let link = known.map(|(_, link)| link).unwrap_or_default();
             let (from, settings) = (member.id, change(link));
             if which(from, to) && settings != link {
                 actions.push(UserAction::SetLink { from, to, settings });

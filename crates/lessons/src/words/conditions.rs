@@ -1,7 +1,7 @@
 //! Sentences that are true or false at an instant.
 
 use ftqueue::{Command, Operation};
-use raft_core::{LogIndex, Payload, Role};
+use raft_core::{LogIndex, NodeId, Payload, Role, Standing};
 
 use super::Form;
 use super::things::calls;
@@ -19,6 +19,12 @@ pub(super) const CONDITIONS: &[Form] = &[
     ("the cluster is healthy", |m, _| truth(m.is_healthy())),
     ("the cluster agrees", |m, _| truth(agrees(m)?)),
     ("the vote is split", |m, _| truth(is_split(m)?)),
+    ("the configuration is joint", |m, _| truth(m.configuration().is_joint)),
+    ("the members are changing", |m, _| {
+        truth(m.configuration().is_changing())
+    }),
+    ("EXTENSION is on", |m, v| truth(m.features().has(v[0].feature()?))),
+    ("EXTENSION is off", |m, v| truth(!m.features().has(v[0].feature()?))),
     ("a term had two leaders", |m, _| truth(m.past.had_two_leaders_in_a_term)),
     ("a guarantee is violated", |m, _| truth(m.past.violation.is_some())),
     ("all guarantees hold", |m, _| truth(m.past.violation.is_none())),
@@ -26,14 +32,16 @@ pub(super) const CONDITIONS: &[Form] = &[
     ("an answered push is lost", |m, _| {
         truth(has_lost(m, |write| write.pushes().is_some())?)
     }),
-    ("COUNT KIND STATE", |_, v| truth(v[0].admits(common(&v[1], &v[2])))),
+    ("COUNT KIND STATE", |m, v| {
+        truth(v[0].admits_nodes(m, &common(&v[1], &v[2])))
+    }),
     ("every KIND STATE", |_, v| all_fit(&v[0], &v[1])),
     ("NODES STATE", |_, v| all_fit(&v[0], &v[1])),
     ("ENTRY is on COUNT disks", |m, v| {
-        truth(v[1].admits(holders(m, v[0].entry()?, |one| Some(one.view()?.durable_index))))
+        truth(v[1].admits_nodes(m, &holders(m, v[0].entry()?, |one| Some(one.view()?.durable_index))))
     }),
     ("ENTRY is in COUNT logs", |m, v| {
-        truth(v[1].admits(holders(m, v[0].entry()?, |one| Some(one.log_end().1))))
+        truth(v[1].admits_nodes(m, &holders(m, v[0].entry()?, |one| Some(one.log_end().1))))
     }),
     ("ENTRY is committed", |m, v| truth(is_committed(m, v[0].entry()?))),
     ("ENTRY is not committed", |m, v| truth(!is_committed(m, v[0].entry()?))),
@@ -58,12 +66,17 @@ fn truth(is_true: bool) -> Option<Value> {
     Some(Value::Truth(is_true))
 }
 
-fn common(nodes: &Value, others: &Value) -> usize {
-    nodes.nodes().iter().filter(|id| others.nodes().contains(id)).count()
+fn common(nodes: &Value, others: &Value) -> Vec<NodeId> {
+    nodes
+        .nodes()
+        .iter()
+        .filter(|id| others.nodes().contains(id))
+        .copied()
+        .collect()
 }
 
 fn all_fit(nodes: &Value, fitting: &Value) -> Option<Value> {
-    truth(!nodes.nodes().is_empty() && common(nodes, fitting) == nodes.nodes().len())
+    truth(!nodes.nodes().is_empty() && common(nodes, fitting) == nodes.nodes())
 }
 
 fn any_call(moment: &Moment, which: &Value, fits: fn(&Call) -> bool) -> Option<Value> {
@@ -74,10 +87,10 @@ fn has_succeeded(call: &Call) -> bool {
     matches!(call.ended, Some((_, Some(Ok(_)))))
 }
 
-/// Counts the members that have an entry within the part of their log that ends at `last`.
-fn holders(moment: &Moment, entry: &WhichEntry, last: impl Fn(&Member) -> Option<LogIndex>) -> usize {
+/// Returns the members that have an entry within the part of their log that ends at `last`.
+fn holders(moment: &Moment, entry: &WhichEntry, last: impl Fn(&Member) -> Option<LogIndex>) -> Vec<NodeId> {
     let holds = |member: &&Member| last(member).is_some_and(|last| entry.is_within(member, last));
-    moment.members.iter().filter(holds).count()
+    moment.members.iter().filter(holds).map(|member| member.id).collect()
 }
 
 fn is_committed(moment: &Moment, entry: &WhichEntry) -> bool {
@@ -90,26 +103,28 @@ fn is_committed(moment: &Moment, entry: &WhichEntry) -> bool {
             own
         })
     };
-    holders(moment, entry, committed) > 0
+    !holders(moment, entry, committed).is_empty()
 }
 
-/// Reports whether all running nodes have stored and applied the whole log of the leader, and no client waits.
+/// Reports whether all running members have stored and applied the whole log of the leader, and no client waits.
 fn agrees(moment: &Moment) -> Option<bool> {
     let leader = moment.working_leader()?;
     let last = leader.log_end().1;
-    let mut running = moment.members.iter().filter(|one| one.runs).filter_map(Member::view);
+    let mut running = moment.in_cluster().filter(|one| one.runs).filter_map(Member::view);
     let are_level =
         running.all(|view| (view.leader, view.last_applied, view.durable_index) == (Some(leader.id), last, last));
     Some(are_level && moment.past.calls.iter().all(|call| call.ended.is_some()))
 }
 
-/// Reports whether all running nodes have voted in the latest term, for several candidates, and none has a majority.
+/// Reports whether all running voters have voted in the latest term, for several candidates, and none has a majority.
 fn is_split(moment: &Moment) -> Option<bool> {
     let term = moment.members.iter().map(Member::term).max()?;
     let vote = |one: &Member| one.view()?.voted_for.filter(|_| one.term() == term);
-    let votes_for = |id| moment.members.iter().filter(|one| vote(one) == Some(id)).count();
+    let has_won = |id| moment.is_majority(|one| vote(one) == Some(id));
+    let configuration = moment.configuration();
+    let may_vote = |one: &Member| one.runs && !one.is_rejoining() && configuration.standing(one.id) == Standing::Voter;
     let candidates = moment.members.iter().filter(|one| one.is(Role::Candidate)).count();
-    let is_open = |one: &Member| one.runs && vote(one).is_none() || votes_for(one.id) >= moment.majority();
+    let is_open = |one: &Member| may_vote(one) && vote(one).is_none() || has_won(one.id);
     Some(candidates > 1 && !moment.members.iter().any(is_open))
 }
 

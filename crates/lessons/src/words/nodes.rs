@@ -1,6 +1,6 @@
 //! Phrases about nodes. The value of a kind or a state is the list of the nodes that fit it.
 
-use raft_core::{LogIndex, NodeId, Role};
+use raft_core::{LogIndex, NodeId, Role, Standing};
 
 use super::Form;
 use crate::moment::{Counted, Member, Moment};
@@ -19,8 +19,8 @@ pub(super) const NODES: &[Form] = &[
     }),
     ("all KIND", |_, v| some(v[0].nodes().to_vec())),
     ("the KIND", |_, v| some(v[0].nodes().to_vec())),
-    ("COUNT KIND", |_, v| {
-        let count = (1..=v[1].nodes().len()).find(|count| v[0].admits(*count))?;
+    ("COUNT KIND", |m, v| {
+        let count = (1..=v[1].nodes().len()).find(|count| v[0].admits_nodes(m, &v[1].nodes()[..*count]))?;
         some(v[1].nodes()[..count].to_vec())
     }),
     ("NODES , NODES", |m, v| {
@@ -33,9 +33,14 @@ pub(super) const KINDS: &[Form] = &[
     ("node", |m, _| those(m, |_| Some(true))),
     ("running node", |m, _| those(m, |one| Some(one.runs))),
     ("crashed node", |m, _| those(m, |one| Some(!one.runs))),
-    ("follower", |m, _| in_role(m, Role::Follower)),
+    ("follower", |m, _| followers(m)),
     ("candidate", |m, _| in_role(m, Role::Candidate)),
     ("leader", |m, _| in_role(m, Role::Leader)),
+    ("pre-candidate", |m, _| in_role(m, Role::PreCandidate)),
+    ("member", |m, _| members(m)),
+    ("voter", |m, _| with_standing(m, Standing::Voter)),
+    ("learner", |m, _| with_standing(m, Standing::Learner)),
+    ("removed node", |m, _| those(m, |one| Some(m.is_removed(one)))),
     ("of NODES", |_, v| Some(v[0].clone())),
     ("KIND that STATE", |m, v| {
         those(m, |one| {
@@ -54,8 +59,19 @@ pub(super) const STATES: &[Form] = &[
     ("is down", |m, _| those(m, |one| Some(!one.runs))),
     ("is paused", |m, _| those(m, |one| Some(one.runs && !one.is_awake()))),
     ("leads", |m, _| in_role(m, Role::Leader)),
-    ("is a follower", |m, _| in_role(m, Role::Follower)),
+    ("is a follower", |m, _| followers(m)),
     ("is a candidate", |m, _| in_role(m, Role::Candidate)),
+    ("is a pre-candidate", |m, _| in_role(m, Role::PreCandidate)),
+    ("is a member", |m, _| members(m)),
+    ("is a voter", |m, _| with_standing(m, Standing::Voter)),
+    ("is a learner", |m, _| with_standing(m, Standing::Learner)),
+    ("is removed", |m, _| those(m, |one| Some(m.is_removed(one)))),
+    ("is rejoining", |m, _| {
+        those(m, |one| Some(one.runs && one.is_rejoining()))
+    }),
+    ("has a joint configuration", |m, _| {
+        those(m, |one| Some(one.view()?.configuration.is_joint))
+    }),
     ("follows NODES", |m, v| {
         those(m, |one| {
             Some(one.is(Role::Follower) && v[0].nodes().contains(&one.view()?.leader?))
@@ -74,10 +90,15 @@ pub(super) const STATES: &[Form] = &[
         those(m, |one| Some(one.view()?.voted_for.is_none()))
     }),
     ("has COUNT votes", |m, v| {
-        those(m, |one| Some(v[0].admits(one.view()?.votes.len())))
+        those(m, |one| Some(v[0].admits_nodes(m, one.view()?.votes)))
     }),
     ("times out next", |m, _| {
-        let waiting = m.members.iter().filter(|one| one.is_awake() && !one.is(Role::Leader));
+        let voters = with_standing(m, Standing::Voter)?;
+        let may_stand = m
+            .members
+            .iter()
+            .filter(|one| voters.nodes().contains(&one.id) && !one.is_rejoining());
+        let waiting = may_stand.filter(|one| one.is_awake() && !one.is(Role::Leader));
         some(vec![waiting.min_by_key(|one| one.view().map(|view| view.deadline))?.id])
     }),
     ("has ENTRY", |m, v| {
@@ -139,7 +160,7 @@ pub(super) const STATES: &[Form] = &[
         let are_linked = |one: &Member, other: &Member| {
             one.id != other.id && (one.reaches(other.id) || other.runs && other.reaches(one.id))
         };
-        those(m, |one| Some(!m.members.iter().any(|other| are_linked(one, other))))
+        those(m, |one| Some(!m.in_cluster().any(|other| are_linked(one, other))))
     }),
     ("EVENT", |m, v| those(m, |one| Some(times(m, one, &v[0])? > 0))),
     ("EVENT COUNT times", |m, v| {
@@ -171,6 +192,12 @@ pub(super) const EVENTS: &[Form] = &[
     ("started a read", |_, _| event(Counted::StartedRead)),
     ("confirmed a read", |_, _| event(Counted::ConfirmedRead)),
     ("answered a client", |_, _| event(Counted::AnsweredClient)),
+    ("asked for pre-votes", |_, _| event(Counted::AskedForPreVotes)),
+    ("refused a pre-vote", |_, _| event(Counted::RefusedPreVote)),
+    ("stretched its timeouts", |_, _| event(Counted::StretchedTimeouts)),
+    ("started a transfer", |_, _| event(Counted::StartedTransfer)),
+    ("gave up a transfer", |_, _| event(Counted::GaveUpTransfer)),
+    ("refused a change", |_, _| event(Counted::RefusedChange)),
 ];
 
 /// Returns these nodes, unless there are none.
@@ -187,6 +214,23 @@ fn those(moment: &Moment, fits: impl Fn(&Member) -> Option<bool>) -> Option<Valu
 
 fn in_role(moment: &Moment, role: Role) -> Option<Value> {
     those(moment, |member| Some(member.is(role)))
+}
+
+fn members(moment: &Moment) -> Option<Value> {
+    Some(Value::Nodes(moment.in_cluster().map(|member| member.id).collect()))
+}
+
+fn with_standing(moment: &Moment, standing: Standing) -> Option<Value> {
+    let configuration = moment.configuration();
+    those(moment, |member| Some(configuration.standing(member.id) == standing))
+}
+
+/// Returns the voters that follow. Learners and removed nodes have the same role, but a script means none of them.
+fn followers(moment: &Moment) -> Option<Value> {
+    let voters = with_standing(moment, Standing::Voter)?;
+    those(moment, |member| {
+        Some(member.is(Role::Follower) && voters.nodes().contains(&member.id))
+    })
 }
 
 /// Returns the nodes that have a relation to each of `others`.

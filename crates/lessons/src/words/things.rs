@@ -1,9 +1,9 @@
-//! Phrases that name entries, numbers, calls and messages.
+//! Phrases that name entries, numbers, calls, messages and extensions.
 
 use cluster::host::MessageSummary;
 use cluster::node::Node;
 use ftqueue::{Answer, Operation, Write};
-use raft_core::{Duration, LogIndex, Term};
+use raft_core::{Duration, Feature, LogIndex, Term};
 
 use super::Form;
 use crate::moment::{Call, Counted, Member, Moment};
@@ -28,6 +28,11 @@ pub(super) const ENTRIES: &[Form] = &[
         let (term, index) = v[0].member(m)?.log_end();
         exactly(index, term)
     }),
+    ("the configuration of NODES", |m, v| {
+        let one = v[0].member(m)?;
+        let index = one.view()?.configuration_index;
+        exactly(index, one.term_at(index)?)
+    }),
     ("OPERATION", |_, v| match v[0].operation()? {
         Operation::Write(write) => Some(Value::Entry(WhichEntry::With(write))),
         Operation::Read(_) => None,
@@ -37,9 +42,7 @@ pub(super) const ENTRIES: &[Form] = &[
 pub(super) const COUNTS: &[Form] = &[
     ("a", |_, _| Some(Value::Count(1..=u64::MAX))),
     ("no", |_, _| Some(Value::Count(0..=0))),
-    ("a majority of", |m, _| {
-        Some(Value::Count(m.majority() as u64..=u64::MAX))
-    }),
+    ("a majority of", |m, _| Some(Value::Majority(m.majority() as u64))),
     ("at least NUMBER", |_, v| Some(Value::Count(v[0].number()?..=u64::MAX))),
     ("at most NUMBER", |_, v| Some(Value::Count(0..=v[0].number()?))),
     ("more than NUMBER", |_, v| {
@@ -72,6 +75,10 @@ pub(super) const NUMBERS: &[Form] = &[
         number(v[0].member(m)?.view()?.votes.len() as u64)
     }),
     ("the timeout of NODES", |m, v| millis(v[0].member(m)?.view()?.timeout)),
+    ("the priority of NODES", |m, v| {
+        let one = v[0].member(m)?;
+        number(one.node?.options().priority(one.id).into())
+    }),
     ("the index of ENTRY", |m, v| number(v[0].entry()?.index(m)?.0)),
     ("the number of elections", |m, _| {
         number(
@@ -148,6 +155,30 @@ pub(super) const MESSAGE_KINDS: &[Form] = &[
     }),
     ("snapshot", |_, _| {
         messages(|it| matches!(it, MessageSummary::Snapshot { .. }))
+    }),
+    ("pre-vote request", |_, _| {
+        messages(|it| matches!(it, MessageSummary::PreVote { .. }))
+    }),
+    ("pre-vote", |_, _| {
+        messages(|it| matches!(it, MessageSummary::PreVoteAnswer { granted: true, .. }))
+    }),
+    ("timeout-now", |_, _| {
+        messages(|it| matches!(it, MessageSummary::TimeoutNow { .. }))
+    }),
+];
+
+pub(super) const EXTENSIONS: &[Form] = &[
+    ("pre_vote", |_, _| Some(Value::Feature(Feature::PreVote))),
+    ("check_quorum", |_, _| Some(Value::Feature(Feature::CheckQuorum))),
+    ("stretch_timeouts", |_, _| {
+        Some(Value::Feature(Feature::StretchTimeouts))
+    }),
+    ("leave_stalled_disk", |_, _| {
+        Some(Value::Feature(Feature::LeaveStalledDisk))
+    }),
+    ("change_members", |_, _| Some(Value::Feature(Feature::ChangeMembers))),
+    ("rejoin_as_learner", |_, _| {
+        Some(Value::Feature(Feature::RejoinAsLearner))
     }),
 ];
 

@@ -121,6 +121,9 @@ fn random_sentences_are_read_and_played() {
         if let Some(rule) = Rule::ALL.get(seed as usize) {
             text += &format!("without: {}\n", rule.name());
         }
+        if seed % 2 == 1 {
+            text += "extensions: all\n";
+        }
         text += "step: S\ndo: start all\ndo: create_queue 7\nafter: 0.5 s\n";
         for _ in 0..8 {
             // The condition is always true, so it is evaluated while time passes.

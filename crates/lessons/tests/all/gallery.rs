@@ -38,7 +38,7 @@ fn check_all(kind: LessonKind, at_least: usize) {
 
 #[test]
 fn runs_bear_out_all_situations() {
-    check_all(LessonKind::Situation, 24);
+    check_all(LessonKind::Situation, 34);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //! all dependencies.
 
 mod any_input;
+mod extensions;
 mod files;
 mod gallery;
 mod manual;

@@ -43,6 +43,7 @@ pub fn lesson_without(rule: Rule) -> Option<&'static str> {
         Rule::DeduplicateInMachine => "push-once-get-two",
         Rule::CompareLogsBeforeVoting => "elect-the-wrong-node",
         Rule::WaitForFsync => "lose-an-acknowledged-push",
+        Rule::CommitByBothMajorities => "old-majority-only",
         _ => return None,
     })
 }

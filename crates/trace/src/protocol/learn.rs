@@ -1,6 +1,6 @@
 //! The messages about lessons. The recorder plays them and judges the learner; the page shows texts and keeps the progress.
 
-use raft_core::{Instant, LogIndex, NodeId};
+use raft_core::{Features, Instant, LogIndex, NodeId};
 use serde::{Deserialize, Serialize};
 
 use crate::UserAction;
@@ -141,6 +141,10 @@ pub struct LessonView {
     pub captions: Vec<String>,
     /// What to light.
     pub lights: Lights,
+    /// The extensions that the nodes use in this step.
+    pub features: Features,
+    /// Whether the step has a task for the live cluster. The page then switches this cluster to `features`.
+    pub is_live: bool,
     /// Whether the page shows another run or instant than the step is about.
     pub is_elsewhere: bool,
 }
