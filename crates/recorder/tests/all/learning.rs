@@ -113,6 +113,7 @@ fn every_step_shows_the_state_in_which_its_conditions_held() {
             learner.wants(LearnRequest::Answer(NO_ANSWER));
             let step = format!("{}, step {}", lesson.about.title, place + 1);
             assert_eq!(learner.shown().at, stage.now(), "{step}");
+            assert_eq!(learner.shown().nodes.len(), stage.moment().members.len(), "{step}");
             for (shown, member) in learner.shown().nodes.iter().zip(stage.moment().members) {
                 let status = member.node.filter(|_| member.runs).map(|node| node.status());
                 assert_eq!(shown.status.clone().filter(|_| shown.runs), status, "{step}");

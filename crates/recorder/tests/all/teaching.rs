@@ -1,6 +1,7 @@
 //! Writes lessons over recorded runs, and opens them on other pages.
 
-use raft_core::{Instant, LogIndex, NodeId};
+use cluster::host::AdminRequest;
+use raft_core::{Change, Feature, Features, Instant, LogIndex, NodeId, Standing};
 use trace::UserAction;
 use trace::protocol::{
     AnswerKind, Bookmark, Draft, DraftStep, ExportKind, Findings, FromRecorder, LIVE, LearnReport, LearnRequest,
@@ -284,4 +285,19 @@ fn an_action_at_a_step_continues_the_story_and_the_run_decides_the_instant() {
         .reply
         .unwrap();
     assert!(reply.facts[0].contains("earlier than you chose"), "{reply:?}");
+}
+
+#[test]
+fn a_draft_keeps_the_extensions_and_the_new_members_of_its_run() {
+    let mut teacher = Page::after(2);
+    let features = Features::default().with(Feature::CheckQuorum, false);
+    let change = Change::of(NodeId(6), Standing::Learner);
+    teacher.look(900_000);
+    teacher.act(UserAction::SetFeatures(features));
+    teacher.act(UserAction::Admin(AdminRequest::ChangeMembers(change)));
+    let (mut step, found) = step_at(&mut teacher, 2_000_000);
+    assert_eq!(found.members.len(), 6);
+    step.condition = "node 6 is a learner and node 6 follows the leader".to_owned();
+    let (_, view) = learner(&checked(&mut teacher, vec![step]));
+    assert_eq!(view.features, features);
 }
