@@ -218,6 +218,10 @@ impl Parser<'_> {
         }
         let (first, rest) = pattern.split_at(pattern.bytes().position(|byte| byte == b' ').unwrap_or(pattern.len()));
         let rest = rest.trim_ascii_start();
+        // The plural of "is a voter" has no article.
+        if first == "a" && self.stems[from] != "a" && self.words[..from].ends_with(&["are"]) {
+            return self.fit(rest, from, to);
+        }
         let Some(part) = Part::named(first) else {
             return (stem(first) == self.stems[from]).then(|| self.fit(rest, from + 1, to))?;
         };
