@@ -199,3 +199,49 @@ fn a_situation_goes_on_in_workers_with_its_roles_cuts_and_rules() {
         says(page, ".mode", "Live");
     });
 }
+
+#[test]
+fn a_situation_grows_from_three_nodes_to_five() {
+    drive("?nodes=3&learn=three-to-five", |page| {
+        let ring_has = |count: usize| {
+            eventually(30.0, &format!("{count} nodes on the ring"), || {
+                (page.names(".node[data-node]").len() == count).then_some(())
+            })
+        };
+        says(page, ".lesson-features", "all extensions");
+        ring_has(3);
+        for text in [
+            "is the plan",
+            "appended the joint configuration",
+            "Is a push still answered?",
+        ] {
+            page.click("[data-do=lesson-next]");
+            says(page, ".lesson", text);
+            ring_has(5);
+        }
+        page.click_text(".answers button", "Yes");
+        says(page, ".reply", "Right.");
+        says(page, ".availability", "3 of 5 run");
+        page.click(".lesson .close");
+        ring_has(3);
+    });
+}
+
+#[test]
+fn a_task_switches_pre_vote_off_until_the_lesson_is_closed() {
+    drive("?nodes=3&learn=terms-and-votes", |page| {
+        says(page, ".lesson-features", "the paper's basic Raft");
+        while !page.text(".lesson-features").contains("without “pre-vote”") {
+            let before = page.text(".lesson");
+            page.click("[data-do=lesson-next]");
+            eventually(30.0, "the next text", || (page.text(".lesson") != before).then_some(()));
+        }
+        says(page, ".mode", "Live");
+        (1..=3).for_each(|id| page.crash(id));
+        page.restart(1);
+        let becomes = |role: &str| eventually(30.0, role, || (page.status().node(1).role == role).then_some(()));
+        becomes("candidate");
+        page.click(".lesson .close");
+        becomes("pre-candidate");
+    });
+}

@@ -6,7 +6,9 @@ mod question;
 mod task;
 
 use leptos::prelude::*;
+use raft_core::{Feature, Features};
 use trace::protocol::{ConfirmableAction, LearnRequest, LessonKind, LessonView, LinkUse, NO_ANSWER, PREVIEW, Request};
+use trace::rules::feature_title;
 use web_sys::MouseEvent;
 
 use self::hall::HallButton;
@@ -41,6 +43,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
             <div class="lesson-body" tabindex="0" role="group" aria-labelledby="step-title">
                 <h2 id="step-title" data-own-text="">{lesson_text(|view| view.title.clone())}</h2>
                 <div aria-live="polite">{list(Box::new(|| with_lesson(parts)))}</div>
+                <p class="how lesson-features" data-word="extension">{lesson_text(extensions)}</p>
                 <p class="lesson-tools">
                     <button data-do="lesson-restart" on:click=send(LearnRequest::Restart)>"Start again"</button>
                     <button data-do="lesson-live" hidden=lesson_flag(|view| view.task.is_some() || view.is_elsewhere)
@@ -108,8 +111,42 @@ fn note(view: &LessonView) -> String {
     match view.task.as_ref().map(|task| &task.score) {
         _ if view.is_elsewhere => "The page shows another run or instant than this step.".to_owned(),
         Some(Some(score)) => score.refusal.clone().unwrap_or_default(),
-        Some(None) if app().members().len() != 5 => "This task was written for five nodes.".to_owned(),
+        Some(None) => unfit_cluster(view).to_owned(),
         _ => String::new(),
+    }
+}
+
+/// Returns how the live cluster differs from the one for which a task was written, if it does.
+fn unfit_cluster(view: &LessonView) -> &'static str {
+    let app = app();
+    app.signals.version.track();
+    if app.live_features() != view.features {
+        "This task was written for other extensions than your cluster uses now."
+    } else if app.live.borrow().configuration().voters().count() != 5 {
+        "This task was written for five nodes."
+    } else {
+        ""
+    }
+}
+
+/// Says which extensions the nodes use in this step.
+fn extensions(view: &LessonView) -> String {
+    let those = |are_on: bool| {
+        let features = Feature::ALL.iter().filter(|it| view.features.has(**it) == are_on);
+        features
+            .map(|it| format!("“{}”", feature_title(*it)))
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
+    let (on, off) = (those(true), those(false));
+    let is_basic = view.features.with(Feature::ChangeMembers, false) == Features::NONE;
+    match view.is_live {
+        true if app().live_features() != view.features => String::new(),
+        _ if off.is_empty() => "The nodes use all extensions of Raft.".to_owned(),
+        true if is_basic => "Until you leave this step, your cluster runs the paper's basic Raft.".to_owned(),
+        true => format!("Until you leave this step, your cluster runs without {off}."),
+        false if on.is_empty() => "The nodes run the paper's basic Raft.".to_owned(),
+        false => format!("The nodes run basic Raft with {on}."),
     }
 }
 

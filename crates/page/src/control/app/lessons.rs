@@ -1,13 +1,33 @@
 //! Opens the gallery and lessons, and plays the past.
 
+use std::cell::RefCell;
+
 use leptos::prelude::*;
-use trace::protocol::{LearnRequest, LessonFile, Request, ToRecorder};
+use trace::protocol::{LearnReport, LearnRequest, LessonFile, Request, ToRecorder};
 
 use super::{App, app};
 use crate::control::browser;
 use crate::control::learning::{self, learning};
+use crate::state::task_features::TaskFeatures;
+
+thread_local! {
+    static TASK_FEATURES: RefCell<TaskFeatures> = RefCell::default();
+}
 
 impl App {
+    /// Handles a report about lessons. The live cluster uses the extensions of a task for as long as this task is shown.
+    pub(super) fn handle_learn_report(&self, report: LearnReport) {
+        if let LearnReport::Lesson(view) = &report {
+            let needed = view.as_ref().filter(|view| view.is_live).map(|view| view.features);
+            let present = self.live_features();
+            let next = TASK_FEATURES.with_borrow_mut(|features| features.follow(present, needed));
+            if next != present {
+                self.use_features(next);
+            }
+        }
+        learning::receive(report);
+    }
+
     /// Sends a request about lessons to the recorder.
     pub(crate) fn learn(&self, request: LearnRequest) {
         self.send_to_recorder(&ToRecorder::Learn(request));

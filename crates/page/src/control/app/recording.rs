@@ -167,7 +167,7 @@ impl App {
                 }
                 self.show(past);
             }
-            FromRecorder::Learn(report) => learning::receive(report),
+            FromRecorder::Learn(report) => self.handle_learn_report(report),
             FromRecorder::Teach(report) => self.handle_teach_report(report),
             FromRecorder::File { name } => {
                 let saved = browser::download(&name, file);
@@ -258,7 +258,7 @@ impl App {
     fn stop_recorder(&self, why: &'static str) {
         self.recorder.borrow_mut().stop(why);
         self.show(None);
-        learning::receive(LearnReport::Lesson(None));
+        self.handle_learn_report(LearnReport::Lesson(None));
         self.finish_interrupted_rollback();
         self.check_for_new_build();
         self.notify(why.to_owned());
