@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 14] = [
+const SHOWN: [&str; 15] = [
     "page/src",
     "recorder/src",
     "timeline/src",
@@ -17,6 +17,7 @@ const SHOWN: [&str; 14] = [
     "trace/src",
     "worker/src",
     "sim/src/check",
+    "sim/src/chronicle",
     "sim/src/chronicle.rs",
     "sim/src/plan.rs",
     "sim/src/world",
