@@ -102,3 +102,17 @@ fn each_text_of_the_code_has_a_translation() {
         );
     }
 }
+
+/// An unknown quotation stays English and counts as translated, so the other tests cannot find it.
+#[test]
+fn the_title_of_each_rule_is_translated_between_quotation_marks() {
+    let rules = fs::read_to_string(root().join("www/texts/en/rules.txt")).unwrap();
+    for (path, catalogue) in catalogues() {
+        let translator = Translator::new(catalogue);
+        let lines = rules.lines().filter(|line| !line.starts_with('#'));
+        for title in lines.filter_map(|line| line.split(" | ").nth(1)) {
+            let quoted = format!("“{title}”");
+            assert_ne!(translator.text(&quoted), quoted, "{path} lacks the entry & {quoted}");
+        }
+    }
+}
