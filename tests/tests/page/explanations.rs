@@ -85,3 +85,17 @@ fn a_question_is_answered_and_keeps_its_tick_on_a_phone() {
         shows(page, ".sheet", "Copy link");
     });
 }
+
+#[test]
+fn the_hint_about_two_leaders_switches_check_quorum_off_first() {
+    drive("?nodes=3", |page| {
+        page.leader_within(20.0);
+        page.click(".side [data-do=hints]");
+        page.click("[data-task=two-leaders] button");
+        page.click_text(".side button", "Switch it off");
+        shows(page, ".side .try-next", "Leader alone");
+        page.click("details.partitions summary");
+        page.click_text("details.partitions button", "Leader alone");
+        shows(page, ".side .try-next", "has only 1 of the 2 nodes");
+    });
+}
