@@ -9,6 +9,9 @@ use raft_core::{Change, Configuration, NodeId, Payload, Standing};
 use super::behind::is_reached;
 use super::cluster::{Cluster, Node};
 
+/// With more nodes than this, the ring has room only for what differs between two memberships.
+const ROOMY_MAX: usize = 9;
+
 /// Returns the goals that a request gives to nodes.
 pub fn goals(request: &AdminRequest) -> &[(NodeId, Standing)] {
     match request {
@@ -95,6 +98,9 @@ pub fn withdrawal(cluster: &Cluster) -> Option<Change> {
 /// Says how far a change has come. `unanswered` is the oldest request that no leader has answered yet.
 pub fn progress(cluster: &Cluster, unanswered: Option<&AdminRequest>) -> Option<String> {
     let configuration = cluster.configuration();
+    if configuration.is_joint && configuration.members.len() > ROOMY_MAX {
+        return Some(configuration.to_string());
+    }
     if configuration.is_joint {
         return Some(format!("Joint, so both majorities are needed: {configuration}"));
     }
@@ -153,6 +159,7 @@ pub fn tag(cluster: &Cluster, node: &Node) -> &'static str {
         return "";
     };
     match (configuration.is_joint, member.is_voter, member.goal == Standing::Voter) {
+        (true, true, true) if cluster.nodes().count() > ROOMY_MAX => "",
         (true, true, true) => "old+new",
         (true, true, false) => "old",
         (true, false, true) => "new",

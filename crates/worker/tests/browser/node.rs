@@ -9,7 +9,7 @@ use cluster::host::{Fact, FromNode, MessageId, Reply, Request, RequestId, Storag
 use cluster::record::{Incarnation, Origin, TapeSegment};
 use ftqueue::{Answer, Read, Write};
 use js_sys::{Promise, Uint8Array};
-use raft_core::{AppendEntries, Event, Instant, LogIndex, Message, NodeId, ReadRound, Term};
+use raft_core::{AppendEntries, Event, Instant, LogIndex, Message, NodeId, Options, ReadRound, Term};
 use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::Closure;
 use wasm_bindgen_futures::JsFuture;
@@ -168,6 +168,8 @@ async fn a_worker_stalled_beyond_what_its_clock_counts_takes_the_heartbeats_firs
 async fn stall(stall_ms: f64) {
     let epoch = scope::wall_ms();
     let node = NodeSlot::boot(1, 2, None);
+    // Stretched timeouts would hide a wrong order.
+    node.send(&ToNode::SetOptions(Box::new(Options::BASIC)));
     node.booted().await;
     let channel = MessageChannel::new().unwrap();
     node.connect(NodeId(2), channel.port1());

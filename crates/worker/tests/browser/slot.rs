@@ -12,7 +12,7 @@ use cluster::host::{Boot, FromNode, Recovery, Reply, Report, Request, RequestId,
 use ftqueue::{Answer, Label, QueueId, Sequence, SessionId, Write};
 use js_sys::Reflect;
 use netem::LinkSettings;
-use raft_core::{COMPACT_AFTER_ENTRIES, Instant, NodeId, Rules, Term, Timing};
+use raft_core::{COMPACT_AFTER_ENTRIES, Instant, NodeId, Options, Rules, Term, Timing};
 use web_sys::{MessageChannel, MessagePort};
 use worker::host::Host;
 use worker::storage::{self, Disk};
@@ -193,7 +193,7 @@ pub(crate) fn bytes(message: &ToNode) -> Vec<u8> {
 /// Returns the boot message of a node with links of a millisecond, in real time.
 pub(crate) fn boot(id: u8, members: u8, directory: Option<&str>) -> Boot {
     Boot {
-        options: raft_core::Options::BASIC,
+        options: Options::default(),
         id: NodeId(id),
         members: (1..=members).map(NodeId).collect(),
         timing: Timing::default(),
