@@ -386,10 +386,15 @@ impl Cluster {
     /// Returns the slow disks if they stop the cluster from working, and have done so for at least a second.
     pub fn standstill(&self, now: Instant, election_min: Duration) -> Option<SlowMajority> {
         let since = self.slow_disks.since().filter(|since| now.since(*since) >= SLOW_FOR);
-        since.and_then(|_| {
-            self.slow_disks
-                .seen(now, self.configuration.voters().count(), election_min)
-        })
+        let statuses = self
+            .nodes()
+            .filter(|node| node.is_up())
+            .filter_map(|node| node.status.as_ref());
+        let tenths = since.and_then(|_| statuses.map(|status| status.stretch_tenths).max())?;
+        let stretched = Duration(election_min.0 * u64::from(tenths) / 10);
+        self.slow_disks
+            .seen(now, self.configuration.voters().count(), stretched)
+            .filter(|slow| slow.took >= stretched)
     }
 
     /// Changes what is known about a node.
