@@ -52,7 +52,8 @@ pub(crate) const STEPS_MAX: usize = 8_000_000;
 const PARTS_MAX: usize = 2_000_000;
 /// The maximum length of a part and of the head, in bytes, and how much memory their decoded values may take.
 const PART_BYTES_MAX: usize = 12 * 1024 * 1024;
-const PART_MEMORY_BYTES_MAX: usize = 16 * 1024 * 1024;
+// A list doubles its memory just below 16 MiB, unless the size of its elements is a power of two.
+const PART_MEMORY_BYTES_MAX: usize = 15 * 1024 * 1024;
 const HEAD_BYTES_MAX: usize = 4 * 1024 * 1024;
 const HEAD_MEMORY_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The share of the first pass in the whole work of opening a file, from 0 to 1. The rest is rebuilding the runs.
