@@ -361,7 +361,10 @@ fn kept_of(scenario: &Scenario) -> Vec<u8> {
     let mut world = World::new(scenario).unwrap();
     world.record_inputs();
     let _ = world.run_until(Instant(500_000), |_| false);
+    // The recorder shows an instant only when every node has had a later input. A spare node rarely has one.
+    world.act(&UserAction::SetTiming(scenario.settings.timing)).unwrap();
     let mut recorder = Recorder::new(members, Clock::new(ClockSetting::starting_at(0.0)));
+    recorder.set_founders(scenario.settings.founders());
     for told in world.take_segments() {
         recorder.piece(told.node, told.boot, told.piece);
     }

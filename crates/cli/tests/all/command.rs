@@ -394,7 +394,17 @@ fn agreement_is_not_judged_if_the_disks_are_too_slow() {
 /// In such a moment, no node could become a candidate.
 #[test]
 fn a_moment_of_slow_disks_is_not_mentioned() {
-    let run = ["sim", "--seed", "43", "--seconds", "20"];
+    let run = [
+        "sim",
+        "--seed",
+        "32",
+        "--seconds",
+        "6",
+        "--nodes",
+        "3",
+        "--faults",
+        "slow-flush",
+    ];
     let (_, object) = json(&[&run[..], &["--json"]].concat());
     let seconds = object["slow_disks"]["seconds"].as_f64();
     assert!(

@@ -42,8 +42,9 @@ fn perfettos_classes_read_long_runs_with_both_ends_of_every_arrow() {
         "--seconds",
         "60",
         "--faults",
-        // With these two faults, old messages arrive again, for which there is no arrow.
-        "all,-old-messages,-go-back",
+        // With the first two faults, old messages arrive again, for which there is no arrow. The others start slices
+        // without a change of the role.
+        "all,-old-messages,-go-back,-members,-rejoin",
         "--rate",
         "100",
     ];
@@ -88,7 +89,12 @@ impl EventCounts {
         }
         let is_dropped = fact["Dropped"]["message"].is_object();
         self.taken += u64::from(is_dropped || fact.get("Received").is_some());
-        let became = ["BecameFollower", "BecameCandidate", "BecameLeader"];
+        let became = [
+            "BecameFollower",
+            "BecamePreCandidate",
+            "BecameCandidate",
+            "BecameLeader",
+        ];
         self.roles += u64::from(became.iter().any(|role| fact["Raft"].get(role).is_some()));
     }
 }

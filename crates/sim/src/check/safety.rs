@@ -23,9 +23,9 @@ use raft_core::{Event, HardState, Instant, LogIndex, MembershipEvent, NodeId, Pr
 
 use self::disks::{Disk, PendingWrite, Unflushed};
 use self::logs::Link;
-use self::members::{ConfigurationKey, to_store};
+use self::members::to_store;
 use super::forgetting::StorageLoss;
-use super::voters::Voters;
+use super::voters::{ConfigurationKey, Voters};
 use super::window::Window;
 use super::{Property, Violation};
 

@@ -2,6 +2,20 @@
 
 use raft_core::{Configuration, Member, NodeId, Standing};
 
+use crate::hash::Hash;
+
+/// The hash of a configuration.
+pub(super) type ConfigurationKey = u64;
+
+/// Stands for the founders, whose configuration is in no log.
+pub(super) const FOUNDERS: ConfigurationKey = 0;
+
+pub(super) fn key_of(configuration: &Configuration) -> ConfigurationKey {
+    let mut hash = Hash::new();
+    hash.bytes(&cluster::codec::encode(configuration));
+    hash.value()
+}
+
 /// The members of a configuration, and the groups of which a decision needs a majority each.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Voters {

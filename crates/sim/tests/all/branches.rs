@@ -194,7 +194,7 @@ fn a_member_that_was_wiped_starts_with_nothing_in_a_branch_of_the_branch() {
 #[test]
 fn a_disk_holds_at_every_instant_what_the_next_boot_finds() {
     let mut compared = 0;
-    for seed in 0..4 {
+    for seed in 0..7 {
         let options = ScenarioOptions {
             nodes: Some(5),
             seconds: Some(20),

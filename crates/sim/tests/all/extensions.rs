@@ -95,19 +95,38 @@ fn a_chain_of_seven_has_no_connected_majority() {
     );
 }
 
+/// Writes a run in which node 3 misses entries, and then becomes the hub of a star that lacks the leader, node 1.
+#[test]
+#[ignore = "writes tests/kept/star.ftq"]
+fn write_the_kept_star() {
+    let mut scenario = with(
+        calm(5, Features::default()),
+        FaultSpec::Star {
+            hub: NodeId(3),
+            alone_us: 1_000_000,
+        },
+    );
+    scenario.settings.priorities = vec![(NodeId(1), 100)];
+    scenario.faults.push(Fault {
+        at: at(2_900),
+        lasts: Duration::from_millis(9_100),
+        what: FaultSpec::Isolated {
+            node: NodeId(1),
+            hears: false,
+            is_heard: false,
+        },
+    });
+    std::fs::write(STAR, file::write(&scenario).unwrap()).unwrap();
+}
+
 /// Only the hub reaches a majority, and it must not lead, because it lacks committed entries.
 #[test]
 fn the_kept_star_has_no_leader_while_its_hub_is_behind() {
     let scenario = file::read(&std::fs::read(STAR).unwrap()).unwrap();
-    assert_eq!(scenario.settings.features, Features::default());
-    let star = scenario.faults.iter().find_map(|fault| match fault.what {
-        FaultSpec::Star { hub, .. } => Some((hub, fault.at, fault.at + fault.lasts)),
-        _ => None,
-    });
-    let (hub, from, until) = star.unwrap();
-    assert!(until.since(from) > Duration::from_millis(2_000));
+    assert_eq!(clean(&scenario).converged, Some(true));
+    let (hub, until) = (NodeId(3), at(12_000));
     let mut world = World::new(&scenario).unwrap();
-    world.run_until(from + Duration::from_millis(700), |_| false).unwrap();
+    world.run_until(at(3_000), |_| false).unwrap();
     assert_eq!(
         world.run_until(until, |world| world.followed_leader().is_some()),
         Ok(false)

@@ -5,9 +5,9 @@ use ftqueue::Command;
 use raft_core::{Entry, HardState, Instant, NodeId};
 
 use super::logs::{Link, chained};
-use super::members::{ConfigurationKey, to_store};
+use super::members::to_store;
 use super::{Checker, NodeSlot, place};
-use crate::check::voters::Voters;
+use crate::check::voters::{ConfigurationKey, Voters};
 use crate::check::window::Window;
 use crate::check::{Property, Violation};
 

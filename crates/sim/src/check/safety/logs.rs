@@ -5,8 +5,8 @@ use cluster::Replica;
 use ftqueue::{Command, Write};
 use raft_core::{Entry, NodeId, Payload, Role, Term, View};
 
-use super::members::{ConfigurationKey, key_of};
 use super::{Checker, place};
+use crate::check::voters::{ConfigurationKey, key_of};
 use crate::check::{Property, Violation};
 use crate::hash;
 

@@ -6,20 +6,7 @@ use raft_core::{Configuration, EmptyDisk, HardState, NodeId, Term, View};
 
 use super::logs::Link;
 use super::{Checker, NodeSlot, place};
-use crate::check::voters::Voters;
-use crate::hash::Hash;
-
-/// The hash of a configuration.
-pub(super) type ConfigurationKey = u64;
-
-/// Stands for the founders, whose configuration is in no log.
-pub(super) const FOUNDERS: ConfigurationKey = 0;
-
-pub(super) fn key_of(configuration: &Configuration) -> ConfigurationKey {
-    let mut hash = Hash::new();
-    hash.bytes(&cluster::codec::encode(configuration));
-    hash.value()
-}
+use crate::check::voters::{ConfigurationKey, FOUNDERS, Voters, key_of};
 
 impl Checker {
     /// Returns the voters of the last committed configuration; of a joint one, the old and the new.

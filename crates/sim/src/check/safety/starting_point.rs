@@ -5,8 +5,9 @@ use raft_core::{Entry, Instant, NodeId, Role};
 
 use super::disks::{Disk, Unflushed};
 use super::logs::{Link, chained};
-use super::members::{FOUNDERS, comparable, key_of, to_store};
+use super::members::{comparable, to_store};
 use super::{Checker, Committed, NodeSlot, place};
+use crate::check::voters::{FOUNDERS, key_of};
 use crate::check::window::Window;
 use crate::hash;
 
