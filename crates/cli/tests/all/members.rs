@@ -353,10 +353,7 @@ fn a_wiped_node_votes_only_when_it_has_caught_up() {
 
 #[test]
 fn the_only_founder_starts_no_second_cluster_without_its_data() {
-    // The founder must hear of the other node within four of its own timeouts.
-    let mut servers = Servers::new(1)
-        .with_config("[extensions]\nstretch_timeouts = false\n")
-        .start_all();
+    let mut servers = Servers::new(1).start_all();
     let _second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address()]);
     servers.wait_for_voters(&[1, 2]);
     servers.ask("create_queue 7");

@@ -24,6 +24,8 @@ use crate::{
 /// A node waits this many election timeouts before it believes that it is alone, or that all data is lost. The cluster may have grown, and
 /// the node learns of the new members only from their messages.
 const LONELY_TIMEOUTS: u8 = 4;
+/// The only founder waits this many if it knows that it had data. That is longer than the stretched timeout of any other node.
+const SOLE_FOUNDER_TIMEOUTS: u8 = 24;
 
 /// The state of a node that rejoins.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -300,7 +302,12 @@ impl<M: Machine> Raft<M> {
         let has_found_data = rejoining
             .best_answer()
             .is_some_and(|best| best.last_log_index > LogIndex::ZERO);
-        (has_found_data || rejoining.rounds > LONELY_TIMEOUTS)
+        let patience = if configuration.members.len() == 1 {
+            SOLE_FOUNDER_TIMEOUTS
+        } else {
+            LONELY_TIMEOUTS
+        };
+        (has_found_data || rejoining.rounds > patience)
             && configuration.standing(self.config.id) == Standing::Voter
             && configuration
                 .ids()
