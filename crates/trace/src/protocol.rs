@@ -231,8 +231,6 @@ pub enum FromRecorder {
     Open {
         /// The name of the cluster; empty for this tab's own cluster.
         cluster: String,
-        /// The number of nodes of a new cluster; 0 for another. Its name has the number of its founders.
-        slots: u8,
         /// The members that must not start yet.
         down: Vec<NodeId>,
         /// The instant and the states from which a new cluster continues; `None` if its nodes start from their disks.

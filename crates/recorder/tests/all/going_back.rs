@@ -298,7 +298,6 @@ fn an_opened_run_starts_a_separate_cluster() {
     page.begun(Ok("beside-1-n7".to_owned()));
     let open = FromRecorder::Open {
         cluster: "beside-1-n7".to_owned(),
-        slots: 7,
         down: Vec::new(),
         states: None,
     };

@@ -288,10 +288,7 @@ fn a_separate_cluster_has_the_founders_of_its_run() {
     };
     assert_eq!(last_index(NodeId(5), &logs[4].1, Epoch(1)), LogIndex(4));
     page.begun(Ok("beside-1-n3".to_owned()));
-    assert!(matches!(
-        page.take_out().pop(),
-        Some(FromRecorder::Open { slots: 5, .. })
-    ));
+    assert!(matches!(page.take_out().pop(), Some(FromRecorder::Open { .. })));
 }
 
 #[test]

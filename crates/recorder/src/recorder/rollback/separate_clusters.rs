@@ -46,7 +46,6 @@ impl Recorder {
                 let has_links = from.is_some_and(|run| run.scenario.is_none());
                 self.out.push(FromRecorder::Open {
                     cluster,
-                    slots: transition.nodes.len() as u8,
                     down: down.collect(),
                     states: has_links.then_some((transition.at, transition.nodes)),
                 });
@@ -61,7 +60,6 @@ impl Recorder {
     pub(crate) fn open_cluster(&mut self, cluster: Option<String>) {
         self.out.push(FromRecorder::Open {
             cluster: cluster.unwrap_or_default(),
-            slots: 0,
             down: Vec::new(),
             states: None,
         });
