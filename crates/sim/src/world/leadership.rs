@@ -1,7 +1,7 @@
 //! Measures how long the cluster has a leader, and checks that it elects one soon after the last fault.
 
 use cluster::node::Node;
-use raft_core::{Duration, Features, Instant, NodeId, Role};
+use raft_core::{Duration, Features, Instant, NodeId, Role, STRETCH_TENTHS_MIN};
 
 use super::{World, link_place, place};
 use crate::check::{Property, Violation, Voters};
@@ -9,7 +9,8 @@ use crate::leader_time::LeaderTime;
 
 /// The interval at which the world looks for a leader, in microseconds.
 const SAMPLE_US: u64 = 10_000;
-/// After the last fault, the cluster must have a leader within this many of the longest configured election timeouts.
+/// After the last fault, the cluster must have a leader within this many of the longest election timeouts. They count as
+/// the nodes have stretched them, because a single one can be as long as ten configured ones.
 const ELECTS_WITHIN: u64 = 10;
 
 impl World<'_> {
@@ -93,7 +94,11 @@ impl World<'_> {
             .chain(self.latest_us.iter().copied().map(Instant))
             .fold(self.now, Instant::max);
         let settings = &self.scenario.settings;
-        self.leader_due = (settings.features != Features::NONE)
-            .then(|| over + Duration(ELECTS_WITHIN * settings.timing.election_max.0));
+        let tenths = self
+            .nodes()
+            .map(|node| node.view().stretch_tenths)
+            .fold(STRETCH_TENTHS_MIN, u8::max);
+        let timeout_us = settings.timing.election_max.0 * u64::from(tenths) / u64::from(STRETCH_TENTHS_MIN);
+        self.leader_due = (settings.features != Features::NONE).then(|| over + Duration(ELECTS_WITHIN * timeout_us));
     }
 }

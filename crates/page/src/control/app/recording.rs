@@ -196,9 +196,7 @@ impl App {
             FromRecorder::Stop { to } => self.stop_for_rollback(to),
             FromRecorder::Resume { at, epoch, nodes } => self.resume(at, epoch, nodes),
             FromRecorder::Stays { why } => self.cancel_rollback(why),
-            FromRecorder::Open {
-                cluster, down, states, ..
-            } => {
+            FromRecorder::Open { cluster, down, states } => {
                 if let Some(states) = &states {
                     super::rollback::keep_states(&cluster, states);
                 }
