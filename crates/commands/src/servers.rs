@@ -411,8 +411,14 @@ pub(crate) fn cluster(args: &Cluster, packed: &[u8]) -> Result<Exit, String> {
         ClusterEvent::Disconnected(..) => {}
     };
     let client = ClusterClient::open(&config, Box::new(print_event))?;
-    let mut members = config.members();
+    let (mut members, mut waiting) = (config.members(), Vec::new());
     while !signals.received() {
+        for (id, why) in client.waiting() {
+            if !waiting.contains(&id) {
+                waiting.push(id);
+                out::announce(&format!("{id}: {why}\n"));
+            }
+        }
         announce_members(&file, &config, client.book(), &mut members);
         let mut running = supervisor.lock().unwrap_or_else(PoisonError::into_inner);
         let ended = running.take_ended().into_iter();

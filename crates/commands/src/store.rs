@@ -145,6 +145,13 @@ fn restore(config: &ClusterConfig, id: Option<u8>, from: &Path, epoch: Option<u6
             restored.epoch
         );
     }
+    for node in &restored.left_out {
+        text += &format!("{} at {} is no longer a member\n", node.id, node.address());
+    }
+    if !restored.left_out.is_empty() {
+        text += "With their data, these nodes can continue the old cluster. Stop each, delete its node-N, joined and members.json, and run \
+                 `ftq node --join` again. Delete the members.json of clients and front ends, too\n";
+    }
     let members = restored.members;
     if 2 * restored.copies <= members {
         text += &format!(

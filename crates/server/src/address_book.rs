@@ -11,8 +11,8 @@ use raft_core::{NodeId, Term};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use crate::config::{ClusterConfig, Member};
-use crate::epochs::epoch_of;
+use crate::config::{ClusterConfig, Member, StorageKind};
+use crate::epochs::{Epochs, epoch_of};
 use crate::os;
 use crate::roster::{Roster, RosterMember};
 
@@ -23,6 +23,7 @@ pub(crate) const FILE: &str = "members.json";
 #[derive(Clone)]
 pub struct AddressBook {
     pub(crate) config: Arc<ClusterConfig>,
+    pub(crate) epochs: Epochs,
     learned: watch::Sender<Learned>,
 }
 
@@ -32,7 +33,10 @@ pub(crate) struct Learned {
     /// The name of the cluster.
     name: String,
     /// Empty while the members have never changed.
-    members: Vec<Member>,
+    pub(crate) members: Vec<Member>,
+    /// The epoch of these members.
+    #[serde(default)]
+    epoch: u64,
     #[serde(skip)]
     index: u64,
     #[serde(skip)]
@@ -42,17 +46,39 @@ pub(crate) struct Learned {
 impl AddressBook {
     /// Returns the nodes of `cluster.toml` and of `members.json`.
     pub fn open(config: &Arc<ClusterConfig>) -> AddressBook {
-        let text = os::read_short(&config.folder.join(FILE)).unwrap_or_default();
-        let stored = serde_json::from_str::<Learned>(&text).ok();
-        let stored = stored.filter(|stored| stored.name == config.name);
         AddressBook {
             config: Arc::clone(config),
-            learned: watch::Sender::new(stored.unwrap_or_default()),
+            epochs: Epochs::default(),
+            learned: watch::Sender::new(stored(config)),
         }
     }
 
-    /// Adopts the members of a roster, unless it is outdated.
+    /// Checks that the node with this roster shares the history that the process knows.
+    ///
+    /// # Errors
+    /// It is in another epoch than the data of this process. Or it was removed, and its log has no change of the members.
+    pub(crate) fn check(&self, roster: &Roster) -> Result<(), String> {
+        let (node, term) = (NodeId(roster.answered_by), Term(roster.term));
+        if roster.has_entries() {
+            self.epochs.check(node, term)?;
+        }
+        let known = self.learned.borrow();
+        let is_removed = !known.members.is_empty() && known.members.iter().all(|member| member.id != node);
+        // A restore brings the founders back, and so does the restart of a cluster in memory. No restore leads to epoch 0.
+        let may_be_back = ![0, known.epoch].contains(&epoch_of(term)) || self.config.storage == StorageKind::Memory;
+        if is_removed && roster.configuration_index == 0 && !may_be_back {
+            return Err(format!(
+                "it was removed, and does not know it. If the cluster was founded again, delete {FILE}"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Adopts the members of a roster, unless it is outdated or of another history.
     pub(crate) fn learn(&self, roster: &Roster) {
+        if self.check(roster).is_err() {
+            return;
+        }
         let members = roster.members.iter().map(RosterMember::node);
         let members = members.filter(|node| roster.configuration_index > 0 && node.check().is_ok());
         let members: Vec<Member> = members.collect();
@@ -76,7 +102,9 @@ impl AddressBook {
                 members.sort_by_key(|node| node.id);
             }
             known.index = roster.configuration_index;
-            let is_news = known.members != members;
+            let epoch = epoch_of(Term(roster.term));
+            let is_news = known.members != members || (known.epoch != epoch && !members.is_empty());
+            known.epoch = epoch;
             if is_news {
                 (known.name, known.members) = (self.config.name.clone(), members);
                 self.store(known);
@@ -131,6 +159,13 @@ impl AddressBook {
     pub(crate) fn changes(&self) -> watch::Receiver<Learned> {
         self.learned.subscribe()
     }
+}
+
+/// Returns the content of `members.json`, if it belongs to this cluster.
+pub(crate) fn stored(config: &ClusterConfig) -> Learned {
+    let text = os::read_short(&config.folder.join(FILE)).unwrap_or_default();
+    let stored = serde_json::from_str::<Learned>(&text).ok();
+    stored.filter(|stored| stored.name == config.name).unwrap_or_default()
 }
 
 /// Returns the first node with each address.

@@ -154,6 +154,11 @@ async fn leader(book: &AddressBook, search: &mut Search) -> (Inquiry, Roster) {
     }
 }
 
-fn no_leader(search: Search) -> String {
-    obstacles::explained("no leader answered in time", obstacles::summary(search.obstacles))
+fn no_leader(mut search: Search) -> String {
+    let advice = search.upgrade_advice();
+    search.obstacles.retain(|_, why| why != inquiry::EARLIER_VERSION);
+    obstacles::explained(
+        advice.as_deref().unwrap_or("no leader answered in time"),
+        obstacles::summary(search.obstacles),
+    )
 }

@@ -18,10 +18,11 @@ use raft_core::{Instant, NodeId, Term};
 use tokio::sync::mpsc as queue;
 
 use self::network::NetworkEvent;
-use crate::address_book::AddressBook;
+use crate::address_book::{self, AddressBook};
 use crate::config::ClusterConfig;
 use crate::handshake::{ConnectionRole, Refusal};
 use crate::obstacles::{self, Obstacles};
+use crate::roster::WAITS;
 use crate::to_client::ToClient;
 use crate::{os, peers};
 
@@ -179,9 +180,19 @@ impl ClusterClient {
         all
     }
 
+    /// Returns the founders that run but must not boot, each with the reason.
+    pub fn waiting(&self) -> BTreeMap<NodeId, String> {
+        let mut all = self.unreachable.all();
+        all.retain(|_, why| why.starts_with(WAITS));
+        all
+    }
+
     /// Returns the known reasons why nodes cannot serve, in one line for a person.
     pub fn obstacles(&self) -> Option<String> {
         let mut all = self.reported.all();
+        // Former members count if the file that calls them so can be the cause.
+        let former = self.unreachable.all().into_iter();
+        all.extend(former.filter(|(_, why)| why.contains(address_book::FILE)));
         all.extend(self.unreachable());
         obstacles::summary(all)
     }

@@ -39,10 +39,10 @@ use crate::handshake::{self, ConnectionRole, Greeting, Refusal, ServerHandshake}
 use crate::keyed_requests::KeyedRequests;
 use crate::metrics::{self, Metrics};
 use crate::observers::Observers;
-use crate::obstacles::{self, Obstacles};
+use crate::obstacles;
 use crate::os;
 use crate::platform::Arrival;
-use crate::roster::{ASK_ROSTER, ASK_SETTINGS};
+use crate::roster::{ASK_ROSTER, ASK_SETTINGS, WAITS};
 use crate::sockets::{SEND_MAX, has_left, left, receive, send};
 use crate::tls::{Identity, Stream};
 use crate::to_client::{PROBE, ToClient};
@@ -80,8 +80,6 @@ pub(crate) struct ConnectionContext {
     /// The certificate of the node, if connections are encrypted.
     pub(crate) tls: Option<Arc<Identity>>,
     pub(crate) directory: Arc<Directory>,
-    /// The peers whose messages the node ignores, because they belong to another epoch.
-    pub(crate) other_epochs: Obstacles,
     /// Whether the node has read its data.
     pub(crate) has_booted: AtomicBool,
     /// While the node cannot write to its disk, the reason.
@@ -216,26 +214,41 @@ async fn health(State(context): State<Arc<ConnectionContext>>) -> String {
     let out_of_space = context.out_of_space.borrow();
     match &*out_of_space {
         None if context.directory.is_removed() => format!("ok, but {REMOVED}\n"),
-        None => "ok\n".to_owned(),
+        None => ok_with_warning(&context.directory),
         Some(why) => format!("ok, but this node cannot write to its disk and acknowledges no new writes: {why}\n"),
     }
+}
+
+/// Returns `ok`, and what an operator should look at. Of two epochs, a node cannot tell which is meant, so it stays ready.
+fn ok_with_warning(directory: &Directory) -> String {
+    let warning = directory
+        .why_waiting()
+        .or_else(|| obstacles::summary(directory.book.epochs.others()));
+    warning.map_or_else(|| "ok\n".to_owned(), |why| format!("ok, but {why}\n"))
 }
 
 /// Returns the state of the node, as its state file has it.
 async fn state(State(context): State<Arc<ConnectionContext>>) -> Response {
     match context.directory.status() {
         Some(status) => axum::Json(activity::State::of(context.me, &status)).into_response(),
-        None => api::readiness(Err("this node still reads its data".to_owned())),
+        None => api::readiness(Err(context
+            .directory
+            .why_waiting()
+            .unwrap_or_else(|| "this node still reads its data".to_owned()))),
     }
 }
 
 /// Reports whether the node takes part in the cluster: it follows a leader, or leads a majority.
 async fn ready(State(context): State<Arc<ConnectionContext>>) -> Response {
-    api::readiness(check_ready(&context).await)
+    match check_ready(&context).await {
+        Ok(()) => ok_with_warning(&context.directory).into_response(),
+        not_ready => api::readiness(not_ready),
+    }
 }
 
 async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
     context.tls.as_deref().map_or(Ok(()), Identity::check_valid)?;
+    context.directory.why_waiting().map_or(Ok(()), Err)?;
     if let Some(why) = context.out_of_space.borrow().as_deref() {
         return Err(cannot_write(why));
     }
@@ -258,7 +271,7 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
         None if context.clients.is_leading() => "this node leads, but no majority has confirmed this in time",
         None => "this node is paused, or too busy to answer",
     };
-    let mut peers = context.other_epochs.all();
+    let mut peers = context.directory.book.epochs.others();
     peers.extend(context.directory.unreachable.all());
     Err(obstacles::explained(why, obstacles::summary(peers)))
 }
@@ -385,8 +398,16 @@ async fn serve_client(
     }
     let mut news = context.directory.news.subscribe();
     news.mark_changed();
+    let mut waits = context.directory.waits.subscribe();
+    waits.mark_changed();
     loop {
         tokio::select! {
+            // The handshake has succeeded, because `ftq health` must not get a waiting node restarted.
+            Ok(()) = waits.changed() => {
+                if let Some(why) = context.directory.why_waiting() {
+                    return send(&mut socket, Message::text(format!("{WAITS}{why}"))).await;
+                }
+            }
             Ok(()) = news.changed(), if greeting.has_extensions() => {
                 if let Some(roster) = context.directory.roster() {
                     send(&mut socket, Message::text(serde_json::to_string(&roster).unwrap_or_default())).await?;

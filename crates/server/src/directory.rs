@@ -11,6 +11,7 @@ use tokio::sync::watch;
 
 use crate::address_book::{AddressBook, distinct};
 use crate::config::Member;
+use crate::epochs::{OwnEpoch, epoch_of};
 use crate::handshake::{self, Greeting, Introduction};
 use crate::obstacles::Obstacles;
 use crate::roster::{LoggedAddress, Roster, RosterMember, numbers};
@@ -23,6 +24,8 @@ pub(crate) struct Directory {
     pub(crate) unreachable: Obstacles,
     /// Notified when the members, the leader or the version of a peer change.
     pub(crate) news: watch::Sender<()>,
+    /// While the node must not boot, the reason.
+    pub(crate) waits: watch::Sender<Option<String>>,
     inner: Mutex<Inner>,
 }
 
@@ -48,12 +51,18 @@ impl Directory {
             book,
             unreachable: Obstacles::default(),
             news: watch::Sender::new(()),
+            waits: watch::Sender::new(None),
             inner: Mutex::default(),
         }
     }
 
     /// Records the status of the node.
     pub(crate) fn set_status(&self, status: Status) {
+        self.book.epochs.set_own(if status.last_index > LogIndex::ZERO {
+            OwnEpoch::Known(epoch_of(status.term))
+        } else {
+            OwnEpoch::Any
+        });
         let mut inner = self.inner();
         let before = inner.status.take();
         let has_other_members = before
@@ -79,6 +88,11 @@ impl Directory {
         if is_news {
             self.news.send_replace(());
         }
+    }
+
+    /// Returns why the node must not boot yet.
+    pub(crate) fn why_waiting(&self) -> Option<String> {
+        self.waits.borrow().clone()
     }
 
     /// Returns the last status of the node, if it has booted.

@@ -17,7 +17,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep};
 
 use crate::address_book::AddressBook;
-use crate::admin::{self, Inquiry, Newcomer, Order};
+use crate::admin::{self, Inquiry, Newcomer, Order, Search};
 use crate::config::{ClusterConfig, DEFAULT_PORT, Member, quoted};
 use crate::files::{Files, LOCK};
 use crate::os;
@@ -97,6 +97,13 @@ impl Join {
                 .map_err(|why| self.failed(&why.0))?;
             check_founders(config, &roster)?;
             book.learn(&roster);
+            let mut search = Search::default();
+            if search.find_leader(&book).await.is_none() {
+                let why = search
+                    .upgrade_advice()
+                    .unwrap_or_else(|| "no leader answers".to_owned());
+                tracing::warn!("this node waits to join: {why}");
+            }
             let roster = admin::list(&book, PATIENCE)
                 .await
                 .map_err(|why| self.failed(&why.to_string()))?;

@@ -4,14 +4,16 @@
 //! threads are bounded: a frame that finds its queue full is dropped, as a network would drop it, and Raft sends it again. Further threads write
 //! the activity log and read the messages of a supervisor.
 
+mod admission;
 mod prepare;
+mod refusal;
 mod standing;
 mod stop;
 
 use std::cell::RefCell;
 use std::io::stdin;
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -31,7 +33,9 @@ use cluster::storage::StorageReadError;
 use netem::LinkSettings;
 use raft_core::{EmptyDisk, Instant, LogIndex, NodeId, Role, Rules};
 
+use self::admission::Witness;
 use self::prepare::{Prepared, prepare};
+use self::refusal::refusal;
 pub use self::stop::PlannedStop;
 use crate::activity::Activity;
 use crate::api::{self, Access};
@@ -46,7 +50,6 @@ use crate::join::Join;
 use crate::keyed_requests::KeyedRequests;
 use crate::metrics::Metrics;
 use crate::observers::Observers;
-use crate::obstacles::Obstacles;
 use crate::os;
 use crate::peers::Peers;
 use crate::platform::{Arrival, ProcessPlatform, WallClock, arrivals};
@@ -114,6 +117,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         address,
         listener,
         empty_disk,
+        other_members,
     } = prepare(options)?;
     let config = Arc::clone(&book.config);
     let (inbox, arrivals) = mpsc::sync_channel(ARRIVALS_MAX);
@@ -133,7 +137,6 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         tls: tls.transpose()?,
         directory: Arc::new(Directory::new(me.clone(), book)),
         has_booted: AtomicBool::new(false),
-        other_epochs: Obstacles::default(),
         out_of_space: tokio::sync::watch::Sender::new(None),
     });
     stop.0.get_or_init(|| Arc::clone(&context));
@@ -147,6 +150,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         peers: start_network(&context, access, listener)?,
         stream: Rc::new(RefCell::new(stream)),
     };
+    let witness = other_members.map_or(Ok(None), |members| admission::wait(&context.directory, members))?;
     let detached_level = options
         .supervised
         .map_or(StreamLevel::Nothing, Supervised::stream_level);
@@ -163,6 +167,10 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         detached_level
     };
     let mut boot = boot.map_or_else(|| default_boot(&config, me.id, number), Ok)?;
+    let empty_disk = match empty_disk {
+        EmptyDisk::Unknown if witness.is_some() => EmptyDisk::Wiped,
+        known => known,
+    };
     // A page does not choose the options of a process.
     boot.options = context.directory.options(&raft_core::Options {
         empty_disk,
@@ -187,7 +195,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         stream: Rc::clone(&pump.platform.stream),
         detached_level,
     }
-    .run(pump, &arrivals)
+    .run(pump, &arrivals, witness)
 }
 
 /// Starts to read the messages of the supervisor. Returns the stream to it.
@@ -332,20 +340,6 @@ fn start_node(
     Ok((pump, folder.lock))
 }
 
-/// Returns the message of a node that refuses to start, with the advice that fits.
-fn refusal(id: NodeId, why: &str, remedy: Remedy, folder: &Path) -> String {
-    let refuses = format!("{id} refuses to start: {why}");
-    if remedy != Remedy::Wipe {
-        return refuses;
-    }
-    format!(
-        "{refuses}. It may have acknowledged data that it cannot read, and could now help to elect a leader that lacks this data. If the data \
-         belongs to another version of FTQueue or to an earlier cluster.toml, use that one. Only if the data is damaged: make sure that the \
-         other nodes have a leader, then delete {} and start this node. It votes again when the leader has sent it everything",
-        folder.display()
-    )
-}
-
 fn storage(config: &ClusterConfig) -> Storage {
     Storage::Process {
         pid: std::process::id(),
@@ -365,7 +359,12 @@ struct Process<'a> {
 
 impl Process<'_> {
     /// Runs turns until the disk fails.
-    fn run(&self, mut pump: Pump<ProcessPlatform>, arrivals: &Receiver<Arrival>) -> Result<(), String> {
+    fn run(
+        &self,
+        mut pump: Pump<ProcessPlatform>,
+        arrivals: &Receiver<Arrival>,
+        mut witness: Option<Witness>,
+    ) -> Result<(), String> {
         let post = |batch: Batch<FromNode>| self.post(batch);
         let mut waiting = Vec::new();
         let directory = &self.context.directory;
@@ -400,6 +399,8 @@ impl Process<'_> {
                 Err(RecvTimeoutError::Disconnected) => return Err("the network thread has ended".to_owned()),
             };
             let view = pump.node.view();
+            witness = witness.filter(|_| view.is_rejoining && view.configuration_index == LogIndex::ZERO);
+            waiting.extend(witness.as_mut().and_then(Witness::reminder));
             let mut epoch = EpochGuard::new(view.term, view.last_index());
             // Takes everything that has arrived: one turn needs one flush.
             for arrival in first.into_iter().chain(arrivals.try_iter().take(ARRIVALS_MAX)) {
@@ -462,9 +463,7 @@ impl Process<'_> {
     /// Reports whether a frame belongs to the node's epoch. If not, the log and the readiness of the node say so.
     fn is_in_epoch(&self, epoch: &mut EpochGuard, peer: NodeId, frame: &[u8]) -> bool {
         let why = epoch.check(frame).err();
-        if let (true, Some(why)) = (self.context.other_epochs.set(peer, why.as_deref()), &why) {
-            tracing::warn!("{peer} is {why}");
-        }
+        self.context.directory.book.epochs.record(peer, why.as_deref());
         why.is_none()
     }
 
@@ -589,19 +588,5 @@ impl Process<'_> {
         };
         self.post(Batch::of(Instant(0), died));
         message
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// A node whose data is intact but has another version must not lose it.
-    #[test]
-    fn only_a_node_with_unusable_data_is_told_to_delete_it() {
-        let message = |remedy| refusal(NodeId(2), "why", remedy, Path::new("/there/node-2"));
-        assert_eq!(message(Remedy::Restart), "Node 2 refuses to start: why");
-        let unusable = message(Remedy::Wipe);
-        assert!(unusable.contains("Only if the data is damaged") && unusable.contains("delete /there/node-2"));
     }
 }

@@ -10,6 +10,8 @@ use crate::config::Member;
 pub(crate) const ASK_ROSTER: &str = "members";
 /// The text message with which a node that joins asks for its `cluster.toml`. The answer starts with the same text.
 pub(crate) const ASK_SETTINGS: &str = "settings\n";
+/// The start of the text message that a node sends instead of a roster while it must not boot. The reason follows.
+pub(crate) const WAITS: &str = "not started: ";
 
 /// The members of the cluster, as one node knows them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -465,3 +465,96 @@ fn the_store_handles_joined_nodes_and_a_restore_returns_to_the_founders() {
     let _second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address()]);
     servers.wait_for_voters(&[1, 2]);
 }
+
+#[test]
+fn a_removed_founder_without_data_waits_until_it_is_added_again() {
+    for storage in [StorageKind::Sqlite, StorageKind::Memory] {
+        let mut servers = Servers::with(1, storage).start_all();
+        let mut second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address()]);
+        servers.wait_for_voters(&[1, 2]);
+        servers.ask("create_queue 7");
+        servers.change("remove 1");
+        servers.kill_all();
+        fs::remove_dir_all(servers.config.folder_of(NodeId(1))).unwrap();
+        if storage != StorageKind::Memory {
+            drop(second);
+            Node::start(&servers.file(), &["--id", "1"]).says("has no data and waits");
+            second = Node::start(&servers.file(), &["--id", "2"]);
+        }
+        let first = Node::start(&servers.file(), &["--id", "1"]);
+        first.says("It was removed");
+        assert!(
+            check_ready(&servers.config, NodeId(1))
+                .unwrap_err()
+                .contains("members.json")
+        );
+        assert_eq!(server::cluster_client::check_node(&servers.config, NodeId(1)), Ok(()));
+        assert_eq!(servers.ask("push 1 42"), Answer::Pushed);
+        servers.change("add 1");
+        servers.wait_until_ready(1);
+        assert_eq!(servers.ask("pop 1"), Answer::Item(42));
+        drop(second);
+    }
+}
+
+/// A learner sends nothing by itself, so only the process can tell the founder of it.
+#[test]
+fn a_founder_without_data_asks_a_silent_member() {
+    let mut servers = Servers::started(1);
+    let _second = Node::start(
+        &servers.file(),
+        &["--join", &servers.config.nodes[0].address(), "--learner"],
+    );
+    servers.wait_until_ready(2);
+    servers.kill_all();
+    fs::remove_dir_all(servers.config.folder_of(NodeId(1))).unwrap();
+    let first = Node::start(&servers.file(), &["--id", "1"]);
+    first.says("Start the other nodes");
+    assert_eq!(servers.state(1).unwrap().leader, None);
+}
+
+#[test]
+fn a_node_that_joined_before_a_restore_warns_and_stays_in_its_epoch() {
+    let mut servers = Servers::started(1);
+    let data = servers.folder().join("second");
+    let (contact, folder) = (servers.config.nodes[0].address(), data.display().to_string());
+    let join = ["--join", &contact, "--data", &folder];
+    let second = Node::start(&servers.file(), &join);
+    servers.wait_for_voters(&[1, 2]);
+    servers.ask("create_queue 7");
+    let address = servers.change("remove 1").members[0].node().address();
+    let copies = servers.folder().join("copies").display().to_string();
+    assert_eq!(servers.store(&["backup", "--to", &copies]).0, 0);
+    servers.ask("push 1 42");
+    drop(second);
+    servers.kill_all();
+    let (_, printed) = servers.store(&["restore", "--from", &copies]);
+    assert!(
+        printed.contains(&format!("Node 2 at {address} is no longer")),
+        "{printed}"
+    );
+    let servers = servers.start_all();
+    assert_eq!(servers.ask("qsize 1"), Answer::Size(0));
+    let second = Node::start(&servers.file(), &join);
+    second.says("Node 1 is in epoch");
+    second.says("this node is the leader");
+    let url = format!("http://{address}");
+    let health = ureq::get(format!("{url}/health"))
+        .call()
+        .unwrap()
+        .body_mut()
+        .read_to_string()
+        .unwrap();
+    assert!(health.contains("ftq node --join"), "{health}");
+    for _ in 0..10 {
+        assert_eq!(get(&url, "/v1/queues/1/size"), (200, json!({"size": 1})));
+        assert_eq!(get(&url, "/v1/members").1["leader"], 2);
+    }
+    drop(second);
+    for name in ["node-2", "joined"] {
+        fs::remove_dir_all(data.join(name)).unwrap();
+    }
+    fs::remove_file(data.join("members.json")).unwrap();
+    let _second = Node::start(&servers.file(), &join);
+    servers.wait_for_voters(&[1, 2]);
+}

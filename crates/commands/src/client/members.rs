@@ -222,7 +222,7 @@ impl Members {
         };
         match ended.map_err(|why| (why, Exit::Refused))?.unwrap_or_else(cancelled) {
             Ok((roster, true)) => Ok(roster),
-            Ok((roster, false)) => Err((unfinished(&roster), Exit::Unknown)),
+            Ok((roster, false)) => Err((unfinished(&roster, self.action.as_ref()), Exit::Unknown)),
             Err(error @ OrderError::Refused(_)) => Err((error.to_string(), Exit::Violation)),
             Err(error @ OrderError::Unknown(_)) => Err((error.to_string(), Exit::Unknown)),
             Err(error) => Err((error.to_string(), Exit::Refused)),
@@ -308,20 +308,30 @@ fn waits_for(roster: &Roster) -> String {
     text
 }
 
-/// Returns why a change has not ended, and the commands that withdraw it.
-fn unfinished(roster: &Roster) -> String {
+/// Returns why a change has not ended, and the commands that unblock or withdraw it.
+fn unfinished(roster: &Roster, action: Option<&Action>) -> String {
     let mut text = format!(
         "the change has not ended; the cluster finishes it when it can{}",
         waits_for(roster)
     );
-    for (standing, undo) in [(Part::Learner, "remove"), (Part::Voter, "promote")] {
+    // The plan can also have the goals of earlier commands.
+    let (for_new, for_leaving) = match action {
+        Some(Action::Remove { .. } | Action::Add { learner: true, .. }) => {
+            ("To finish it without the new nodes", "To withdraw it")
+        }
+        _ => ("To withdraw it", "To keep the voters that leave"),
+    };
+    for (standing, undo, purpose) in [
+        (Part::Learner, "remove", for_new),
+        (Part::Voter, "promote", for_leaving),
+    ] {
         let changing = roster
             .members
             .iter()
             .filter(|node| node.standing == standing && node.goal != standing);
         let numbers: Vec<String> = changing.map(|node| node.id.to_string()).collect();
         if !numbers.is_empty() {
-            text += &format!("\nTo withdraw it:  ftq client members {undo} {}", numbers.join(" "));
+            text += &format!("\n{purpose}:  ftq client members {undo} {}", numbers.join(" "));
         }
     }
     text

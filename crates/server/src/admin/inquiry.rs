@@ -15,11 +15,14 @@ use crate::address_book::AddressBook;
 use crate::config::{ClusterConfig, Member};
 use crate::handshake::{ConnectionRole, Refusal};
 use crate::peers::{self, Socket};
-use crate::roster::{ASK_ROSTER, ASK_SETTINGS, Roster};
+use crate::roster::{ASK_ROSTER, ASK_SETTINGS, Roster, WAITS};
 use crate::to_client::{PROBE, ToClient};
 
 /// The time that a node has to answer, unless its timers are slower.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
+
+/// The obstacle of a node that knows no changes of the members.
+pub(super) const EARLIER_VERSION: &str = "it runs an earlier version; upgrade it first";
 
 /// A connection to one node.
 pub(crate) struct Inquiry {
@@ -32,7 +35,7 @@ impl Inquiry {
     pub(crate) async fn open(config: &ClusterConfig, node: &Member) -> Result<(Inquiry, Roster), Refusal> {
         let (socket, greeting) = peers::connect_and_greet(config, node, ConnectionRole::Client, None).await?;
         if !greeting.has_extensions() {
-            return Err(Refusal("it runs an earlier version; upgrade it first".to_owned()));
+            return Err(Refusal(EARLIER_VERSION.to_owned()));
         }
         let patience = ANSWER_MAX.max(2 * Duration::from_micros(config.timing.election_max.0));
         let mut inquiry = Inquiry { socket, patience };
@@ -71,8 +74,14 @@ impl Inquiry {
     }
 
     async fn next_roster(&mut self) -> Result<Roster, Refusal> {
-        self.receive(|message| serde_json::from_str(message.to_text().ok()?).ok())
-            .await
+        self.receive(|message| {
+            let text = message.to_text().ok()?;
+            match text.strip_prefix(WAITS) {
+                Some(why) => Some(Err(Refusal(why.to_owned()))),
+                None => serde_json::from_str(text).ok().map(Ok),
+            }
+        })
+        .await?
     }
 
     /// Returns the first message that `parse` accepts.
@@ -100,6 +109,18 @@ pub(crate) struct Search {
 }
 
 impl Search {
+    /// Returns the advice to upgrade, if members have answered with an earlier version.
+    pub(crate) fn upgrade_advice(&self) -> Option<String> {
+        let earlier = self.obstacles.iter().filter(|(_, why)| *why == EARLIER_VERSION);
+        let earlier: Vec<String> = earlier.map(|(node, _)| node.to_string()).collect();
+        (!earlier.is_empty()).then(|| {
+            format!(
+                "an earlier version runs on {}; upgrade all nodes first",
+                earlier.join(", ")
+            )
+        })
+    }
+
     /// Asks all known nodes once, and all nodes that they name. Returns the connection to the leader with its members.
     pub(crate) async fn find_leader(&mut self, book: &AddressBook) -> Option<(Inquiry, Roster)> {
         let (mut asked, mut open) = (BTreeSet::new(), FuturesUnordered::new());
@@ -107,7 +128,7 @@ impl Search {
             for id in book.ids() {
                 for node in book.addresses(id) {
                     if asked.insert((id, node.address())) {
-                        open.push(async move { (id, ask(&book.config, &node).await) });
+                        open.push(async move { (id, ask(book, &node).await) });
                     }
                 }
             }
@@ -127,8 +148,9 @@ impl Search {
 }
 
 /// Returns the members that a node knows, and the connection if it is the leader.
-async fn ask(config: &ClusterConfig, node: &Member) -> Result<(Option<Inquiry>, Roster), Refusal> {
-    let (mut inquiry, roster) = Inquiry::open(config, node).await?;
+async fn ask(book: &AddressBook, node: &Member) -> Result<(Option<Inquiry>, Roster), Refusal> {
+    let (mut inquiry, roster) = Inquiry::open(&book.config, node).await?;
+    book.check(&roster).map_err(Refusal)?;
     if roster.is_from_leader()
         && let Some(confirmed) = inquiry.confirmed_roster().await
     {

@@ -14,9 +14,10 @@ use tokio_tungstenite::tungstenite::Message;
 
 use crate::address_book::AddressBook;
 use crate::config::Member;
-use crate::handshake::{self, Refusal};
+use crate::handshake::{self, Greeting, Refusal};
 use crate::os;
 use crate::peers::{self, KeepAlive, Socket};
+use crate::roster::{Roster, WAITS};
 use crate::to_client::ToClient;
 
 /// The number of requests that wait for a connection. Further ones are dropped, and the clients send them again.
@@ -86,19 +87,7 @@ async fn keep_connected(
             Ok((socket, greeting)) => {
                 // Requests from before are too old: the clients send them again.
                 while requests.try_recv().is_ok() {}
-                if !handle(NetworkEvent::Connected(node)) {
-                    return;
-                }
-                match exchange_messages(
-                    socket,
-                    &book,
-                    &addresses[0],
-                    greeting.knows_keys,
-                    &mut requests,
-                    &handle,
-                )
-                .await
-                {
+                match exchange_messages(socket, &book, &addresses[0], &greeting, &mut requests, &handle).await {
                     Some(why) => why,
                     None => return,
                 }
@@ -121,12 +110,21 @@ async fn exchange_messages(
     mut socket: Socket,
     book: &AddressBook,
     at: &Member,
-    knows_keys: bool,
+    greeting: &Greeting,
     requests: &mut Receiver<(RequestId, Request)>,
     handle: &impl Fn(NetworkEvent) -> bool,
 ) -> Option<Refusal> {
     let (node, mut keep_alive) = (at.id, KeepAlive::new());
+    // The clients hear of the node only when its roster has shown that it shares their history. An earlier version sends none.
+    let (mut roster, mut events) = (None::<Roster>, vec![NetworkEvent::Connected(node)]);
     loop {
+        let is_known = roster.is_some() || !greeting.has_extensions();
+        if let Some(Err(why)) = roster.as_ref().map(|roster| book.check(roster)) {
+            return Some(Refusal(why));
+        }
+        if is_known {
+            events.drain(..).all(handle).then_some(())?;
+        }
         tokio::select! {
             () = keep_alive.due() => {
                 if book.addresses(node).first().is_some_and(|now| now.address() != at.address()) {
@@ -136,9 +134,13 @@ async fn exchange_messages(
                     return Some(why);
                 }
             }
-            request = requests.recv() => {
+            request = requests.recv(), if is_known => {
+                // The node of this process may have received its first entries meanwhile.
+                if let Some(Err(why)) = roster.as_ref().map(|roster| book.check(roster)) {
+                    return Some(Refusal(why));
+                }
                 let (id, body) = request?;
-                let request = (id, if knows_keys { body } else { body.without_key() });
+                let request = (id, if greeting.knows_keys { body } else { body.without_key() });
                 if let Err(why) = peers::send(&mut socket, Message::binary(codec::encode(&request))).await {
                     return Some(why);
                 }
@@ -147,18 +149,22 @@ async fn exchange_messages(
                 Some(Ok(Message::Binary(bytes))) => match codec::decode(&bytes) {
                     Ok(message) => {
                         keep_alive.received();
-                        handle(NetworkEvent::Message(node, message)).then_some(())?;
+                        events.push(NetworkEvent::Message(node, message));
                     }
                     Err(error) => return Some(Refusal(format!("the node sent an unreadable message: {error}"))),
                 },
                 Some(Ok(Message::Text(text))) if text.starts_with('{') => {
-                    if let Ok(roster) = serde_json::from_str(&text) {
-                        book.learn(&roster);
+                    if let Ok(latest) = serde_json::from_str(&text) {
+                        book.learn(&latest);
+                        roster = Some(latest);
                     }
                 }
                 Some(Ok(Message::Text(why))) => {
+                    if why.starts_with(WAITS) {
+                        return Some(Refusal(why.as_str().to_owned()));
+                    }
                     let why = (!why.is_empty()).then(|| why.as_str().to_owned());
-                    handle(NetworkEvent::Obstacle(node, why)).then_some(())?;
+                    events.push(NetworkEvent::Obstacle(node, why));
                 }
                 Some(Ok(message)) if !message.is_close() => keep_alive.received(),
                 Some(Err(error)) => return Some(peers::broken(&error)),

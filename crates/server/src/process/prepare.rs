@@ -1,5 +1,6 @@
 //! Finds out which node a process runs and what an empty disk means for it, and opens its folder and its port.
 
+use std::collections::BTreeSet;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,6 +13,7 @@ use crate::activity::{State, state_file};
 use crate::address_book::AddressBook;
 use crate::admin::Search;
 use crate::config::{ClusterConfig, Member, StorageKind};
+use crate::epochs::OwnEpoch;
 use crate::files::{Files, NodeFolder};
 use crate::store::Store;
 use crate::{join, os};
@@ -27,6 +29,8 @@ pub(super) struct Prepared {
     pub(super) address: SocketAddr,
     pub(super) listener: TcpListener,
     pub(super) empty_disk: EmptyDisk,
+    /// The last known members, if the node is a founder without data, and they are not the founders.
+    pub(super) other_members: Option<Vec<NodeId>>,
 }
 
 /// Reads `cluster.toml`, joins the cluster if the options ask for it, and opens the folder and the port.
@@ -46,7 +50,21 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     config.check_listen(address.ip())?;
     Store::of(&config).check_replaced_members()?;
     let book = AddressBook::open(&config);
-    let empty_disk = empty_disk(&book, me.id, options)?;
+    let state = os::read_short(&state_file(&config.folder, me.id)).unwrap_or_default();
+    let state: Option<State> = serde_json::from_str(&state).ok();
+    let is_in_doubt = config.member(me.id).is_ok()
+        && (other_members(&book, state.as_ref()).is_some() || state.as_ref().is_some_and(|state| state.is_rejoining));
+    let is_empty =
+        Files::REAL.kinds_in(&config.folder_of(me.id)).is_empty() || (is_in_doubt && has_no_history(&config, me.id));
+    if !is_empty {
+        book.epochs.set_own(OwnEpoch::Unread);
+    }
+    let before = other_members(&book, state.as_ref());
+    let empty_disk = empty_disk(&book, me.id, options, state.as_ref(), is_empty)?;
+    // The book now has the answers of the other nodes, too.
+    let other_members = before
+        .or_else(|| other_members(&book, None))
+        .filter(|_| is_empty && config.member(me.id).is_ok());
     let folder = Files::REAL.open(&config.folder_of(me.id), me.id, config.storage)?;
     let listener = listener
         .map_or_else(|| TcpListener::bind(address), Ok)
@@ -59,6 +77,38 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
         address,
         listener,
         empty_disk,
+        other_members,
+    })
+}
+
+/// Returns the members that the book or the state file has, unless they are the founders.
+fn other_members(book: &AddressBook, state: Option<&State>) -> Option<Vec<NodeId>> {
+    let founders = BTreeSet::from_iter(book.config.members());
+    let in_book: BTreeSet<NodeId> = book.members().iter().map(|node| node.id).collect();
+    let in_state = state
+        .filter(|state| state.configuration_index > LogIndex::ZERO)
+        .map(|state| {
+            state
+                .voters
+                .iter()
+                .chain(&state.next_voters)
+                .chain(&state.learners)
+                .copied()
+                .collect()
+        });
+    [in_book]
+        .into_iter()
+        .chain(in_state)
+        .find(|members| *members != founders)
+        .map(Vec::from_iter)
+}
+
+/// Reports whether the files of a node are from a start without data, which did not get as far as a change of the members.
+fn has_no_history(config: &ClusterConfig, id: NodeId) -> bool {
+    // The boot reports data that cannot be read.
+    Store::of(config).read(id).is_ok_and(|data| {
+        let is_rejoining = data.hard_state.voted_for == Some(NodeId::NOBODY);
+        (data.log.is_empty() && data.snapshot.is_none()) || (is_rejoining && data.configuration().is_none())
     })
 }
 
@@ -88,14 +138,20 @@ fn identify(config: &Arc<ClusterConfig>, options: &Options) -> Result<(Member, O
 ///
 /// # Errors
 /// The node has no data, and the cluster runs with other founders than `cluster.toml` lists.
-fn empty_disk(book: &AddressBook, id: NodeId, options: &Options) -> Result<EmptyDisk, String> {
-    let (config, is_new) = (&book.config, options.is_new);
+fn empty_disk(
+    book: &AddressBook,
+    id: NodeId,
+    options: &Options,
+    state: Option<&State>,
+    is_empty: bool,
+) -> Result<EmptyDisk, String> {
+    let config = &book.config;
+    let is_new = options.is_new && (options.supervised.is_none() || other_members(book, state).is_none());
     // A supervisor says this only while it founds the cluster, so there is nobody to ask.
     if is_new && options.supervised.is_some() {
         return Ok(EmptyDisk::New);
     }
-    let state = os::read_short(&state_file(&config.folder, id)).unwrap_or_default();
-    let had_entries = serde_json::from_str(&state).is_ok_and(|state: State| state.last_index > LogIndex::ZERO);
+    let had_entries = state.is_some_and(|state| state.last_index > LogIndex::ZERO);
     if is_new && had_entries {
         tracing::warn!("--new has no effect, because {id} has run before. Leave it out");
     }
@@ -105,7 +161,7 @@ fn empty_disk(book: &AddressBook, id: NodeId, options: &Options) -> Result<Empty
     }
     let mut search = Search::default();
     let mut leader = None;
-    if Files::REAL.kinds_in(&config.folder_of(id)).is_empty() {
+    if is_empty {
         leader = os::block_on(async {
             timeout(ASK_MAX, search.find_leader(book))
                 .await

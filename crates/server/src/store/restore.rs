@@ -1,6 +1,6 @@
 //! Replaces the data of a cluster by a backup, in a new epoch.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use cluster::codec;
@@ -8,9 +8,10 @@ use cluster::wal::MemberSet;
 use raft_core::{HardState, LogIndex, NodeId, Payload, Snapshot, Term};
 
 use super::{Owner, ReadError, Store, StoredState};
-use crate::config::StorageKind;
+use crate::config::{Member, StorageKind};
 use crate::epochs::{self, epoch_of, first_term};
 use crate::files::RESTORING;
+use crate::roster::LoggedAddress;
 use crate::{address_book, os};
 
 /// The folders for the new data and for the old data of a node, until each is complete.
@@ -18,7 +19,7 @@ const NEW: &str = "restored";
 const OLD: &str = "replacing";
 
 /// The result of [`Store::restore`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restored {
     /// The node whose copy was used.
     pub copy_of: NodeId,
@@ -30,6 +31,8 @@ pub struct Restored {
     pub members: usize,
     /// The new epoch.
     pub epoch: u64,
+    /// The known former members whose data is elsewhere. They could continue the old cluster.
+    pub left_out: Vec<Member>,
 }
 
 impl Store<'_> {
@@ -72,6 +75,7 @@ impl Store<'_> {
                 .count(),
             members: voters.map_or(state.identity.members.into(), |voters| voters.len()),
             epoch: choose_epoch(epoch, &state, &terms)?,
+            left_out: self.left_out(&state),
         };
         // The new epoch can be lower than the old one, and no entry may have a later term than its node.
         let term = first_term(restored.epoch);
@@ -118,6 +122,20 @@ impl Store<'_> {
             self.files.flush(folder)?;
         }
         Ok(restored)
+    }
+
+    /// Returns the members of a copy and of `members.json` that are no founders and have no data here.
+    fn left_out(self, copy: &StoredState) -> Vec<Member> {
+        let logged = copy
+            .configuration()
+            .into_iter()
+            .flat_map(|(_, configuration)| configuration.members);
+        let logged = logged.filter_map(|member| LoggedAddress::decode(&member.address)?.of(member.id));
+        let known = logged.chain(address_book::stored(self.config).members);
+        let mut known: BTreeMap<NodeId, Member> = known.map(|node| (node.id, node)).collect();
+        let here = self.former_members();
+        known.retain(|id, _| self.config.member(*id).is_err() && !here.contains(id));
+        known.into_values().collect()
     }
 
     /// Returns the copy with the latest log, and the nodes that have a copy.
