@@ -153,6 +153,15 @@ pub(super) fn check(ours: Identity, file: &[u8]) -> Result<Header, Flaw> {
 
 /// Reports whether the file starts like a header whose write was interrupted by a crash: with its first bytes, and then zeros or nothing.
 pub(super) fn is_torn(file: &[u8]) -> bool {
+    // A file that ends within the header has no record, so a wrong bit in it loses nothing.
+    let wrong_bits: u32 = file
+        .iter()
+        .zip(FILE_MAGIC)
+        .map(|(found, magic)| (found ^ magic).count_ones())
+        .sum();
+    if file.len() < HEADER_BYTES && wrong_bits <= 1 {
+        return true;
+    }
     let mut start = [0; HEADER_BYTES];
     let there = file.len().min(HEADER_BYTES);
     start[..there].copy_from_slice(&file[..there]);
