@@ -329,7 +329,7 @@ impl fmt::Display for Reply {
             Reply::Lost { leader: None } => write!(f, "no longer the leader; no leader is known"),
             Reply::KeyReused => write!(f, "the key belongs to another write"),
             Reply::Busy => write!(f, "too many requests are in progress"),
-            Reply::Admin(Ok(())) => write!(f, "done"),
+            Reply::Admin(Ok(())) => write!(f, "the request is carried out"),
             Reply::Admin(Err(refusal)) => write!(f, "{refusal}"),
         }
     }

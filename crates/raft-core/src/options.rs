@@ -101,6 +101,9 @@ pub enum EmptyDisk {
     Wiped,
     /// The host cannot tell. The node counts as new if a majority of the members has an empty log, and no member that answers has entries.
     Unknown,
+    /// The node may have lost its data, and the cluster has nodes beyond its founders. These may have all the data, so empty founders never
+    /// elect among themselves.
+    WipedInGrownCluster,
 }
 
 impl Options {

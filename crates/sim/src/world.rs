@@ -55,6 +55,9 @@ const WORLD_STREAM: u64 = 2;
 /// The factor of all seeds, so that consecutive seeds have nothing in common.
 const SEED_STRIDE: u64 = 0x9e37_79b9_7f4a_7c15;
 
+/// The client number in the requests of faults. The rest of a request's id is the number of its fault.
+const FAULTS_NUMBER: u16 = cluster::admin::ADMIN_NUMBER - 1;
+
 /// The first number of faults that a person causes. It is above the numbers of any plan and of any run that this one
 /// continues.
 const FAULTS_BY_HAND_FROM: usize = 1 << 24;

@@ -307,7 +307,8 @@ impl<M: Machine> Raft<M> {
         } else {
             LONELY_TIMEOUTS
         };
-        (has_found_data || rejoining.rounds > patience)
+        let is_all_lost = rejoining.rounds > patience && self.options.empty_disk != EmptyDisk::WipedInGrownCluster;
+        (has_found_data || is_all_lost)
             && configuration.standing(self.config.id) == Standing::Voter
             && configuration
                 .ids()

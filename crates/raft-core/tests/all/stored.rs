@@ -1,8 +1,8 @@
 //! The stored forms of rules, configurations and snapshots, and the limits of a change.
 
 use raft_core::{
-    ADDRESS_BYTES_MAX, Change, Config, Configuration, Duration, ExtendedConfig, Input, LogIndex, NodeId, Options,
-    Outcome, Refusal, Rule, Rules, Snapshot, Standing, Term, Timing,
+    ADDRESS_BYTES_MAX, Change, Config, Configuration, Duration, EmptyDisk, ExtendedConfig, Input, LogIndex, NodeId,
+    Options, Outcome, Refusal, Rule, Rules, Snapshot, Standing, Term, Timing,
 };
 
 use crate::support::world::World;
@@ -102,4 +102,18 @@ fn a_change_beyond_the_limits_is_refused_and_an_address_reaches_every_member() {
     world.settle(100).unwrap();
     let member = &world.core(two).unwrap().view().configuration.members[1];
     assert_eq!((member.is_voter, &member.address[..]), (true, &[0, 0xff][..]));
+}
+
+#[test]
+fn wiped_founders_of_a_grown_cluster_never_start_an_empty_one() {
+    for (empty_disk, leaders) in [(EmptyDisk::Wiped, 1), (EmptyDisk::WipedInGrownCluster, 0)] {
+        let mut world = World::new(3, Rules::default(), 1);
+        world.options = Options::default();
+        for id in world.members() {
+            world.host(id).empty_disk = empty_disk;
+            world.start(id).unwrap();
+        }
+        world.run(Duration::from_millis(20_000)).unwrap();
+        assert_eq!(world.leaders().len(), leaders);
+    }
 }

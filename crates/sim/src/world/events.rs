@@ -6,8 +6,8 @@ use cluster::host::{Reply, Request, RequestId};
 use cluster::node::NodeInput;
 use raft_core::{Duration, Instant, NodeId, Term};
 
+use super::FAULTS_NUMBER;
 use super::due::{Next, Touched};
-use super::members::FAULTS_NUMBER;
 use super::{World, place};
 use crate::check::Violation;
 use crate::plan::{Fault, FaultSpec};

@@ -2,21 +2,18 @@
 //!
 //! A plan cannot know who the voters will be. So the world decides when a fault begins whether Raft can survive it.
 
-use cluster::admin::ADMIN_NUMBER;
 use cluster::host::{AdminRequest, Request, RequestId};
 use cluster::node::Node;
 use raft_core::{Change, Duration, EmptyDisk, NodeId, Role, Standing};
 use trace::RunEventKind;
 use trace::tape::TapeSegment;
 
-use super::{Event, World, place};
+use super::{Event, FAULTS_NUMBER, World, place};
 use crate::check::{Checker, Violation};
 use crate::disk::{Disk, UnflushedTail};
 use crate::plan::{FaultSpec, SHORT_US_MAX, nodes_in};
 use crate::settings::FaultKind;
 
-/// The client number in the requests of faults. The rest of a request's id is the number of its fault.
-pub(super) const FAULTS_NUMBER: u16 = ADMIN_NUMBER - 1;
 /// The time after which a fault repeats a request that has no final answer.
 const ASKS_EVERY: Duration = Duration::from_millis(40);
 
