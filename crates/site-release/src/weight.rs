@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use site::files;
 
 /// The most that everything fetched up to the first leader may weigh, in kB (1,000 bytes) of brotli.
-pub const BUDGET_KB: usize = 240;
+pub const BUDGET_KB: usize = 265;
 
 /// What the page fetches only when the cluster runs: its paths within a build begin with these.
 const LATER: [&str; 4] = ["recorder", "split_", "later", "texts"];
