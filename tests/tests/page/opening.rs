@@ -109,7 +109,7 @@ fn is_shown(page: &Page, nodes: usize, own: usize) {
     presses(page, "compare 0");
     if nodes != own {
         eventually(5.0, "the comparison", || {
-            page.text(".comparison").contains("membership").then_some(())
+            page.text(".comparison").contains("exists").then_some(())
         });
     }
     // Each of its nodes can be crashed in a branch.
