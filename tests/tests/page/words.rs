@@ -198,7 +198,9 @@ fn the_focus_stays_near_a_button_that_disables_itself() {
         eventually(10.0, "a branch", || {
             page.text("[aria-label=Runs]").contains("Branch 1").then_some(())
         });
-        assert_eq!(page.eval("return document.title"), json!("Branch 1 · FTQueue"));
+        eventually(10.0, "the title of the branch", || {
+            (page.eval("return document.title") == json!("Branch 1 · FTQueue")).then_some(())
+        });
         press("[data-do^=delete]");
         eventually(5.0, "Undo has the focus", || {
             (focused(page) == "undelete").then_some(())
