@@ -1,4 +1,4 @@
-//! What the process of a node knows about the other nodes: who is a member, where each is, and which version it runs.
+//! The members that a process knows, with their addresses and versions.
 //!
 //! The run loop writes the node's status here, and the connections write what peers say in their greetings.
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::VoteRefusal;
 use crate::{Duration, NodeId, Refusal};
 
-/// A decision about who leads, beyond the elections of the paper.
+/// A pre-vote, a stretched timeout, or a step of a transfer of leadership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LeadershipEvent {
     /// The node answered a pre-vote. Its term and its vote stay as they are.

@@ -299,7 +299,7 @@ impl App {
         self.send_to_recorder(&ToRecorder::Fault { at, key, text });
     }
 
-    /// Crashes a node and deletes its log. At its next start, it is told that it has lost its data.
+    /// Crashes a node and deletes its log. Its next boot has the option that marks a wiped disk.
     fn wipe(self: &Rc<Self>, id: NodeId) {
         if self.fleet.borrow().is_running(id) {
             self.report(self.crash(id));
