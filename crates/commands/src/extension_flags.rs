@@ -8,8 +8,8 @@ use sim::Priorities;
 pub(crate) struct ExtensionFlags {
     /// The extensions of Raft that the nodes use (default: drawn, mostly all)
     ///
-    /// They are pre_vote, check_quorum, stretch_timeouts, leave_stalled_disk, change_members and
-    /// rejoin_as_learner. `all,-pre_vote` has all except one.
+    /// They are pre_vote, check_quorum, stretch_timeouts, leave_stalled_disk, change_members,
+    /// rejoin_as_learner and quiet_commit. `all,-pre_vote` has all except one.
     #[arg(long, value_name = "all|none|LIST", value_parser = features)]
     pub(crate) features: Option<Features>,
     /// The priorities of nodes in elections, 0 to 100 (default: drawn)

@@ -50,6 +50,8 @@
 //! leader refuse. So a node that was cut off deposes nobody. In return, a leader that hears no majority steps down. Election timeouts grow
 //! with the delays that a node measures.
 //!
+//! **Quiet commits.** A follower does not answer a heartbeat that only advances its commit index.
+//!
 //! **Transfer (3.10).** [`Input::TransferLeadership`] makes another node leader without a timeout.
 //!
 //! **Members that change (chapter 4).** [`Input::ChangeMembers`] adds and removes any nodes at once; see [`Configuration`]. Boot a new

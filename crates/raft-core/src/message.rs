@@ -32,6 +32,11 @@ pub enum Payload<C> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ReadRound(pub u64);
 
+impl ReadRound {
+    /// The round of an append for which no read waits. Rounds that reads start count from 1.
+    pub const NONE: ReadRound = ReadRound(0);
+}
+
 /// A message from one node to another.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Message<C> {
@@ -97,7 +102,8 @@ pub struct AppendEntries<C> {
     pub entries: Vec<Entry<C>>,
     /// The leader's commit index.
     pub leader_commit: LogIndex,
-    /// The latest round in which the leader asks for confirmation that it is still the leader (§8).
+    /// The latest round in which the leader asks for confirmation that it is still the leader (§8). With
+    /// [`crate::Features::quiet_commit`], it is [`ReadRound::NONE`] while no read waits.
     pub read_round: ReadRound,
 }
 

@@ -18,6 +18,7 @@ macro_rules! features {
         /// The extensions of the paper's Raft that a node uses; by default all. Unlike a [`crate::Rule`], each can be off in a correct
         /// cluster.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(try_from = "StoredFeatures", into = "StoredFeatures")]
         pub struct Features { $( $(#[doc = $doc])+ pub $field: bool, )+ }
 
         /// One of the [`Features`].
@@ -74,6 +75,41 @@ features! {
     /// A node that may have lost its disk acts as a learner until it has caught up; see [`EmptyDisk`]. Without this, it votes at once, and
     /// a lost disk can lose committed entries.
     rejoin_as_learner, RejoinAsLearner;
+    /// A follower does not answer a heartbeat that only advances its commit index. Without this, it answers every append, and a single
+    /// command costs four messages for each follower instead of three.
+    quiet_commit, QuietCommit;
+}
+
+/// [`Features`] as runs store them. Runs of earlier releases have six bytes of 0 or 1, and must replay without `quiet_commit`. So this
+/// feature is the second bit of the first byte.
+#[derive(Serialize, Deserialize)]
+struct StoredFeatures(u8, [bool; 5]);
+
+impl From<Features> for StoredFeatures {
+    fn from(features: Features) -> StoredFeatures {
+        let first = u8::from(features.pre_vote) | u8::from(features.quiet_commit) << 1;
+        StoredFeatures(
+            first,
+            std::array::from_fn(|place| features.has(Feature::ALL[place + 1])),
+        )
+    }
+}
+
+impl TryFrom<StoredFeatures> for Features {
+    type Error = &'static str;
+
+    fn try_from(StoredFeatures(first, rest): StoredFeatures) -> Result<Features, Self::Error> {
+        if first > 0b11 {
+            return Err("an unknown extension");
+        }
+        let features = Features {
+            pre_vote: first & 1 != 0,
+            quiet_commit: first & 2 != 0,
+            ..Features::NONE
+        };
+        let rest = Feature::ALL[1..].iter().zip(rest);
+        Ok(rest.fold(features, |features, (feature, is_on)| features.with(*feature, is_on)))
+    }
 }
 
 /// The choices of a node beside its [`Config`], for [`crate::Raft::boot_with`] and [`crate::Raft::set_options`].

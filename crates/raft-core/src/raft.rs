@@ -281,6 +281,7 @@ impl<M: Machine> Raft<M> {
     /// A host with many inputs at hand calls this for each, and then [`Raft::flush`] once: a hundred proposals then need one write,
     /// and one append for each follower. `out` receives events and outcomes. Without a flush the node sends and stores nothing:
     /// that is safe, but the cluster makes no progress.
+    #[inline]
     pub fn take(&mut self, now: Instant, input: Input<M::Command>, out: &mut Outbox<M::Command, M::Output>) {
         self.now = self.now.max(now);
         match input {
@@ -299,11 +300,15 @@ impl<M: Machine> Raft<M> {
 
     /// Requests at most one write for all changes since the last flush, and sends all messages that do not depend on unfinished
     /// writes. This is the second half of a step.
+    #[inline]
     pub fn flush(&mut self, out: &mut Outbox<M::Command, M::Output>) {
-        if self.next_snapshot.is_some() {
+        // Most flushes are far from the next snapshot.
+        let since = self
+            .next_snapshot
+            .as_ref()
+            .map_or(self.log.base(), |taken| taken.last_included_index);
+        if self.last_applied.0 - since.0 >= self.config.compact_after {
             self.compact(out);
-        }
-        if self.last_applied.0 - self.log.base().0 >= self.config.compact_after {
             self.take_snapshot(out);
         }
         if self.has_unwritten_changes() {
@@ -393,6 +398,7 @@ impl<M: Machine> Raft<M> {
         }
     }
 
+    #[inline(never)]
     fn timer_ended(&mut self, out: &mut Out<M>) {
         let (early, late) = (self.timer.deadline.since(self.now), self.now.since(self.timer.deadline));
         self.measured(Delay::LateTimer, late, out);
@@ -403,38 +409,16 @@ impl<M: Machine> Raft<M> {
         }
     }
 
+    #[inline(never)]
     fn receive(&mut self, from: NodeId, message: Message<M::Command>, out: &mut Out<M>) {
-        if !self.accepts_sender(from) {
-            return self.ignore(from, IgnoreReason::NotAMember, out);
-        }
-        if let Err(what) = self.check(from, &message) {
-            return self.ignore(from, IgnoreReason::Malformed { what }, out);
-        }
-        let contradiction = match &message {
-            Message::AppendEntries(append) => self.contradiction(append),
-            Message::InstallSnapshot(part) => self.snapshot_contradiction(part),
-            _ => None,
-        };
-        if let Some(index) = contradiction {
-            return self.ignore(from, IgnoreReason::ContradictsCommitted { index }, out);
-        }
-        if message.term() > self.hard_state.term {
-            let is_removed = self.members.in_force.member(from).is_none();
-            match message {
-                Message::PreVote(_) | Message::Rejoin(_) => {}
-                Message::RequestVote(_) if self.protected_leader().is_some() => {}
-                // A leader only informs a removed node, and does not step down for its answer.
-                Message::AppendEntriesReply(_) | Message::InstallSnapshotReply(_) if is_removed => {
-                    return self.ignore(from, IgnoreReason::NotAMember, out);
-                }
-                _ => self.adopt_term(message.term(), from, out),
-            }
+        if !self.admit_message(from, &message, out) {
+            return;
         }
         match message {
-            Message::RequestVote(request) | Message::RequestVoteNow(request) => self.request_vote(from, &request, out),
-            Message::RequestVoteReply(reply) => self.request_vote_reply(from, &reply, out),
             Message::AppendEntries(append) => self.append_entries(from, append, out),
             Message::AppendEntriesReply(reply) => self.append_entries_reply(from, &reply, out),
+            Message::RequestVote(request) | Message::RequestVoteNow(request) => self.request_vote(from, &request, out),
+            Message::RequestVoteReply(reply) => self.request_vote_reply(from, &reply, out),
             Message::InstallSnapshot(part) => self.install_snapshot(from, part, out),
             Message::InstallSnapshotReply(reply) => self.install_snapshot_reply(from, &reply, out),
             Message::PreVote(request) => self.pre_vote(from, request, out),
@@ -443,6 +427,54 @@ impl<M: Machine> Raft<M> {
             Message::Rejoin(request) => self.rejoin(from, request, out),
             Message::RejoinReply(reply) => self.rejoin_reply(from, *reply, out),
         }
+    }
+
+    /// Adopts the term of a message if that is due, or ignores the message with a reason. Returns whether the node handles it.
+    #[inline]
+    fn admit_message(&mut self, from: NodeId, message: &Message<M::Command>, out: &mut Out<M>) -> bool {
+        let refusal = match self.message_refusal(from, message) {
+            None if message.term() > self.hard_state.term => self.meet_higher_term(from, message, out),
+            refusal => refusal,
+        };
+        refusal.map(|reason| self.ignore(from, reason, out)).is_none()
+    }
+
+    /// Returns the reason why a message must not change anything.
+    #[inline]
+    fn message_refusal(&self, from: NodeId, message: &Message<M::Command>) -> Option<IgnoreReason> {
+        if !self.accepts_sender(from) {
+            return Some(IgnoreReason::NotAMember);
+        }
+        if let Err(what) = self.check(from, message) {
+            return Some(IgnoreReason::Malformed { what });
+        }
+        let contradiction = match message {
+            Message::AppendEntries(append) => self.contradiction(append),
+            Message::InstallSnapshot(part) => self.snapshot_contradiction(part),
+            _ => None,
+        };
+        contradiction.map(|index| IgnoreReason::ContradictsCommitted { index })
+    }
+
+    /// Adopts the higher term of a message, except in the cases of the extensions. Returns the reason if the node ignores the message.
+    #[cold]
+    fn meet_higher_term(
+        &mut self,
+        from: NodeId,
+        message: &Message<M::Command>,
+        out: &mut Out<M>,
+    ) -> Option<IgnoreReason> {
+        let is_removed = self.members.in_force.member(from).is_none();
+        match message {
+            Message::PreVote(_) | Message::Rejoin(_) => {}
+            Message::RequestVote(_) if self.protected_leader().is_some() => {}
+            // A leader only informs a removed node, and does not step down for its answer.
+            Message::AppendEntriesReply(_) | Message::InstallSnapshotReply(_) if is_removed => {
+                return Some(IgnoreReason::NotAMember);
+            }
+            _ => self.adopt_term(message.term(), from, out),
+        }
+        None
     }
 
     /// Returns the index of the first committed entry that an append contradicts. This is checked before anything else, because a
@@ -456,7 +488,8 @@ impl<M: Machine> Raft<M> {
             return Some(append.prev_log_index);
         }
         let mut index = append.prev_log_index;
-        append.entries.iter().find_map(|entry| {
+        let committed = usize::try_from(self.commit_index.0.saturating_sub(index.0)).unwrap_or(usize::MAX);
+        append.entries.iter().take(committed).find_map(|entry| {
             index = index.next();
             differs(index, entry.term).then_some(index)
         })
@@ -474,6 +507,7 @@ impl<M: Machine> Raft<M> {
         index <= self.commit_index && self.log.term_at(index).is_some_and(|ours| ours != term)
     }
 
+    #[cold]
     fn set_timing(&mut self, timing: Timing, out: &mut Out<M>) {
         if timing.check().is_err() {
             let what = crate::Malformed::Timing;
@@ -487,9 +521,16 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Carries out everything that an input has made possible: counts votes, commits and applies entries, answers reads.
+    ///
+    /// This runs after every input, and usually finds nothing to do. So it only checks, and the functions that it calls are not inlined.
+    #[inline]
     fn settle(&mut self, out: &mut Out<M>) {
-        self.count_own_vote(out);
-        self.advance_commit(out);
+        if matches!(self.role, RoleState::Candidate(_)) {
+            self.count_own_vote(out);
+        }
+        if matches!(&self.role, RoleState::Leader(leader) if leader.recount || !self.config.rules.wait_for_fsync) {
+            self.advance_commit(out);
+        }
         if self.last_applied < self.commit_index {
             self.apply(out);
         }
@@ -514,6 +555,7 @@ impl<M: Machine> Raft<M> {
         debug_assert!(self.disk.durable_index <= self.log.last_index());
     }
 
+    #[cold]
     fn ignore(&mut self, from: NodeId, reason: IgnoreReason, out: &mut Out<M>) {
         out.events.push(Event::Ignored { from, reason });
     }

@@ -81,7 +81,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 7;
+const VERSION: u8 = 8;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
 const WITHOUT_COMPARISON: u8 = 2;

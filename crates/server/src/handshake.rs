@@ -21,8 +21,9 @@ use sha2::Sha256;
 /// The maximum length of a message of the handshake, in bytes.
 pub const HANDSHAKE_BYTES_MAX: usize = 4 * 1024;
 
-/// The revision of the messages within [`PROTOCOL_VERSION`]. Revision 1 has added the extensions of Raft, and the members for clients.
-const REVISION: u8 = 1;
+/// The revision of the messages within [`PROTOCOL_VERSION`]. Revision 1 has added the extensions of Raft, and the members for clients. Revision 2 has
+/// added the extension `quiet_commit`, whose switch only a page receives.
+const REVISION: u8 = 2;
 
 /// Why a page cannot observe a node. Their messages differ between revisions.
 pub(crate) const OTHER_REVISION: &str = "page and node have different versions: install the same ftq";
@@ -407,7 +408,7 @@ mod tests {
         let (_, hello) = ClientHandshake::begin(&ours, "ours", ConnectionRole::Client, THREE, [1; 16]);
         let (_, proof) = ServerHandshake::answer(&ours, "ours", THREE, [2; 16], &hello).unwrap();
         assert_eq!(Greeting::of(&proof).check(ConnectionRole::Observer), Ok(()));
-        let earlier = Greeting::of(&proof.replace(",\"revision\":1", ""));
+        let earlier = Greeting::of(&proof.replace(&format!(",\"revision\":{REVISION}"), ""));
         assert!(earlier.knows_keys && !earlier.has_extensions());
         assert_eq!(earlier.check(ConnectionRole::Client), Ok(()));
         assert_eq!(earlier.check(ConnectionRole::Observer).unwrap_err().0, OTHER_REVISION);

@@ -59,6 +59,7 @@ impl Coverage {
                 Feature::ChangeMembers as usize
             }
             Event::Membership(MembershipEvent::RejoinEnded(RejoinEnd::CaughtUp)) => Feature::RejoinAsLearner as usize,
+            Event::Leadership(LeadershipEvent::HeartbeatUnanswered) => Feature::QuietCommit as usize,
             Event::BecameLeader { .. } if options.priority(id) > PRIORITY_DEFAULT => PRIORITIES,
             _ => return,
         };

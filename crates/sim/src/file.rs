@@ -14,7 +14,7 @@ use crate::settings::{RATE_MAX, SECONDS_MAX, skewed};
 /// The first bytes of every file.
 pub const MAGIC: [u8; 8] = *b"ftqrun\r\n";
 /// The version of the format that this build writes.
-pub const VERSION: u8 = 4;
+pub const VERSION: u8 = 5;
 /// The oldest version that this build reads. Its nodes use no extension, and all of them are founders.
 const VERSION_MIN: u8 = 3;
 /// The longest file, in bytes.

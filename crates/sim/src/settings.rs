@@ -350,7 +350,7 @@ impl Settings {
 
         random.set_stream(EXTENSIONS_STREAM);
         let mut draw = |low: u64, high: u64| low + random.next_u64() % (high - low + 1);
-        let features = options.features.unwrap_or(drawn_features(&mut draw));
+        let features = options.features.unwrap_or(drawn_features(seed, &mut draw));
         let priorities = options
             .priorities
             .or(drawn_priorities(&mut draw).filter(|_| features != Features::NONE));
@@ -410,10 +410,16 @@ impl Settings {
 }
 
 /// Draws the features. Two thirds of the seeds have all of them.
-fn drawn_features(draw: &mut impl FnMut(u64, u64) -> u64) -> Features {
+fn drawn_features(seed: u64, draw: &mut impl FnMut(u64, u64) -> u64) -> Features {
     let has_all = draw(0, 2) > 0;
     Feature::ALL.iter().fold(Features::NONE, |features, feature| {
-        features.with(*feature, draw(0, 2) > 0 || has_all)
+        // A further draw would change the faults of every seed.
+        let number = if *feature == Feature::QuietCommit {
+            seed % 3
+        } else {
+            draw(0, 2)
+        };
+        features.with(*feature, number > 0 || has_all)
     })
 }
 

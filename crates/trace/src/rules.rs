@@ -90,6 +90,7 @@ pub fn feature_title(feature: Feature) -> &'static str {
         Feature::LeaveStalledDisk => "leave a stalled disk",
         Feature::ChangeMembers => "change members",
         Feature::RejoinAsLearner => "rejoin as a learner",
+        Feature::QuietCommit => "quiet commit",
     }
 }
 

@@ -180,6 +180,7 @@ pub(super) const EXTENSIONS: &[Form] = &[
     ("rejoin_as_learner", |_, _| {
         Some(Value::Feature(Feature::RejoinAsLearner))
     }),
+    ("quiet_commit", |_, _| Some(Value::Feature(Feature::QuietCommit))),
 ];
 
 /// Returns the calls that a phrase names. "push 1 42" is the latest such call of the run; "a push" is each one that had

@@ -74,6 +74,7 @@ fn purpose(feature: Feature) -> &'static str {
         Feature::LeaveStalledDisk => "A leader whose disk stalls hands its leadership to another node.",
         Feature::ChangeMembers => "Nodes can be added and removed while the cluster runs.",
         Feature::RejoinAsLearner => "A node that has lost its disk votes only when it has caught up.",
+        Feature::QuietCommit => "A follower does not answer a heartbeat that only advances its commit index.",
     }
 }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::VoteRefusal;
 use crate::{Duration, NodeId, Refusal};
 
-/// A pre-vote, a stretched timeout, or a step of a transfer of leadership.
+/// A pre-vote, a stretched timeout, a step of a transfer of leadership, or a heartbeat without an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LeadershipEvent {
     /// The node answered a pre-vote. Its term and its vote stay as they are.
@@ -57,6 +57,8 @@ pub enum LeadershipEvent {
     },
     /// A transfer did not start, or did not succeed before its deadline.
     TransferFailed(Refusal),
+    /// A follower did not answer a heartbeat, because it only advanced the commit index.
+    HeartbeatUnanswered,
 }
 
 /// A kind of delay that stretches election timeouts.

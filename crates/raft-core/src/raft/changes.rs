@@ -83,6 +83,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Appends the next configuration of a change in progress, as soon as the leader may.
+    #[inline(never)]
     pub(super) fn advance_change(&mut self, out: &mut Out<M>) {
         if self.due_configuration().map_or(LogIndex::ZERO, |(index, _)| *index) != self.members.index {
             self.adopt_configuration(out);

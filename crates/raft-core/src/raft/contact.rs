@@ -88,7 +88,9 @@ impl<M: Machine> Raft<M> {
         for peer in &mut leader.peers {
             peer.contact.silence.0 = peer.contact.silence.0.saturating_add(passed.0);
         }
-        if silence < before {
+        // One heartbeat without an answer is no delay if it needed none.
+        let may_be_quiet = self.options.features.quiet_commit && before <= self.config.timing.heartbeat;
+        if silence < before && !may_be_quiet {
             self.measured(Delay::RoundTrip, before, out);
         }
         if silence >= self.longest_timeout() && (self.options.features.check_quorum || is_stuck) {

@@ -38,6 +38,7 @@ impl<M: Machine> Raft<M> {
 
     /// Starts the election timer with a new random timeout, without an event. Heartbeats use this, because their events would hide
     /// the others.
+    #[inline]
     pub(super) fn restart_election_timer(&mut self) {
         let timeout = self.draw_timeout();
         self.timer = Timer {
@@ -328,6 +329,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Counts the candidate's own vote as soon as it is durable, like any other vote.
+    #[cold]
     pub(super) fn count_own_vote(&mut self, out: &mut Out<M>) {
         let own = self.config.id;
         if let RoleState::Candidate(candidate) = &self.role

@@ -2,12 +2,13 @@
 
 use super::{Out, Raft, RoleState};
 use crate::{
-    AppendEntries, AppendEntriesReply, AppendOutcome, AppendRefusal, Entry, Event, IgnoreReason, LogIndex, Machine,
-    Message, NodeId, Term,
+    AppendEntries, AppendEntriesReply, AppendOutcome, AppendRefusal, Entry, Event, IgnoreReason, LeadershipEvent,
+    LogIndex, Machine, Message, NodeId, ReadRound, Term,
 };
 
 impl<M: Machine> Raft<M> {
     /// Handles a leader's append or heartbeat.
+    #[inline(never)]
     pub(super) fn append_entries(&mut self, from: NodeId, append: AppendEntries<M::Command>, out: &mut Out<M>) {
         let ours = self.hard_state.term;
         if append.term < ours && self.config.rules.refuse_stale_append {
@@ -17,6 +18,7 @@ impl<M: Machine> Raft<M> {
             });
             return self.reply_to_append(from, ours, &append, AppendOutcome::StaleTerm);
         }
+        let knew_leader = self.leader == Some(from);
         if !self.accept_leader(from, append.term, out) {
             return;
         }
@@ -25,12 +27,13 @@ impl<M: Machine> Raft<M> {
                 out.events.push(Event::AppendRefused { leader: from, reason });
                 self.reply_to_append(from, append.term, &append, self.conflict(append.prev_log_index, reason));
             }
-            None => self.accept_append(from, append, out),
+            None => self.accept_append(from, append, knew_leader, out),
         }
     }
 
     /// Follows `from` as the leader of `term`. Returns `false` if the node must ignore it, because the term has another leader or the node
     /// first has to rejoin.
+    #[inline]
     pub(super) fn accept_leader(&mut self, from: NodeId, term: Term, out: &mut Out<M>) -> bool {
         let ours = self.hard_state.term;
         let second = match self.role {
@@ -79,6 +82,7 @@ impl<M: Machine> Raft<M> {
 
     /// Returns the refusal for the leader, with the index from which to retry. It skips the whole conflicting term, but never
     /// committed entries.
+    #[cold]
     fn conflict(&self, prev_log_index: LogIndex, reason: AppendRefusal) -> AppendOutcome {
         let (conflict_term, conflict_index) = match reason {
             AppendRefusal::Mismatch { our_term, .. } => (Some(our_term), self.log.first_of_term(our_term)),
@@ -92,7 +96,13 @@ impl<M: Machine> Raft<M> {
         }
     }
 
-    fn accept_append(&mut self, from: NodeId, mut append: AppendEntries<M::Command>, out: &mut Out<M>) {
+    fn accept_append(
+        &mut self,
+        from: NodeId,
+        mut append: AppendEntries<M::Command>,
+        knew_leader: bool,
+        out: &mut Out<M>,
+    ) {
         let entries = std::mem::take(&mut append.entries);
         let is_heartbeat = entries.is_empty();
         let matched = LogIndex(append.prev_log_index.0.saturating_add(entries.len() as u64));
@@ -115,6 +125,12 @@ impl<M: Machine> Raft<M> {
             };
             out.events.push(event);
             self.commit_index = commit;
+            // The commit shows that a majority has just answered the leader. If the leader needs more from this node, its commit index
+            // stops, and the node answers the next heartbeat.
+            let is_notice = is_heartbeat && knew_leader && append.read_round == ReadRound::NONE;
+            if is_notice && self.options.features.quiet_commit {
+                return out.events.push(Event::Leadership(LeadershipEvent::HeartbeatUnanswered));
+            }
         }
         let match_index = if self.config.rules.acknowledge_only_what_matched {
             matched
@@ -152,7 +168,11 @@ impl<M: Machine> Raft<M> {
         if index <= self.commit_index {
             return; // `receive` has ignored such an append already. Committed entries never change.
         }
-        let kept_tail = self.truncate(index, Some((first_new.term, entries.len())), out);
+        let kept_tail = if index <= self.log.last_index() {
+            self.truncate(index, Some((first_new.term, entries.len())), out)
+        } else {
+            Vec::new()
+        };
         self.log.extend(entries);
         self.disk.log_changed(index);
         let (last, term) = (self.log.last_index(), self.log.last_term());
@@ -170,6 +190,7 @@ impl<M: Machine> Raft<M> {
 
     /// Drops the entries from `from` on. `replaced_by` is the term of the leader's entry at this index, and the number of entries that
     /// arrived with it. Returns the entries to append again after those: none, unless `drop_tail_on_conflict` is off.
+    #[cold]
     fn truncate(
         &mut self,
         from: LogIndex,

@@ -225,6 +225,7 @@ impl Peer {
     }
 
     /// Returns how many entries of `tail` to send next, and their bytes. It is 0 if enough is in flight.
+    #[inline]
     pub(super) fn next_batch<M: Machine>(&self, inflight_bytes: usize, tail: &[Entry<M::Command>]) -> (usize, usize) {
         match self.mode {
             Mode::Probe { sent: true } => return (0, 0),
@@ -247,6 +248,7 @@ impl Peer {
     }
 
     /// Records that an append with `count` entries was sent.
+    #[inline]
     pub(super) fn note_sent(&mut self, progress: &mut Progress, count: usize, bytes: usize) {
         if count == 0 {
             return;
@@ -263,6 +265,7 @@ impl Peer {
     }
 
     /// Records that the follower has the log up to `match_index`. Returns whether this ended the probing.
+    #[inline]
     pub(super) fn note_matched(&mut self, progress: &mut Progress, match_index: LogIndex) -> bool {
         while let Some((_, bytes)) = self.inflight.pop_front_if(|&mut (last, _)| last <= match_index) {
             progress.inflight_bytes = progress.inflight_bytes.saturating_sub(bytes);

@@ -118,23 +118,20 @@ impl<C> Entry<C> {
     }
 }
 
-/// Returns a copy of entries. Nearly all are commands, which a loop of their own copies faster than `to_vec` does.
+/// Returns a copy of entries.
+///
+/// Nearly all entries are commands. A loop that knows this writes each straight to its place, several times as fast as `to_vec`.
 #[inline]
 pub(super) fn copied<C: Clone>(entries: &[Entry<C>]) -> Vec<Entry<C>> {
-    #[cold]
-    #[inline(never)]
-    fn push_other<C: Clone>(copy: &mut Vec<Entry<C>>, entry: &Entry<C>) {
-        copy.push(entry.clone());
+    if !entries.iter().all(|entry| matches!(entry.payload, Payload::Command(_))) {
+        return entries.to_vec();
     }
-    let mut copy = Vec::with_capacity(entries.len());
-    for entry in entries {
-        match &entry.payload {
-            Payload::Command(command) => copy.push(Entry {
-                term: entry.term,
-                payload: Payload::Command(command.clone()),
-            }),
-            _ => push_other(&mut copy, entry),
-        }
-    }
-    copy
+    let copy = |entry: &Entry<C>| match &entry.payload {
+        Payload::Command(command) => Entry {
+            term: entry.term,
+            payload: Payload::Command(command.clone()),
+        },
+        _ => unreachable!("all entries are commands"),
+    };
+    entries.iter().map(copy).collect()
 }

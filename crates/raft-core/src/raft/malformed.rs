@@ -9,6 +9,7 @@ use crate::{
 
 impl<M: Machine> Raft<M> {
     /// Checks that a correct member of this cluster can have sent this message.
+    #[inline]
     pub(super) fn check(&self, from: NodeId, message: &Message<M::Command>) -> Result<(), Malformed> {
         let term = message.term();
         let may_precede_elections = matches!(
@@ -38,6 +39,7 @@ impl<M: Machine> Raft<M> {
         }
     }
 
+    #[cold]
     fn check_install_reply(&self, from: NodeId, reply: &InstallSnapshotReply) -> Result<(), Malformed> {
         if reply.term > self.hard_state.term && reply.outcome != InstallOutcome::StaleTerm {
             return Err(Malformed::NeverAsked);

@@ -170,6 +170,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Handles a finished write, and with it all writes that were requested before it.
+    #[inline(never)]
     pub(super) fn persisted(&mut self, id: PersistId, out: &mut Out<M>) {
         let (own, sequence) = (self.config.id, id.sequence);
         if sequence == 0 || sequence > self.disk.last_sequence {
@@ -232,6 +233,7 @@ impl<M: Machine> Raft<M> {
     ///
     /// A new reply replaces a waiting one that it includes. Otherwise the waiting replies would fill the memory while a disk stands
     /// still.
+    #[inline]
     pub(super) fn send_once_durable(&mut self, to: NodeId, message: Message<M::Command>, rests_on: LogIndex) {
         let outdone = self
             .withheld
@@ -244,6 +246,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Sends the messages that no longer depend on unfinished writes.
+    #[inline]
     pub(super) fn release_withheld(&mut self, out: &mut Out<M>) {
         if !self.released.is_empty() {
             out.messages.append(&mut self.released);

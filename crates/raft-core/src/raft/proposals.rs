@@ -18,6 +18,7 @@ pub(super) struct Proposal {
 
 impl<M: Machine> Raft<M> {
     /// Handles a client's proposal: a leader appends it to its log.
+    #[inline]
     pub(super) fn propose(&mut self, ticket: Ticket, command: M::Command, out: &mut Out<M>) {
         if !self.admit_request(ticket, out) {
             return;
@@ -84,11 +85,16 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Reports the proposals as lost whose entries were replaced, after the log has changed from index `from` on.
+    #[inline]
     pub(super) fn fail_overwritten(&mut self, from: LogIndex, out: &mut Out<M>) {
-        let first = self.proposals.partition_point(|proposal| proposal.index < from);
-        if first == self.proposals.len() {
-            return;
+        if self.proposals.back().is_some_and(|proposal| proposal.index >= from) {
+            self.fail_replaced(from, out);
         }
+    }
+
+    #[cold]
+    fn fail_replaced(&mut self, from: LogIndex, out: &mut Out<M>) {
+        let first = self.proposals.partition_point(|proposal| proposal.index < from);
         let tail = self.proposals.split_off(first);
         for proposal in tail {
             if self.log.term_at(proposal.index) == Some(proposal.term) {
@@ -102,6 +108,7 @@ impl<M: Machine> Raft<M> {
 
     /// Applies committed entries, up to a limit: even with a long backlog, as after a restart, the node must answer its peers in time.
     /// Until all are applied, [`Raft::deadline`] requests further ticks at once.
+    #[inline(never)]
     pub(super) fn apply(&mut self, out: &mut Out<M>) {
         let first = self.last_applied.next();
         let bound = LogIndex(self.last_applied.0.saturating_add(APPLY_ENTRIES_MAX as u64));

@@ -16,6 +16,7 @@ const CLIENT_TOKENS: u64 = 16;
 
 impl<M: Machine> Raft<M> {
     /// Handles a client's read: a leader lets it wait for the next round.
+    #[inline(never)]
     pub(super) fn read(&mut self, ticket: Ticket, out: &mut Out<M>) {
         if !self.admit_request(ticket, out) {
             return;
@@ -48,6 +49,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Answers the reads whose conditions are met, in the order of their arrival.
+    #[inline(never)]
     pub(super) fn serve_reads(&mut self, out: &mut Out<M>) {
         let rules = &self.config.rules;
         let RoleState::Leader(leader) = &mut self.role else {

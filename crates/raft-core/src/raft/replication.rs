@@ -17,6 +17,7 @@ use crate::{
 
 impl<M: Machine> Raft<M> {
     /// Sends each follower the entries or the snapshot that it needs, within the limits, or a heartbeat if one is due.
+    #[inline(never)]
     pub(super) fn send_appends(&mut self, out: &mut Out<M>) {
         let RoleState::Leader(leader) = &mut self.role else {
             return;
@@ -27,6 +28,11 @@ impl<M: Machine> Raft<M> {
         }
         let heartbeat_due = std::mem::take(&mut leader.heartbeat_due);
         let last_index = self.log.last_index();
+        let read_round = if self.options.features.quiet_commit && leader.reads.is_empty() {
+            ReadRound::NONE
+        } else {
+            leader.round
+        };
         for place in 0..leader.peers.len() {
             let mut message_due = heartbeat_due;
             if !message_due && leader.progress[place].next_index > last_index && leader.peers[place].transfer.is_none()
@@ -55,7 +61,7 @@ impl<M: Machine> Raft<M> {
                     prev_log_term: self.log.term_at(prev_log_index).unwrap_or_default(),
                     entries: copied(&tail[..count]),
                     leader_commit: self.commit_index,
-                    read_round: leader.round,
+                    read_round,
                 };
                 out.messages.push((progress.id, Message::AppendEntries(append)));
                 peer.note_sent(progress, count, bytes);
@@ -138,6 +144,7 @@ impl<M: Machine> Raft<M> {
     ///
     /// A reply that does not accept the leader answers a message of an older term. This may be an earlier term of the same leader, whose
     /// rounds had the same numbers. Such a reply confirms no round.
+    #[inline]
     pub(super) fn record_reply(
         &mut self,
         from: NodeId,
@@ -168,14 +175,13 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Commits the entries that a majority has durably, if the last of them is of the leader's own term.
+    #[inline(never)]
     pub(super) fn advance_commit(&mut self, out: &mut Out<M>) {
         let own_copy = self.counted_index();
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
-        if !std::mem::take(&mut leader.recount) && self.config.rules.wait_for_fsync {
-            return;
-        }
+        leader.recount = false;
         let to = leader
             .held_by_majority(own_copy, self.commit_index)
             .min(self.log.last_index());

@@ -51,6 +51,9 @@ impl Display for LeadershipEvent {
             }
             LeadershipEvent::TransferSucceeded { to } => write!(f, "Transferred its leadership to {to}"),
             LeadershipEvent::TransferFailed(reason) => write!(f, "Did not transfer its leadership: {reason}"),
+            LeadershipEvent::HeartbeatUnanswered => {
+                f.write_str("Did not answer the heartbeat: it only advanced the commit index")
+            }
         }
     }
 }
@@ -74,6 +77,7 @@ impl LeadershipEvent {
             | LeadershipEvent::AskedToLead { .. }
             | LeadershipEvent::TransferSucceeded { .. }
             | LeadershipEvent::TransferFailed(_) => "dissertation 3.10",
+            LeadershipEvent::HeartbeatUnanswered => "§5.3",
         }
     }
 }

@@ -61,8 +61,12 @@ impl ClusterConfig {
             self.timing.election_max.0 / 1_000,
             self.timing.heartbeat.0 / 1_000,
         );
-        for feature in raft_core::Feature::ALL {
-            text += &format!("{} = {}\n", feature.name(), self.features.has(*feature));
+        // Only those that are off, because a node of an earlier version does not know the names of all.
+        for feature in raft_core::Feature::ALL
+            .iter()
+            .filter(|feature| !self.features.has(**feature))
+        {
+            text += &format!("{} = false\n", feature.name());
         }
         text += super::FOUNDERS_COMMENT;
         for node in &self.nodes {

@@ -411,6 +411,7 @@ impl World {
         let waits = !self.disks_at_once || self.hosts[&id].disk_held;
         let shown = out.events.iter().filter(|event| match event {
             Event::ElectionTimerSet { .. } | Event::PersistRequested { .. } => false,
+            Event::Leadership(raft_core::LeadershipEvent::HeartbeatUnanswered) => false,
             Event::BecameFollower { .. }
             | Event::BecamePreCandidate { .. }
             | Event::BecameCandidate { .. }
