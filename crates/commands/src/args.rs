@@ -422,7 +422,7 @@ pub(crate) struct Bench {
 pub(crate) enum Measured {
     /// Measures the commits of FTQueue's Raft core, next to raft-rs
     ///
-    /// Both run in memory, on one thread. Exit code 1: FTQueue's core is slower in some case.
+    /// All cores run in memory, on one thread. Exit code 1: FTQueue's core is slower than raft-rs in some case.
     Core(BenchCore),
     /// Measures three server processes of FTQueue, next to three of etcd
     ///
@@ -434,6 +434,12 @@ pub(crate) enum Measured {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct BenchCore {
+    /// Measures OmniPaxos, too; needs the program `ftq-peers`
+    ///
+    /// That program is a package of its own, so that `ftq` installs without OmniPaxos. It must be in the folder of
+    /// `ftq` or on the PATH. In a clone of FTQueue, `cargo install --path crates/peers` installs it.
+    #[arg(long)]
+    pub(crate) peers: bool,
     /// Prints one JSON object
     #[arg(long)]
     pub(crate) json: bool,

@@ -28,10 +28,12 @@ pub const BROWSER_TESTS: &str = "tests";
 pub const NATIVE_PACKAGES: [&str; 3] = ["--workspace", "--exclude", BROWSER_TESTS];
 
 /// Folders under `crates` that neither the page nor a node is compiled from.
-const NOT_IN_NODES: [&str; 8] = [
+const NOT_IN_NODES: [&str; 10] = [
     "cli",
     "commands",
+    "core-bench",
     "page",
+    "peers",
     "server",
     "site",
     "site-glue",

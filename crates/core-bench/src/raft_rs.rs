@@ -5,10 +5,11 @@ use raft::storage::MemStorage;
 use raft::{Config, RawNode, StateRole};
 use slog::{Discard, Logger, o};
 
-use super::{Proposal, Queues};
+use crate::harness::KEPT_ENTRIES;
+use crate::workload::{Proposal, Queues};
 
 /// A cluster of raft-rs nodes.
-pub(super) struct Cluster {
+pub(crate) struct Cluster {
     nodes: Vec<Node>,
     messages: u64,
     outbox: Vec<Message>,
@@ -18,11 +19,12 @@ struct Node {
     raft: RawNode<MemStorage>,
     queues: Queues,
     applied: u64,
+    dropped: u64,
     inbox: Vec<Message>,
 }
 
-impl super::Cluster for Cluster {
-    fn with_leader(nodes: u8) -> Cluster {
+impl crate::harness::Cluster for Cluster {
+    fn with_leader(nodes: u8, _batch: usize) -> Cluster {
         let logger = Logger::root(Discard, o!());
         let members: Vec<u64> = (1..=u64::from(nodes)).collect();
         let node = |id: &u64| {
@@ -39,8 +41,9 @@ impl super::Cluster for Cluster {
             let raft = RawNode::new(&config, storage, &logger).expect("the configuration is sound");
             Node {
                 raft,
-                queues: Queues::new(),
+                queues: Queues::default(),
                 applied: 0,
+                dropped: 0,
                 inbox: Vec::new(),
             }
         };
@@ -134,6 +137,11 @@ impl Node {
         outbox.extend(light.take_messages());
         self.apply(light.take_committed_entries());
         self.raft.advance_apply();
+        if self.applied >= self.dropped + 2 * KEPT_ENTRIES {
+            self.dropped += KEPT_ENTRIES;
+            let compacted = self.raft.mut_store().wl().compact(self.dropped);
+            compacted.expect("these entries are applied");
+        }
     }
 
     fn apply(&mut self, entries: Vec<Entry>) {

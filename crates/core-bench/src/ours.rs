@@ -5,17 +5,16 @@ use raft_core::{
     Ticket, Timing,
 };
 
-use super::{Proposal, Queues};
+use crate::harness::KEPT_ENTRIES;
+use crate::workload::{Proposal, Queues};
 
 /// A cluster of FTQueue's cores.
-pub(super) struct Cluster {
+pub(crate) struct Cluster {
     nodes: Vec<Node>,
     leader: usize,
     tickets: u64,
     messages: u64,
     outbox: Outbox<Proposal, ()>,
-    /// The messages that a node processes at the moment, with their senders. It is a field so that its memory is reused.
-    delivered: Vec<(NodeId, Message<Proposal>)>,
 }
 
 struct Node {
@@ -35,7 +34,8 @@ impl Machine for Queues {
     }
 
     fn snapshot(&self) -> Vec<u8> {
-        unreachable!("the log is never compacted here, as that of raft-rs is not")
+        // No node falls so far behind that it needs the queues.
+        Vec::new()
     }
 
     fn restored(&self, _: &[u8]) -> Option<Queues> {
@@ -47,8 +47,8 @@ impl Machine for Queues {
     }
 }
 
-impl super::Cluster for Cluster {
-    fn with_leader(nodes: u8) -> Cluster {
+impl crate::harness::Cluster for Cluster {
+    fn with_leader(nodes: u8, _batch: usize) -> Cluster {
         let members: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
         let mut outbox = Outbox::default();
         let mut node = |id: NodeId| {
@@ -58,7 +58,7 @@ impl super::Cluster for Cluster {
                 timing: Timing::default(),
                 seed: id.0.into(),
                 rules: Rules::default(),
-                compact_after: u64::MAX,
+                compact_after: KEPT_ENTRIES,
             };
             let recovered = Recovered {
                 hard_state: Default::default(),
@@ -69,7 +69,7 @@ impl super::Cluster for Cluster {
                 config,
                 Options::default(),
                 recovered,
-                Queues::new(),
+                Queues::default(),
                 Instant(0),
                 &mut outbox,
             )
@@ -88,7 +88,6 @@ impl super::Cluster for Cluster {
             tickets: 0,
             messages: 0,
             outbox,
-            delivered: Vec::new(),
         };
         // The node whose timer expires first becomes the leader, because messages need no time.
         let first = (0..cluster.nodes.len())
@@ -151,8 +150,7 @@ impl Cluster {
                     continue;
                 }
                 idle = false;
-                std::mem::swap(&mut node.inbox, &mut self.delivered);
-                for (from, message) in self.delivered.drain(..) {
+                for (from, message) in node.inbox.drain(..) {
                     node.raft
                         .take(Instant(0), Input::Receive { from, message }, &mut self.outbox);
                 }
@@ -163,29 +161,30 @@ impl Cluster {
 
     /// Performs the writes of a node and sends its messages, until it has no more.
     fn settle(&mut self, place: usize) {
+        let (node, out) = (&mut self.nodes[place], &mut self.outbox);
         loop {
-            let node = &mut self.nodes[place];
-            node.raft.flush(&mut self.outbox);
-            let mut flushed = None;
-            for persist in self.outbox.persist.drain(..) {
-                if let Some(from) = persist.truncate_from {
-                    node.disk.truncate(from.0 as usize - 1);
+            node.raft.flush(out);
+            // A flush requests at most one write. No entry is overwritten, because the leader stays.
+            match out.persist.first_mut() {
+                Some(persist) => {
+                    if persist.snapshot.is_some() {
+                        node.disk.clear();
+                    }
+                    node.disk.append(&mut persist.append);
+                    node.raft.take(Instant(0), Input::Persisted(persist.id), out);
+                    out.persist.clear();
                 }
-                node.disk.extend(persist.append);
-                flushed = Some(persist.id);
+                None if node.raft.deadline() == Instant(0) => node.raft.take(Instant(0), Input::Tick, out),
+                None => break,
             }
+        }
+        out.events.clear();
+        out.outcomes.clear();
+        if !out.messages.is_empty() {
             let from = node.id;
-            for (to, message) in self.outbox.messages.drain(..) {
-                self.messages += 1;
+            self.messages += out.messages.len() as u64;
+            for (to, message) in out.messages.drain(..) {
                 self.nodes[usize::from(to.0) - 1].inbox.push((from, message));
-            }
-            self.outbox.events.clear();
-            self.outbox.outcomes.clear();
-            let node = &mut self.nodes[place];
-            match flushed {
-                Some(id) => node.raft.take(Instant(0), Input::Persisted(id), &mut self.outbox),
-                None if node.raft.deadline() == Instant(0) => node.raft.take(Instant(0), Input::Tick, &mut self.outbox),
-                None => return,
             }
         }
     }
