@@ -45,8 +45,8 @@ enum Target {
 
 /// A running cluster. It stops when it is dropped.
 trait Cluster {
-    /// Returns a write: the URL at the leader, and the body.
-    fn write(&self) -> (String, Value);
+    /// Returns the writes that each client repeats: the URL at the leader, and the body.
+    fn writes(&self) -> Vec<(String, Value)>;
     /// Returns the process ids of its nodes.
     fn processes(&self) -> Vec<u32>;
 }
@@ -139,9 +139,10 @@ impl Row {
         let processes = cluster.processes().into_iter();
         self.idle_bytes
             .extend(processes.filter_map(|process| resident_bytes(&process.to_string())));
-        let (url, body) = cluster.write();
+        let writes = cluster.writes().into_iter();
+        let writes: Vec<(String, String)> = writes.map(|(url, body)| (url, body.to_string())).collect();
         for (cell, clients) in self.cells.iter_mut().zip(CLIENTS) {
-            cell.measure(clients, Duration::from_secs(args.seconds.into()), &url, &body, signals)?;
+            cell.measure(clients, Duration::from_secs(args.seconds.into()), &writes, signals)?;
         }
         Ok(())
     }
@@ -165,17 +166,16 @@ impl Cell {
         &mut self,
         clients: usize,
         time: Duration,
-        url: &str,
-        body: &Value,
+        writes: &[(String, String)],
         signals: &Signals,
     ) -> Result<(), String> {
         let (began, stop) = (Instant::now(), AtomicBool::new(false));
         let results = thread::scope(|scope| {
             let write = || {
                 let (agent, mut latencies) = (agent(), Vec::new());
-                while !stop.load(Ordering::Relaxed) {
+                for (url, body) in writes.iter().cycle().take_while(|_| !stop.load(Ordering::Relaxed)) {
                     let since = Instant::now();
-                    let answer = agent.post(url).send_json(body);
+                    let answer = agent.post(url).content_type("application/json").send(body);
                     let read = answer.and_then(|mut answer| answer.body_mut().read_to_vec());
                     read.map_err(|error| format!("{url}: {error}"))?;
                     latencies.push(u32::try_from(since.elapsed().as_micros()).unwrap_or(u32::MAX));
@@ -212,7 +212,13 @@ impl Cell {
 
 /// Returns an HTTP client with one connection.
 fn agent() -> Agent {
-    Agent::config_builder().timeout_global(Some(ANSWER_MAX)).build().into()
+    // With a timeout for the whole request, ureq starts a thread for each one, to look up the address (`DefaultResolver`). That takes more processor time
+    // than the servers need for the write.
+    let config = Agent::config_builder()
+        .timeout_connect(Some(ANSWER_MAX))
+        .timeout_recv_response(Some(ANSWER_MAX))
+        .timeout_recv_body(Some(ANSWER_MAX));
+    config.build().into()
 }
 
 fn median(numbers: &[u64]) -> Option<u64> {

@@ -92,10 +92,10 @@ fn free_ports(count: usize) -> std::io::Result<Vec<u16>> {
 }
 
 impl Cluster for Etcd {
-    fn write(&self) -> (String, Value) {
+    fn writes(&self) -> Vec<(String, Value)> {
         // The key "items" and the value "42", in Base64.
         let body = json!({ "key": "aXRlbXM=", "value": "NDI=" });
-        (format!("{}/v3/kv/put", self.leader), body)
+        vec![(format!("{}/v3/kv/put", self.leader), body)]
     }
 
     fn processes(&self) -> Vec<u32> {

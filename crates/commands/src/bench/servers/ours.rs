@@ -20,6 +20,8 @@ use crate::servers;
 use crate::signals::Signals;
 
 const NODES: usize = 3;
+/// Each client pushes this many items, and then pops as many. Otherwise the queue would be full after a few seconds.
+const PUSHES: usize = 256;
 /// The pause before the next leader is killed, in which the restarted node catches up.
 const PAUSE: Duration = Duration::from_millis(500);
 
@@ -70,11 +72,12 @@ impl Ours {
 }
 
 impl Cluster for Ours {
-    fn write(&self) -> (String, Value) {
+    fn writes(&self) -> Vec<(String, Value)> {
         let leader = self.config.nodes.iter().find(|node| node.id == self.leader);
         let address = leader.map_or_else(String::new, |node| format!("{}:{}", node.host, node.port));
-        let url = format!("http://{address}/v1/queues/{}/items", self.queue.0);
-        (url, json!({ "items": [42] }))
+        let url = |action| format!("http://{address}/v1/queues/{}/{action}", self.queue.0);
+        let (push, pop) = ((url("items"), json!({ "items": [42] })), (url("pop"), json!({})));
+        [vec![push; PUSHES], vec![pop; PUSHES]].concat()
     }
 
     fn processes(&self) -> Vec<u32> {
