@@ -135,10 +135,12 @@ impl Files<'_> {
         let storage: Box<dyn Storage> = match kind {
             StorageKind::Memory => Box::new(in_files([MemoryLog::default(), MemoryLog::default()])?),
             StorageKind::Log => Box::new(in_files([open(LOG_FILES[0])?, open(LOG_FILES[1])?])?),
-            StorageKind::Sqlite => Box::new(SqliteStorage::new(
-                self.database_in(folder),
-                open(sqlite::PROMISED_FILE)?,
-            )),
+            StorageKind::Sqlite => {
+                let (database, promised) = (self.database_in(folder), open(sqlite::PROMISED_FILE)?);
+                let log = database.log();
+                let old_log = self.has_bytes(&log).then(|| self.create(&log)).transpose()?;
+                Box::new(SqliteStorage::new(database, promised, old_log))
+            }
         };
         // The names of new files are durable only after a flush of the folder.
         self.flush(folder)?;

@@ -1,9 +1,12 @@
 //! Stores everything that a node must find after a crash in an SQLite database, `node.db`. Any SQLite tool can read it.
 //!
 //! Each flush is one transaction. SQLite has no checksums for rows, and if a bit in its write-ahead log is wrong, it silently drops everything from
-//! there on. Therefore each row has a checksum, and the row of the node counts the flushes. A second file, `promised`, has the number of the last
-//! acknowledged flush. A database with fewer flushes has lost some, and the node refuses to start.
+//! there on. Therefore each row has a checksum, and the row of the node counts the flushes. A database that has fewer flushes than were acknowledged
+//! has lost some, and the node refuses to start. Two places have this number, and neither needs a flush of its own: the file `promised`, and the
+//! frames of the write-ahead log.
 
+mod checkpoints;
+mod log_frames;
 mod promised;
 mod tables;
 
@@ -21,6 +24,7 @@ use cluster::wal;
 use raft_core::LogIndex;
 use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior, ffi};
 
+use self::checkpoints::Checkpoints;
 use self::promised::FlushCounter;
 use self::tables::{Change, Tables};
 
@@ -32,7 +36,7 @@ pub const PROMISED_FILE: &str = "promised";
 /// The time that a write waits for another program that writes to the database. After that, the node continues and retries the flush later.
 const BUSY: Duration = Duration::from_millis(20);
 
-/// The length of a write-ahead log that counts as too long, in bytes. SQLite starts the log again after 1,000 pages, or about 4 MiB, unless another
+/// The length of a write-ahead log that counts as too long, in bytes. The log starts again after a few thousand pages, unless another
 /// program still reads it or a transaction is larger.
 const LONG_LOG_BYTES: u64 = 16 << 20;
 /// The number of flushes between two checks of this length.
@@ -51,13 +55,19 @@ pub struct DatabaseLocation {
 pub struct SqliteStorage {
     location: DatabaseLocation,
     promised: FlushCounter,
+    /// The write-ahead log that an earlier process has left, until the storage is read.
+    old_log: Option<Box<dyn RawFile>>,
     database: Option<Database>,
     /// The changes of the next transaction.
     changes: Vec<Change>,
+    /// The length of the records with these changes, in bytes.
+    record_bytes: usize,
     out_of_space: Option<String>,
 }
 
 struct Database {
+    /// Dropped before `connection`, because only the last connection moves the whole log into the database when it closes.
+    checkpoints: Checkpoints,
     connection: Connection,
     /// Whether no other program can open the database. See [`connect_node`].
     is_exclusive: bool,
@@ -83,21 +93,44 @@ pub(crate) enum SqliteError {
 }
 
 impl SqliteStorage {
-    /// Returns the storage in this database. Reading creates the database if it is missing. `promised` is the file [`PROMISED_FILE`].
-    pub fn new(location: DatabaseLocation, promised: Box<dyn RawFile>) -> SqliteStorage {
+    /// Returns the storage in this database. Reading creates the database if it is missing. `promised` is the file [`PROMISED_FILE`], and
+    /// `old_log` the write-ahead log of the database, if it has one.
+    pub fn new(
+        location: DatabaseLocation,
+        promised: Box<dyn RawFile>,
+        old_log: Option<Box<dyn RawFile>>,
+    ) -> SqliteStorage {
         SqliteStorage {
             location,
             promised: FlushCounter::new(promised),
+            old_log,
             database: None,
             changes: Vec::new(),
+            record_bytes: 0,
             out_of_space: None,
         }
     }
 
+    /// Returns the number of the last flush that must be in the database, or `None` if the file `promised` is new.
+    fn last_promised(&mut self) -> Result<Option<u64>, SqliteError> {
+        let (promised, old_log) = (self.promised.read()?, self.old_log.take());
+        let (Some(promised), Some(mut log)) = (promised, old_log) else {
+            return Ok(promised);
+        };
+        let proven = log_frames::last_proven_flush(&mut *log)?;
+        if proven > promised {
+            // SQLite deletes a damaged log when it closes the database, and the next start must refuse it, too.
+            self.promised.write(proven)?;
+        }
+        Ok(Some(proven.max(promised)))
+    }
+
     fn open(&mut self) -> Result<[Vec<u8>; 2], SqliteError> {
+        // This must see the log before SQLite changes it. But an error of the database says more, so it comes first.
+        let promised = self.last_promised();
         let (mut connection, is_exclusive) = connect_node(&self.location)?;
         let tables = Tables::open(&connection)?;
-        let promised = self.promised.read()?;
+        let promised = promised?;
         if promised.is_none() && tables.flushes() > 0 {
             return Err(SqliteError::Damaged(format!(
                 "{} exists without the file {PROMISED_FILE:?}, so it is a copy from an earlier time and lacks everything that was acknowledged later (to go back to a backup, use `ftq store restore`)",
@@ -116,6 +149,7 @@ impl SqliteStorage {
         let files = [tables.read_all(&connection)?, Vec::new()];
         Tables::check_structure(&mut connection)?;
         self.database = Some(Database {
+            checkpoints: Checkpoints::default(),
             connection,
             is_exclusive,
             tables,
@@ -145,6 +179,7 @@ impl SqliteStorage {
             database.is_unsure = false;
         }
         self.promised.write(database.tables.flushes())?;
+        database.checkpoint_if_due(std::mem::take(&mut self.record_bytes), &self.location);
         if database.tables.flushes().is_multiple_of(FLUSHES_PER_CHECK) {
             database.limit_log(&self.location);
         }
@@ -170,6 +205,13 @@ impl SqliteStorage {
 }
 
 impl Database {
+    fn checkpoint_if_due(&mut self, record_bytes: usize, location: &DatabaseLocation) {
+        let is_shared = !self.is_exclusive && location.vfs.is_none();
+        self.checkpoints.after_flush(record_bytes, &self.connection, || {
+            is_shared.then(|| connect(location, OpenFlags::SQLITE_OPEN_READ_WRITE).ok())?
+        });
+    }
+
     /// Writes everything to the disk that may exist only in the cache of the system.
     fn write_again(&mut self, location: &DatabaseLocation) -> Result<(), SqliteError> {
         if self.empty_log()? {
@@ -193,7 +235,8 @@ impl Database {
 
     /// Moves all pages from the write-ahead log to the database file, flushes it and empties the log. Returns false if another program still reads the
     /// log.
-    fn empty_log(&self) -> Result<bool, rusqlite::Error> {
+    fn empty_log(&mut self) -> Result<bool, rusqlite::Error> {
+        self.checkpoints.wait();
         let checkpoint = "PRAGMA wal_checkpoint(TRUNCATE)";
         let is_busy: bool = self.connection.query_row(checkpoint, [], |row| row.get(0))?;
         Ok(!is_busy)
@@ -256,6 +299,9 @@ fn connect_node(location: &DatabaseLocation) -> Result<(Connection, bool), rusql
             connection.pragma_update(None, "locking_mode", "EXCLUSIVE")?;
         }
         connection.pragma_update(None, "synchronous", "FULL")?;
+        connection.pragma_update(None, "wal_autocheckpoint", 0)?;
+        // In KiB. With the default, the rows between two snapshots do not fit, and are read again when they are deleted.
+        connection.pragma_update(None, "cache_size", -4_096)?;
         // SQLite opens the write-ahead log for the first read.
         connection.query_row("SELECT count(*) FROM sqlite_schema", [], |_| Ok(()))?;
         Ok((connection, is_exclusive))
@@ -335,6 +381,7 @@ impl Storage for SqliteStorage {
     }
 
     fn append(&mut self, records: &[u8]) -> Result<(), DiskError> {
+        self.record_bytes += records.len();
         let identity = wal::identity_in(records).map(Change::SetIdentity);
         let records = wal::records_in(records).map_err(|flaw| DiskError::Refused {
             what: "write to the database",
@@ -365,7 +412,7 @@ impl Storage for SqliteStorage {
 
     fn applied(&mut self, last: LogIndex) {
         if let (Some(database), None) = (&mut self.database, &self.out_of_space) {
-            // Only people read this. If it fails, the next report tries again.
+            // Only people read this. If it fails, the next change tries again.
             let _ = database.tables.set_applied(&database.connection, last);
         }
     }

@@ -1,7 +1,10 @@
-//! Stores the number of the last acknowledged flush in the file `promised`, which is flushed after the database.
+//! Stores the number of the last acknowledged flush in the file `promised`.
 //!
-//! The file has two places for the number, in different blocks of the disk. They are written in turn, so a power failure during a write damages at most
-//! one of them.
+//! No acknowledgement waits for a flush of this file. After a crash of the process, the system still has the last number. After a power failure, the
+//! file may have an earlier one, and the frames of the write-ahead log prove the rest (`log_frames`).
+//!
+//! The file has two places for the number, in different blocks of the disk. The node writes to one until it flushes the file, and then to the other.
+//! So a power failure damages at most one of them.
 
 use cluster::disk::{DiskError, RawFile};
 
@@ -13,6 +16,8 @@ const SLOT_BYTES: usize = 12;
 const SECOND_AT: u64 = 4096;
 /// The length of the file after the first flush, in bytes.
 const FILE_BYTES: u64 = 2 * SECOND_AT;
+/// The file is flushed after this many flushes of the database.
+const FLUSHES_UNSURE_MAX: u64 = 256;
 
 /// The file `promised`.
 ///
@@ -20,11 +25,20 @@ const FILE_BYTES: u64 = 2 * SECOND_AT;
 pub(super) struct FlushCounter {
     file: Box<dyn RawFile>,
     last: u64,
+    /// The last number that this process has flushed.
+    flushed: Option<u64>,
+    /// The position of the place that is written, in bytes.
+    at: u64,
 }
 
 impl FlushCounter {
     pub(super) fn new(file: Box<dyn RawFile>) -> FlushCounter {
-        FlushCounter { file, last: 0 }
+        FlushCounter {
+            file,
+            last: 0,
+            flushed: None,
+            at: 0,
+        }
     }
 
     /// Returns the number of the last acknowledged flush, 0 before the first one. Returns `None` if the file is new.
@@ -39,7 +53,7 @@ impl FlushCounter {
             has_any |= slot.iter().any(|byte| *byte != 0);
             let (number, checksum) = slot.split_at(8);
             if read == SLOT_BYTES as f64 && crc32fast::hash(number).to_le_bytes() == *checksum {
-                numbers.extend(number.try_into().map(u64::from_le_bytes));
+                numbers.extend(number.try_into().map(|number| (u64::from_le_bytes(number), at)));
             }
         }
         let last = numbers.into_iter().max();
@@ -47,8 +61,8 @@ impl FlushCounter {
             let why = "the file `promised`, with the number of the last flush, is damaged in both places";
             return Err(SqliteError::Damaged(why.to_owned()));
         }
-        self.last = last.unwrap_or_default();
-        Ok(last)
+        (self.last, self.at) = last.map_or((0, 0), |(last, at)| (last, SECOND_AT - at));
+        Ok(last.map(|(last, _)| last))
     }
 
     /// Creates the file with the number 0. From now on, a database without this file counts as an incomplete copy.
@@ -56,7 +70,7 @@ impl FlushCounter {
         self.put(0)
     }
 
-    /// Stores the number of a flush. The flush may be acknowledged after this.
+    /// Stores the number of a flush. The first number that a process stores is durable at once.
     pub(super) fn write(&mut self, flush: u64) -> Result<(), DiskError> {
         if flush == self.last {
             return Ok(());
@@ -70,8 +84,7 @@ impl FlushCounter {
         slot[..8].copy_from_slice(&flush.to_le_bytes());
         let checksum = crc32fast::hash(&slot[..8]);
         slot[8..].copy_from_slice(&checksum.to_le_bytes());
-        let at = flush % 2 * SECOND_AT;
-        let written = self.file.write_at(at, &slot).map_err(refused(WHAT))?;
+        let written = self.file.write_at(self.at, &slot).map_err(refused(WHAT))?;
         if written != SLOT_BYTES as f64 {
             return Err(DiskError::Implausible {
                 what: WHAT,
@@ -79,7 +92,10 @@ impl FlushCounter {
                 returned: written,
             });
         }
-        self.file.flush(FILE_BYTES).map_err(refused(WHAT))?;
+        if self.flushed.is_none_or(|flushed| flush >= flushed + FLUSHES_UNSURE_MAX) {
+            self.file.flush(FILE_BYTES).map_err(refused(WHAT))?;
+            (self.flushed, self.at) = (Some(flush), SECOND_AT - self.at);
+        }
         self.last = flush;
         Ok(())
     }

@@ -9,13 +9,21 @@ use rusqlite::{Connection, OptionalExtension as _, Transaction, TransactionBehav
 use super::SqliteError;
 
 /// The version of the tables, in `PRAGMA user_version`.
-const VERSION: i64 = 2;
+const VERSION: i64 = 3;
+/// The version in which the table `log` has no entries that the snapshot replaces. It becomes the current version with the next snapshot.
+const WITHOUT_OLD_ROWS: i64 = 2;
 /// The version without the table `members`. It becomes the current version when its node starts.
 const WITHOUT_MEMBERS: i64 = 1;
 
+/// A transaction deletes this many rows that a snapshot has replaced, and as many again as it adds. Deleting all at once would hold up clients.
+const OLD_ROWS_AT_ONCE: u64 = 256;
+
+/// The size of the pages of a new database, in bytes. A flush of one entry writes two to five pages, and these should fit one block of the disk.
+pub(super) const PAGE_BYTES: usize = 512;
+
 /// The schema. SQLite stores this text with its comments, and `.schema` shows it.
 ///
-/// A table must come last, so that every SQLite tool checks the whole file: see [`Tables::check_structure`].
+/// The table `node` must come first: `log_frames` reads its page. A table must come last, so that every SQLite tool checks the whole file: see [`Tables::check_structure`].
 const TABLES: &str = "
 CREATE TABLE node (
   id           INTEGER PRIMARY KEY, -- the number of the node in cluster.toml
@@ -70,14 +78,21 @@ pub(super) enum Change {
     Record(ReadRecord),
 }
 
+/// The columns of the table `node`.
+pub(super) type NodeRow = [Option<i64>; 8];
+
 /// The contents of the tables, except entries and snapshot.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Tables {
     identity: Option<Identity>,
     hard_state: HardState,
     last: LogIndex,
     flushes: u64,
     applied: LogIndex,
+    /// Whether the table `log` may still have entries that the snapshot replaces.
+    has_old_rows: bool,
+    /// During a transaction with a snapshot: the last row that was there before. Rows after `last` stay if the new log has them, too.
+    kept_until: LogIndex,
 }
 
 impl Tables {
@@ -86,12 +101,13 @@ impl Tables {
         let version: i64 = connection.query_row("PRAGMA user_version", [], |row| row.get(0))?;
         match version {
             0 => {
+                connection.pragma_update(None, "page_size", PAGE_BYTES as i64)?;
                 connection.pragma_update(None, "journal_mode", "WAL")?;
                 connection.execute_batch(&format!(
                     "BEGIN; {TABLES} {MEMBERS_TABLE} PRAGMA user_version = {VERSION}; COMMIT;"
                 ))?;
             }
-            WITHOUT_MEMBERS | VERSION => {}
+            WITHOUT_MEMBERS | WITHOUT_OLD_ROWS | VERSION => {}
             other => {
                 let why = format!(
                     "the tables of its database have version {other}, but this program reads version {VERSION}. Start the version of FTQueue \
@@ -100,17 +116,11 @@ impl Tables {
                 return Err(SqliteError::OtherVersion(why));
             }
         }
-        let mut tables = Tables {
-            identity: None,
-            hard_state: HardState::default(),
-            last: LogIndex::ZERO,
-            flushes: 0,
-            applied: LogIndex::ZERO,
-        };
-        tables.read_node(connection)?;
-        if let (Some(identity), VERSION) = (&mut tables.identity, version) {
+        let mut tables = Tables::read_node(connection)?;
+        if let (Some(identity), WITHOUT_OLD_ROWS..) = (&mut tables.identity, version) {
             identity.member_set = read_members(connection)?;
         }
+        tables.has_old_rows = true;
         Ok(tables)
     }
 
@@ -119,28 +129,41 @@ impl Tables {
         self.flushes
     }
 
-    fn read_node(&mut self, connection: &Connection) -> Result<(), SqliteError> {
+    fn read_node(connection: &Connection) -> Result<Tables, SqliteError> {
         let columns = "SELECT id, members, epoch, current_term, voted_for, last_index, flushes, checksum FROM node";
         let mut rows = connection.prepare(columns)?;
         let mut rows = rows.query([])?;
-        let Some(row) = rows.next()? else { return Ok(()) };
-        self.identity = Some(Identity {
-            node: NodeId(row.get(0)?),
-            members: row.get(1)?,
-            epoch: Epoch(row.get::<_, i64>(2)? as u64),
-            member_set: MemberSet::UNKNOWN,
-        });
-        self.hard_state = HardState {
-            term: Term(number(row.get(3)?)?),
-            voted_for: row.get::<_, Option<u8>>(4)?.map(NodeId),
+        let Some(row) = rows.next()? else {
+            return Ok(Tables::default());
         };
-        self.last = LogIndex(number(row.get(5)?)?);
-        self.flushes = number(row.get(6)?)?;
-        let checksum: u32 = row.get(7)?;
-        if checksum != self.checksum() || rows.next()?.is_some() {
-            return Err(damaged("the row of the node"));
+        let mut values = NodeRow::default();
+        for (column, value) in values.iter_mut().enumerate() {
+            *value = row.get(column)?;
         }
-        Ok(())
+        match (Tables::of_row(values), rows.next()?) {
+            (Some(tables), None) => Ok(tables),
+            _ => Err(damaged("the row of the node")),
+        }
+    }
+
+    /// Returns what the row of the node says, or `None` if it is damaged.
+    pub(super) fn of_row([id, members, epoch, term, voted_for, last, flushes, checksum]: NodeRow) -> Option<Tables> {
+        let tables = Tables {
+            identity: Some(Identity {
+                node: NodeId(id?.try_into().ok()?),
+                members: members?.try_into().ok()?,
+                epoch: Epoch(epoch? as u64),
+                member_set: MemberSet::UNKNOWN,
+            }),
+            hard_state: HardState {
+                term: Term(term?.try_into().ok()?),
+                voted_for: voted_for.map(u8::try_from).transpose().ok()?.map(NodeId),
+            },
+            last: LogIndex(last?.try_into().ok()?),
+            flushes: flushes?.try_into().ok()?,
+            ..Tables::default()
+        };
+        (checksum? == i64::from(tables.checksum())).then_some(tables)
     }
 
     fn checksum(&self) -> u32 {
@@ -166,8 +189,9 @@ impl Tables {
             .as_ref()
             .map_or(LogIndex::ZERO, |snapshot| snapshot.last_included_index);
         let mut log = Vec::new();
-        let mut rows = connection.prepare("SELECT log_index, term, bytes, checksum FROM log ORDER BY log_index")?;
-        let mut rows = rows.query([])?;
+        let mut rows = connection
+            .prepare("SELECT log_index, term, bytes, checksum FROM log WHERE log_index > ?1 ORDER BY log_index")?;
+        let mut rows = rows.query([expected.0 as i64])?;
         while let Some(row) = rows.next()? {
             expected = expected.next();
             let (index, term) = (LogIndex(number(row.get(0)?)?), Term(number(row.get(1)?)?));
@@ -231,16 +255,75 @@ impl Tables {
                     }
                 }
                 Change::Clear => {
-                    transaction.execute_batch("DELETE FROM log; DELETE FROM snapshot")?;
-                    after.last = LogIndex::ZERO;
+                    after.clear(&transaction, changes)?;
                 }
                 Change::Record(record) => after.apply_record(&transaction, record, &mut partial)?,
             }
         }
+        after.delete_kept_rows(&transaction)?;
+        after.delete_old_rows(&transaction, after.last.0.saturating_sub(self.last.0))?;
         after.flushes += 1;
         after.write_node(&transaction)?;
         transaction.commit()?;
         *self = after;
+        Ok(())
+    }
+
+    /// Prepares the tables for the snapshot among `changes`, and the entries after it.
+    ///
+    /// A node's own snapshot comes with thousands of entries that the table already has. These rows stay, and so do those before them, for a while.
+    fn clear(&mut self, transaction: &Transaction<'_>, changes: &[Change]) -> Result<(), SqliteError> {
+        let included = changes.iter().find_map(|change| match change {
+            Change::Record(Record::Snapshot {
+                last_included_index,
+                last_included_term,
+                ..
+            }) => Some((*last_included_index, *last_included_term)),
+            _ => None,
+        });
+        let last = std::mem::take(&mut self.last);
+        if included.map_or(Ok(false), |(index, term)| has_entry(transaction, index, term))? {
+            transaction.execute_batch(&format!("PRAGMA user_version = {VERSION}; DELETE FROM snapshot"))?;
+            (self.kept_until, self.has_old_rows) = (last, true);
+        } else {
+            transaction.execute_batch("DELETE FROM log; DELETE FROM snapshot")?;
+        }
+        Ok(())
+    }
+
+    /// Adopts the kept rows that are equal to the first of `entries`. Returns the entries that the table lacks.
+    fn adopt_kept_rows<'a>(
+        &mut self,
+        transaction: &Transaction<'_>,
+        entries: &'a [Entry<Command>],
+    ) -> Result<&'a [Entry<Command>], SqliteError> {
+        let count = self.kept_until.0.saturating_sub(self.last.0).min(entries.len() as u64);
+        let (mut lacking, end) = (entries, LogIndex(self.last.0 + count));
+        // Two logs with the same term at an index are equal up to there (Log Matching).
+        if count > 0 && has_entry(transaction, end, entries[count as usize - 1].term)? {
+            (lacking, self.last) = (&entries[count as usize..], end);
+        }
+        if !lacking.is_empty() {
+            self.delete_kept_rows(transaction)?;
+        }
+        Ok(lacking)
+    }
+
+    /// Deletes the kept rows after the last entry.
+    fn delete_kept_rows(&mut self, transaction: &Transaction<'_>) -> Result<(), SqliteError> {
+        if std::mem::take(&mut self.kept_until) > self.last {
+            delete_from(transaction, self.last.next())?;
+        }
+        Ok(())
+    }
+
+    /// Deletes some of the rows that the snapshot replaces, in a transaction that has `added` entries.
+    fn delete_old_rows(&mut self, transaction: &Transaction<'_>, added: u64) -> Result<(), SqliteError> {
+        if self.has_old_rows {
+            let oldest = "DELETE FROM log WHERE log_index <= min((SELECT last_included_index FROM snapshot), (SELECT min(log_index) FROM log) + ?1)";
+            let count = OLD_ROWS_AT_ONCE.saturating_add(added).min(u32::MAX.into());
+            self.has_old_rows = transaction.prepare_cached(oldest)?.execute([count as i64 - 1])? > 0;
+        }
         Ok(())
     }
 
@@ -276,11 +359,10 @@ impl Tables {
             } => {
                 self.hard_state = hard_state.unwrap_or(self.hard_state);
                 if let Some(from) = truncate_from {
-                    transaction
-                        .prepare_cached("DELETE FROM log WHERE log_index >= ?1")?
-                        .execute([from.0 as i64])?;
-                    self.last = LogIndex(from.0.saturating_sub(1));
+                    delete_from(transaction, *from)?;
+                    (self.last, self.kept_until) = (from.prev(), LogIndex::ZERO);
                 }
+                let append = self.adopt_kept_rows(transaction, append)?;
                 let columns =
                     "INSERT INTO log (log_index, term, kind, command, bytes, checksum) VALUES (?1, ?2, ?3, ?4, ?5, ?6)";
                 let mut insert = transaction.prepare_cached(columns)?;
@@ -343,6 +425,16 @@ impl Tables {
         self.applied = last;
         Ok(())
     }
+}
+
+fn has_entry(transaction: &Transaction<'_>, index: LogIndex, term: Term) -> Result<bool, rusqlite::Error> {
+    let mut entry = transaction.prepare_cached("SELECT 1 FROM log WHERE log_index = ?1 AND term = ?2")?;
+    entry.exists([index.0 as i64, term.0 as i64])
+}
+
+fn delete_from(transaction: &Transaction<'_>, from: LogIndex) -> Result<usize, rusqlite::Error> {
+    let mut delete = transaction.prepare_cached("DELETE FROM log WHERE log_index >= ?1")?;
+    delete.execute([from.0 as i64])
 }
 
 fn read_members(connection: &Connection) -> Result<MemberSet, SqliteError> {

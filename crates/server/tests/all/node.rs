@@ -48,8 +48,12 @@ pub(crate) struct TestNode<S> {
 pub(crate) enum Change {
     Append(u8),
     Vote,
-    Overwrite { back: u8 },
+    Overwrite {
+        back: u8,
+    },
     Compact,
+    /// A leader's snapshot, which contradicts the log.
+    Install,
 }
 
 impl Change {
@@ -59,6 +63,7 @@ impl Change {
             1 => Change::Overwrite {
                 back: rng.random_range(1..4),
             },
+            2 if rng.random_ratio(1, 4) => Change::Install,
             2 => Change::Compact,
             _ => Change::Append(rng.random_range(1..5)),
         }
@@ -149,8 +154,13 @@ impl<S: Storage> TestNode<S> {
                 log.truncate(keep);
                 log.extend(new);
             }
-            Change::Compact => {
+            Change::Compact | Change::Install => {
                 let gone = log.len() / 2;
+                if let (Change::Install, 1..) = (change, gone) {
+                    hard_state.term = Term(term.0 + 1);
+                    log.truncate(gone + 1);
+                    log.iter_mut().for_each(|entry| entry.term = hard_state.term);
+                }
                 let Some(last) = gone.checked_sub(1).map(|last| &log[last]) else {
                     return;
                 };

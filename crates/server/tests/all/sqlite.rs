@@ -1,6 +1,7 @@
 //! Tests the database of a node against power failures, flipped bits, a full disk and other programs.
 
 use std::fs;
+use std::io::Read as _;
 use std::path::Path;
 
 use cluster::storage::{Storage, StorageReadError};
@@ -26,6 +27,10 @@ fn storage(vfs: &str, disk: &Disk) -> Box<dyn Storage> {
 
 /// Writes random changes. Returns every step of the disk, and the state after each flush, by the number of the flush.
 fn written(vfs: &str, flushes: usize) -> (Vec<Step>, Vec<State>) {
+    written_with(vfs, flushes, Change::drawn)
+}
+
+fn written_with(vfs: &str, flushes: usize, change: fn(&mut ChaCha8Rng) -> Change) -> (Vec<Step>, Vec<State>) {
     let disk = Disk::default();
     crash_vfs::register(vfs, &disk);
     let mut node = TestNode::boot(storage(vfs, &disk)).unwrap();
@@ -33,7 +38,7 @@ fn written(vfs: &str, flushes: usize) -> (Vec<Step>, Vec<State>) {
     let mut states = vec![State::default()];
     for number in 1..=flushes {
         for _ in 0..rng.random_range(1..3) {
-            node.write(Change::drawn(&mut rng));
+            node.write(change(&mut rng));
         }
         assert!(node.flush());
         states.push(node.state.clone());
@@ -46,10 +51,14 @@ fn written(vfs: &str, flushes: usize) -> (Vec<Step>, Vec<State>) {
 /// Cuts the power after every step. Any blocks that were not flushed may be on the disk. The node must start, and find everything that it had
 /// acknowledged. Returns the number of tried crashes.
 fn survives_every_crash(vfs: &str, steps: &[Step], states: &[State]) -> Result<usize, String> {
+    survives_crashes_from(0, vfs, steps, states)
+}
+
+fn survives_crashes_from(first: usize, vfs: &str, steps: &[Step], states: &[State]) -> Result<usize, String> {
     let (again, mut rng) = (Disk::default(), ChaCha8Rng::seed_from_u64(1));
     crash_vfs::register(vfs, &again);
     let mut tried = 0;
-    for crash in 0..=steps.len() {
+    for crash in first..=steps.len() {
         let promised = steps[..crash].iter().rev().find_map(|step| match step {
             Step::Promise(number) => Some(*number as usize),
             _ => None,
@@ -75,6 +84,98 @@ fn a_power_failure_at_any_step_loses_nothing_that_was_acknowledged() {
     let (steps, states) = written("written", 40);
     let tried = survives_every_crash("found", &steps, &states).unwrap();
     assert!(tried > 1_000, "{tried} crashes");
+}
+
+/// The 256th flush moves the log into the database, and flushes `promised`. The next one overwrites the log.
+#[test]
+fn a_power_failure_around_a_checkpoint_loses_nothing() {
+    let (steps, states) = written_with("checkpointed", 259, |_| Change::Vote);
+    let first = steps.iter().position(|step| *step == Step::Promise(254)).unwrap();
+    for file in [FILE, PROMISED].map(|name| format!("/cluster/node-2/{name}")) {
+        assert!(steps[first..].contains(&Step::Flush { file }));
+    }
+    survives_crashes_from(first, "after-checkpoint", &steps, &states).unwrap();
+}
+
+#[test]
+fn an_entry_costs_one_flush_and_less_than_a_block() {
+    const ENTRIES: usize = 200;
+    let disk = Disk::default();
+    crash_vfs::register("counted", &disk);
+    let mut node = TestNode::boot(storage("counted", &disk)).unwrap();
+    let mut append = || {
+        node.write(Change::Append(1));
+        assert!(node.flush());
+    };
+    append();
+    let before = disk.steps().len();
+    (0..ENTRIES).for_each(|_| append());
+    let (mut flushes, mut written) = (0, 0);
+    for step in &disk.steps()[before..] {
+        match step {
+            Step::Flush { .. } => flushes += 1,
+            Step::Write { bytes, .. } => written += bytes.len(),
+            _ => {}
+        }
+    }
+    assert_eq!(flushes, ENTRIES);
+    assert!(written < ENTRIES * 2_048, "{written}");
+}
+
+/// Writing all entries again would hold up every client.
+#[test]
+fn a_snapshot_leaves_later_rows_alone_and_earlier_ones_go_in_steps() {
+    let folder = tempfile::tempdir().unwrap();
+    let storage = || Files::REAL.storage_in(folder.path(), StorageKind::Sqlite).unwrap();
+    let mut node = TestNode::boot(storage()).unwrap();
+    (0..8).for_each(|_| node.write(Change::Append(250)));
+    assert!(node.flush());
+    let reader = rusqlite::Connection::open(folder.path().join(FILE)).unwrap();
+    node.write(Change::Compact);
+    assert!(node.flush());
+    assert_eq!(entries(&reader), 2_000 - 256);
+    let expected = node.state;
+    drop(node.storage);
+    let mut node = TestNode::boot(storage()).unwrap();
+    assert_eq!(node.state, expected);
+    for _ in 0..2 {
+        node.write(Change::Vote);
+        assert!(node.flush());
+    }
+    assert_eq!(entries(&reader), 1_000);
+    // The view `committed` must never show entries that a leader's snapshot contradicts.
+    node.write(Change::Install);
+    assert!(node.flush());
+    assert_eq!(entries(&reader), 1);
+}
+
+/// Without a pause, the thread of the checkpoints never catches up. The log must start again all the same.
+#[test]
+fn the_log_starts_again_under_steady_load() {
+    let folder = tempfile::tempdir().unwrap();
+    let storage = || Files::REAL.storage_in(folder.path(), StorageKind::Sqlite).unwrap();
+    let mut node = TestNode::boot(storage()).unwrap();
+    // The header of the log counts its starts (https://sqlite.org/fileformat2.html#wal_file_format).
+    let starts = || {
+        let mut header = [0; 16];
+        fs::File::open(folder.path().join("node.db-wal"))
+            .unwrap()
+            .read_exact(&mut header)
+            .unwrap();
+        u32::from_be_bytes(header[12..].try_into().unwrap())
+    };
+    for _ in 0..2_000 {
+        node.write(Change::Append(255));
+        assert!(node.flush());
+        if starts() >= 2 {
+            break;
+        }
+    }
+    assert!(starts() >= 2);
+    let expected = node.state;
+    drop(node.storage);
+    assert!(!folder.path().join("node.db-wal").exists());
+    assert_eq!(TestNode::boot(storage()).unwrap().state, expected);
 }
 
 /// Without flushes of the database, as with `synchronous = OFF`, or of any folder, the test above fails. So it is able to find a loss.
@@ -153,6 +254,42 @@ fn a_flipped_bit_is_harmless_or_noticed() {
     assert!(noticed > 20, "{noticed}");
 }
 
+/// After a power failure, `promised` may have an early number. Later frames of the log then show that a damaged flush was acknowledged.
+#[test]
+fn a_flipped_bit_is_noticed_after_a_power_failure() {
+    for page_bytes in [512, 4_096] {
+        let folder = tempfile::tempdir().unwrap();
+        let file = |name| folder.path().join(name);
+        let boot = |folder: &Path| TestNode::boot(Files::REAL.storage_in(folder, StorageKind::Sqlite).unwrap());
+        let pages = format!("PRAGMA page_size = {page_bytes}; PRAGMA journal_mode = WAL");
+        rusqlite::Connection::open(file(FILE))
+            .unwrap()
+            .execute_batch(&pages)
+            .unwrap();
+        let mut node = boot(folder.path()).unwrap();
+        let mut flush = || {
+            node.write(Change::Append(2));
+            assert!(node.flush());
+            (
+                fs::read(file(PROMISED)).unwrap(),
+                fs::read(file("node.db-wal")).unwrap(),
+            )
+        };
+        let [(promised, _), _, _, (_, before_last), (_, whole)] = std::array::from_fn(|_| flush());
+        for at in (0..32).chain((32..before_last.len()).step_by(page_bytes + 99)) {
+            let (damaged, mut log) = (tempfile::tempdir().unwrap(), whole.clone());
+            log[at] ^= 4;
+            fs::copy(file(FILE), damaged.path().join(FILE)).unwrap();
+            fs::write(damaged.path().join(PROMISED), &promised).unwrap();
+            fs::write(damaged.path().join("node.db-wal"), log).unwrap();
+            for start in ["first", "second"] {
+                let is_refused = matches!(boot(damaged.path()), Err(StorageReadError::Refused(..)));
+                assert!(is_refused, "pages of {page_bytes}, byte {at}, {start} start");
+            }
+        }
+    }
+}
+
 /// If the list of free pages names a page in use, a later write destroys that page. No checksum of a row covers this list.
 #[test]
 fn a_damaged_free_list_is_noticed() {
@@ -180,7 +317,7 @@ fn a_damaged_free_list_is_noticed() {
         let number = |at: usize| u32::from_be_bytes(bytes[at..at + 4].try_into().unwrap()) as usize;
         let (first_page, free_pages) = (number(32), number(36));
         assert!(free_pages > 1, "{free_pages}");
-        let first_number = (first_page - 1) * 4_096 + 8;
+        let first_number = (first_page - 1) * (number(16) >> 16) + 8;
         bytes[first_number..first_number + 4].copy_from_slice(&2_u32.to_be_bytes());
         fs::write(&file, bytes).unwrap();
         let read = storage().read();
