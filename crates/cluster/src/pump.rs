@@ -341,7 +341,6 @@ impl<P: Platform> Pump<P> {
         self.record_steps();
         let now = self.now();
         if let Some(report) = self.node.take_report(now) {
-            self.disk.applied(report.status.last_applied);
             self.messages.push(FromNode::Report(Box::new(report)));
         }
         None

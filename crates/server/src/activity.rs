@@ -8,14 +8,16 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, Write};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
 
 use cluster::ActivityLine;
 use cluster::host::{Report, Status};
 use raft_core::{LogIndex, NodeId, Role, Term};
 use serde::{Deserialize, Serialize};
 
+use crate::pace::Pace;
 use crate::roster::Part;
 
 /// The number of reports that wait to be written. Further ones are left out.
@@ -85,6 +87,18 @@ impl State {
             learners: status.configuration.learners().collect(),
         }
     }
+
+    /// Reports whether only the log has grown since an earlier state. The first entry is more than that: the next start takes it as a sign that
+    /// the node had data.
+    fn only_advances(&self, earlier: &State) -> bool {
+        let advanced = State {
+            last_index: self.last_index,
+            commit_index: self.commit_index,
+            last_applied: self.last_applied,
+            ..earlier.clone()
+        };
+        earlier.last_index > LogIndex::ZERO && advanced == *self
+    }
 }
 
 /// Returns the path of a node's state file. `folder` is the folder of the cluster.
@@ -118,6 +132,8 @@ impl Activity {
             id,
             state_file: state,
             state: None,
+            written: None,
+            pace: Pace::default(),
             log: RotatingLog::open(log)?,
         };
         let (reports, receiver) = sync_channel(REPORTS_MAX);
@@ -158,20 +174,24 @@ impl Drop for Activity {
 struct Writer {
     id: NodeId,
     state_file: PathBuf,
+    /// The latest state, and the one in the file.
     state: Option<State>,
+    written: Option<State>,
+    pace: Pace,
     log: RotatingLog,
 }
 
 impl Writer {
     fn run(&mut self, reports: &Receiver<Report>) {
         let mut failed = false;
-        while let Ok(report) = reports.recv() {
+        loop {
+            let due = self.pace.due();
+            let first = reports.recv_timeout(due.map_or(Duration::MAX, |due| due - Instant::now()));
+            let has_ended = matches!(first, Err(RecvTimeoutError::Disconnected));
             // Takes all reports that have arrived meanwhile: only the last state is written.
-            let all = [report]
-                .into_iter()
-                .chain(reports.try_iter().take(REPORTS_MAX))
-                .collect::<Vec<_>>();
-            let written = self.write(&all);
+            let all: Vec<Report> = first.into_iter().chain(reports.try_iter().take(REPORTS_MAX)).collect();
+            let is_due = self.update_state(&all) || has_ended;
+            let written = self.write_log(&all).and_then(|()| self.write_state(is_due));
             if let Err(error) = &written
                 && !failed
             {
@@ -181,10 +201,26 @@ impl Writer {
                 );
             }
             failed = written.is_err();
+            if has_ended {
+                return;
+            }
         }
     }
 
-    fn write(&mut self, reports: &[Report]) -> io::Result<()> {
+    /// Takes the state of the last report. Returns whether it is time to write it.
+    fn update_state(&mut self, reports: &[Report]) -> bool {
+        let now = Instant::now();
+        let state = reports.last().map(|report| State::of(self.id, &report.status));
+        // After a failed write, each report is a reason to try again.
+        if state.is_some() && (state != self.state || (self.pace.due().is_none() && state != self.written)) {
+            self.state = state;
+            self.pace.changed(now);
+        }
+        let both = self.state.as_ref().zip(self.written.as_ref());
+        self.pace.take_due(now) || !both.is_some_and(|(state, written)| state.only_advances(written))
+    }
+
+    fn write_log(&mut self, reports: &[Report]) -> io::Result<()> {
         self.log.find_file()?;
         for (at, fact) in reports.iter().flat_map(|report| &report.facts) {
             if !fact.is_routine() {
@@ -192,14 +228,16 @@ impl Writer {
                 self.log.line(&ActivityLine { at, node, fact }.to_string())?;
             }
         }
-        self.log.flush()?;
-        let state = reports.last().map(|report| State::of(self.id, &report.status));
-        if let Some(now) = state.filter(|now| Some(now) != self.state.as_ref()) {
+        self.log.flush()
+    }
+
+    fn write_state(&mut self, is_due: bool) -> io::Result<()> {
+        if is_due && self.state != self.written {
             // A reader finds the old file or the new one, never a part of it.
             let temporary = self.state_file.with_extension("new");
-            fs::write(&temporary, serde_json::to_string(&now)? + "\n")?;
+            fs::write(&temporary, serde_json::to_string(&self.state)? + "\n")?;
             fs::rename(&temporary, &self.state_file)?;
-            self.state = Some(now);
+            self.written.clone_from(&self.state);
         }
         Ok(())
     }

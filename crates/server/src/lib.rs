@@ -33,6 +33,7 @@ mod metrics;
 mod observers;
 mod obstacles;
 pub mod os;
+mod pace;
 pub mod page_server;
 mod peers;
 mod platform;

@@ -51,6 +51,7 @@ use crate::keyed_requests::KeyedRequests;
 use crate::metrics::Metrics;
 use crate::observers::Observers;
 use crate::os;
+use crate::pace::Pace;
 use crate::peers::Peers;
 use crate::platform::{Arrival, ProcessPlatform, WallClock, arrivals};
 use crate::supervision::{self, Kind, NodeStreamWriter, StreamLevel};
@@ -366,7 +367,7 @@ impl Process<'_> {
         mut witness: Option<Witness>,
     ) -> Result<(), String> {
         let post = |batch: Batch<FromNode>| self.post(batch);
-        let mut waiting = Vec::new();
+        let (mut waiting, mut applied, mut pace) = (Vec::new(), LogIndex::ZERO, Pace::default());
         let directory = &self.context.directory;
         let (mut news, mut published) = (directory.news.subscribe(), None);
         directory.set_status(pump.node.status());
@@ -386,6 +387,13 @@ impl Process<'_> {
             if published.replace(members) != Some(members) {
                 directory.set_status(pump.node.status());
             }
+            let now = std::time::Instant::now();
+            if std::mem::replace(&mut applied, view.last_applied) != applied {
+                pace.changed(now);
+            }
+            if pace.take_due(now) {
+                pump.disk.applied(applied);
+            }
             let wait = match next {
                 NextTurn::AtOnce { .. } => Duration::ZERO,
                 NextTurn::At { due_wall_ms: None, .. } => Duration::MAX,
@@ -393,7 +401,7 @@ impl Process<'_> {
                     due_wall_ms: Some(due), ..
                 } => Duration::from_secs_f64(((due - pump.platform.wall_ms()) / 1_000.0).max(0.0)),
             };
-            let first = match arrivals.recv_timeout(wait) {
+            let first = match arrivals.recv_timeout(pace.due().map_or(wait, |due| wait.min(due - now))) {
                 Ok(first) => Some(first),
                 Err(RecvTimeoutError::Timeout) => None,
                 Err(RecvTimeoutError::Disconnected) => return Err("the network thread has ended".to_owned()),
