@@ -125,7 +125,7 @@ pub(crate) fn routes(book: AddressBook, access: Access) -> Router {
     routes_of(Api::new(book, access))
 }
 
-/// Returns all routes of a front end.
+/// Returns all routes of a front end. Call this in the task that serves them.
 pub(crate) fn front_routes(config: &Arc<ClusterConfig>, access: Access, tls: Option<Arc<Identity>>) -> Router {
     let api = Api::new(AddressBook::open(config), access);
     // Connects to the nodes before the first request. If this fails, each request reports it.
@@ -351,9 +351,9 @@ impl Api {
     /// Returns the client of the cluster.
     ///
     /// # Errors
-    /// The system starts no thread, or provides no random numbers.
+    /// The system provides no random numbers.
     fn client(&self) -> Result<&ClusterClient, &str> {
-        let open = || ClusterClient::with_book(self.book.clone(), Box::new(|_| {}));
+        let open = || ClusterClient::on_this_thread(self.book.clone());
         self.client.get_or_init(open).as_ref().map_err(String::as_str)
     }
 

@@ -1,6 +1,6 @@
 //! Sends operations to a cluster of processes. Each operation finds the leader, and is retried through crashes and elections.
 //!
-//! One thread runs up to 1,024 instances of [`cluster::client::Client`], the client that the page uses, too. Each has one operation at a time.
+//! One task runs up to 1,024 instances of [`cluster::client::Client`], the client that the page uses, too. Each has one operation at a time.
 //! All share one connection to every node, which is opened again whenever it breaks. Nodes name the present members, so the client also finds
 //! those that `cluster.toml` does not list.
 
@@ -8,14 +8,15 @@ mod network;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use cluster::client::{self, Client, Failure, OperationResult, WriteKey};
 use cluster::host::{Request, RequestId};
 use ftqueue::Operation;
 use raft_core::{Instant, NodeId, Term};
-use tokio::sync::mpsc as queue;
+use tokio::sync::mpsc::{self as queue, UnboundedReceiver, UnboundedSender};
+use tokio::time::timeout;
 
 use self::network::NetworkEvent;
 use crate::address_book::{self, AddressBook};
@@ -40,10 +41,10 @@ pub enum ClusterEvent {
     Disconnected(NodeId, String),
 }
 
-/// Receives the events, on the thread of the clients. It must not block.
+/// Receives the events, on the thread of the connections. It must not block.
 pub type Listener = Box<dyn Fn(&ClusterEvent) + Send>;
 
-/// A client of a cluster. Clones share its thread and connections, which end with the last clone.
+/// A client of a cluster. Clones share its task and connections, which end with the last clone.
 ///
 /// [`ClusterClient::submit`] waits for the result of an operation, [`ClusterClient::start`] does not.
 #[derive(Clone)]
@@ -55,8 +56,8 @@ pub struct ClusterClient {
     reported: Obstacles,
 }
 
-/// Sends events to the thread of the clients. Ends that thread when it is dropped.
-struct EventSender(Sender<Event>);
+/// Sends events to the task of the clients. Ends that task when it is dropped.
+struct EventSender(UnboundedSender<Event>);
 
 /// Receives the result of an operation.
 type Callback = Box<dyn FnOnce(OperationResult) + Send>;
@@ -85,16 +86,27 @@ impl ClusterClient {
     /// # Errors
     /// The system starts no thread, or provides no random numbers.
     pub fn open(config: &Arc<ClusterConfig>, listener: Listener) -> Result<ClusterClient, String> {
-        ClusterClient::with_book(AddressBook::open(config), listener)
+        let (client, work) = ClusterClient::new(AddressBook::open(config), listener)?;
+        let network = os::network()?;
+        os::spawn("clients", move || network.block_on(work))?;
+        Ok(client)
     }
 
-    /// Returns a client that shares the known nodes with others.
-    pub(crate) fn with_book(book: AddressBook, listener: Listener) -> Result<ClusterClient, String> {
-        let (sender, events) = mpsc::channel();
+    /// Returns a client that runs on the calling task's thread, so that an operation of this task wakes no other thread. It shares the known nodes
+    /// with others.
+    pub(crate) fn on_this_thread(book: AddressBook) -> Result<ClusterClient, String> {
+        let (client, work) = ClusterClient::new(book, Box::new(|_| {}))?;
+        tokio::spawn(work);
+        Ok(client)
+    }
+
+    /// Returns a client, and the task that does its work.
+    fn new(book: AddressBook, listener: Listener) -> Result<(ClusterClient, impl Future<Output = ()>), String> {
+        let (sender, events) = queue::unbounded_channel();
         let network_events = sender.clone();
-        let network = network::open(book.clone(), move |event| {
+        let network = network::connect_to_all(book.clone(), move |event| {
             network_events.send(Event::Network(event)).is_ok()
-        })?;
+        });
         let (unreachable, reported) = (Obstacles::default(), Obstacles::default());
         let clients = Clients {
             members: Vec::new(),
@@ -109,16 +121,19 @@ impl ClusterClient {
             reported: reported.clone(),
             listener,
         };
-        os::spawn("clients", move || {
-            clients.run(&events);
-            drop(network);
-        })?;
-        Ok(ClusterClient {
+        let work = async {
+            tokio::select! {
+                () = clients.run(events) => {}
+                () = network => {}
+            }
+        };
+        let client = ClusterClient {
             events: Arc::new(EventSender(sender)),
             book,
             unreachable,
             reported,
-        })
+        };
+        Ok((client, work))
     }
 
     /// Submits an operation and waits for its result. After `patience`, the operation is cancelled. The result then says whether it may have been
@@ -142,7 +157,7 @@ impl ClusterClient {
                 Ok(done) => return done,
                 Err(RecvTimeoutError::Timeout) if continues() => {}
                 Err(RecvTimeoutError::Timeout) => drop(self.events.0.send(Event::Cancelled)),
-                // The thread of the clients calls back in any case, unless it has ended.
+                // The task of the clients calls back in any case, unless it has ended.
                 Err(RecvTimeoutError::Disconnected) => return cancelled(operation),
             }
         }
@@ -163,7 +178,9 @@ impl ClusterClient {
             patience,
             callback: Box::new(callback),
         };
-        if let Err(mpsc::SendError(Event::Submitted(submission))) = self.events.0.send(Event::Submitted(submission)) {
+        if let Err(queue::error::SendError(Event::Submitted(submission))) =
+            self.events.0.send(Event::Submitted(submission))
+        {
             (submission.callback)(cancelled(submission.operation));
         }
     }
@@ -219,7 +236,7 @@ pub fn check_node(config: &ClusterConfig, id: NodeId) -> Result<(), String> {
     connected.map_err(|refusal| refusal.0)
 }
 
-/// Returns the result of an operation that no client could start, because their thread has ended.
+/// Returns the result of an operation that no client could start, because their task has ended.
 fn cancelled(operation: Operation) -> OperationResult {
     OperationResult {
         operation,
@@ -231,7 +248,7 @@ fn cancelled(operation: Operation) -> OperationResult {
     }
 }
 
-/// All clients, on a thread of their own.
+/// All clients, in one task.
 struct Clients {
     members: Vec<NodeId>,
     /// The seed of the next client.
@@ -262,28 +279,24 @@ struct ClientSlot {
 
 impl Clients {
     /// Runs until the last [`ClusterClient`] is dropped.
-    fn run(mut self, events: &Receiver<Event>) {
+    async fn run(mut self, mut events: UnboundedReceiver<Event>) {
+        let mut arrived = Vec::new();
         loop {
             let deadlines = self.slots.iter().filter_map(|slot| {
                 let (until, _) = slot.work.as_ref()?;
                 Some(slot.client.deadline().min(*until))
             });
             let wait = deadlines.min().map(|due| due.since(self.now()));
-            let first = match wait {
-                Some(wait) => events.recv_timeout(Duration::from_micros(wait.0)),
-                None => events.recv().map_err(|_| RecvTimeoutError::Disconnected),
-            };
-            match first {
-                Ok(event) => {
-                    for event in [event].into_iter().chain(events.try_iter().take(CLIENTS_MAX)) {
-                        if matches!(event, Event::Closed) {
-                            return;
-                        }
-                        self.handle(event);
-                    }
+            let received = events.recv_many(&mut arrived, CLIENTS_MAX);
+            match wait {
+                Some(wait) => drop(timeout(Duration::from_micros(wait.0), received).await),
+                None => drop(received.await),
+            }
+            for event in arrived.drain(..) {
+                if matches!(event, Event::Closed) {
+                    return;
                 }
-                Err(RecvTimeoutError::Timeout) => {}
-                Err(RecvTimeoutError::Disconnected) => return,
+                self.handle(event);
             }
             self.tick();
             self.send_and_report();

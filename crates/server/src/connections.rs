@@ -43,7 +43,7 @@ use crate::obstacles;
 use crate::os;
 use crate::platform::Arrival;
 use crate::roster::{ASK_ROSTER, ASK_SETTINGS, WAITS};
-use crate::sockets::{SEND_MAX, has_left, left, receive, send};
+use crate::sockets::{READ_BYTES, SEND_MAX, has_left, left, receive, send, send_all};
 use crate::tls::{Identity, Stream};
 use crate::to_client::{PROBE, ToClient};
 
@@ -53,7 +53,7 @@ const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 const PLACES: Places = Places {
     all: 640,
     reserved: 128,
-    idle: 256,
+    idle: 448,
     request_max: Duration::from_secs(5),
 };
 /// The time that a connection has for its first request while places are scarce.
@@ -307,6 +307,7 @@ async fn upgrade(
         return (StatusCode::FORBIDDEN, "web pages cannot connect to a node\n").into_response();
     }
     upgrade
+        .read_buffer_size(READ_BYTES)
         .max_message_size(FRAME_BYTES_MAX)
         .max_frame_size(FRAME_BYTES_MAX)
         .on_upgrade(|socket| async move {
@@ -392,6 +393,7 @@ async fn serve_client(
 ) -> Result<(), Refusal> {
     // By the id of a request inside the node: the client's own id.
     let mut waiting = BTreeMap::new();
+    let mut replies = Vec::new();
     let mut out_of_space = context.out_of_space.subscribe();
     if out_of_space.borrow().is_some() {
         out_of_space.mark_changed();
@@ -418,16 +420,15 @@ async fn serve_client(
                 let obstacle = out_of_space.borrow_and_update().as_deref().map(cannot_write);
                 send(&mut socket, Message::text(obstacle.unwrap_or_default())).await?;
             }
-            message = client.messages.recv() => {
-                let message = match message {
-                    Some(ToClient::Reply { request, reply }) => match waiting.remove(&request) {
-                        Some(request) => ToClient::Reply { request, reply },
-                        None => continue,
-                    },
-                    Some(message) => message,
-                    None => return Err(Refusal("a client does not read its replies".to_owned())),
-                };
-                send(&mut socket, Message::binary(codec::encode(&message))).await?;
+            count = client.messages.recv_many(&mut replies, UNANSWERED_MAX) => {
+                if count == 0 {
+                    return Err(Refusal("a client does not read its replies".to_owned()));
+                }
+                let messages = replies.drain(..).filter_map(|message| match message {
+                    ToClient::Reply { request, reply } => Some(ToClient::Reply { request: waiting.remove(&request)?, reply }),
+                    ToClient::Leading { .. } => Some(message),
+                });
+                send_all(&mut socket, messages.map(|message| Message::binary(codec::encode(&message)))).await?;
             }
             received = receive(&mut socket) => match received {
                 Some(Ok(Message::Binary(bytes))) => {
@@ -512,6 +513,19 @@ mod tests {
         assert_eq!(peer[0], "HTTP/1.1 200 OK");
         for answer in [refused, peer] {
             assert!(answer.contains(&"connection: close".to_owned()), "{answer:?}");
+        }
+    }
+
+    /// A new connection for each request costs more than the request.
+    #[test]
+    fn a_few_hundred_clients_keep_their_connections() {
+        let address = start(PLACES, Router::new().route("/v1/queues", get(|| async { "ok" })));
+        let mut open = Vec::new();
+        for _ in 0..300 {
+            let client = ask(address, "/v1/queues", "");
+            let answer = head(&client);
+            assert!(!answer.contains(&"connection: close".to_owned()), "{answer:?}");
+            open.push(client);
         }
     }
 

@@ -36,9 +36,9 @@ pub fn serve(
         .as_ref()
         .map(|files| Identity::watch(files, None))
         .transpose()?;
-    let routes = api::front_routes(config, access, tls.clone());
     let failed = |error: std::io::Error| format!("{listen}: {error}");
     os::network()?.block_on(async {
+        let routes = api::front_routes(config, access, tls.clone());
         let listener = tokio::net::TcpListener::bind(listen).await.map_err(failed)?;
         ready(listener.local_addr().map_err(failed)?);
         connections::serve(listener, tls, routes).await;

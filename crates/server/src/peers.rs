@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use cluster::codec::{self, FRAME_BYTES_MAX, MESSAGE_BYTES_MAX};
-use futures_util::{SinkExt, StreamExt};
+use futures_util::StreamExt;
 use raft_core::NodeId;
 use tokio::net::TcpStream;
 use tokio::runtime::Handle;
@@ -23,13 +23,11 @@ use crate::directory::Directory;
 use crate::handshake::{ClientHandshake, ConnectionRole, Greeting, Introduction, Refusal};
 use crate::metrics::FrameCounters;
 use crate::os;
-use crate::sockets::is_socket_end;
+use crate::sockets::{READ_BYTES, feed_and_flush, is_socket_end};
 use crate::tls::Stream;
 
 /// The time for opening a connection, including TLS and the handshake.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
-/// The time that the other end has to read a message before the connection counts as dead.
-const SEND_MAX: Duration = Duration::from_secs(5);
 /// The first pause before the next attempt to reach a peer. Each further pause is twice as long, up to [`PAUSE_MAX`].
 const PAUSE_MIN: Duration = Duration::from_millis(10);
 /// The longest pause. It limits how long the others ignore a restarted node.
@@ -95,7 +93,7 @@ async fn try_to_connect(
         ConnectionRole::Observer => MESSAGE_BYTES_MAX,
         ConnectionRole::Peer(_) | ConnectionRole::Client => FRAME_BYTES_MAX,
     };
-    let mut limits = WebSocketConfig::default();
+    let mut limits = WebSocketConfig::default().read_buffer_size(READ_BYTES);
     (limits.max_message_size, limits.max_frame_size) = (Some(bytes_max), Some(bytes_max));
     let (mut socket, _) = client_async_with_config(address, stream, Some(limits))
         .await
@@ -298,7 +296,15 @@ impl KeepAlive {
 /// # Errors
 /// The connection is broken, or the other end does not read.
 pub(crate) async fn send(socket: &mut Socket, message: Message) -> Result<(), Refusal> {
-    match timeout(SEND_MAX, socket.send(message)).await {
+    send_all(socket, [message]).await
+}
+
+/// Sends messages, with as few writes as possible.
+///
+/// # Errors
+/// The connection is broken, or the other end does not read.
+pub(crate) async fn send_all(socket: &mut Socket, messages: impl IntoIterator<Item = Message>) -> Result<(), Refusal> {
+    match feed_and_flush(socket, messages).await {
         Ok(sent) => sent.map_err(|error| broken(&error)),
         Err(_) => Err(Refusal("the other end does not read".to_owned())),
     }
@@ -314,6 +320,7 @@ async fn deliver(
     counters: &FrameCounters,
 ) -> Option<Refusal> {
     let (mut keep_alive, mut used) = (KeepAlive::new(), Instant::now());
+    let mut waiting = Vec::new();
     loop {
         tokio::select! {
             () = keep_alive.due() => {
@@ -327,16 +334,16 @@ async fn deliver(
                     return Some(why);
                 }
             }
-            frame = frames.recv() => {
-                let frame = frame?;
-                used = Instant::now();
-                if !greeting.has_extensions() && !is_basic(&frame, directory.has_changed()) {
-                    counters.lost.inc();
-                    continue;
+            count = frames.recv_many(&mut waiting, FRAMES_MAX) => {
+                if count == 0 {
+                    return None;
                 }
-                let bytes = frame.len() as u64;
-                if let Err(why) = send(&mut socket, Message::binary(frame)).await {
-                    counters.lost.inc();
+                used = Instant::now();
+                waiting.retain(|frame| greeting.has_extensions() || is_basic(frame, directory.has_changed()));
+                let (sent, bytes) = (waiting.len(), waiting.iter().map(|frame| frame.len() as u64).sum());
+                counters.lost.inc_by((count - sent) as u64);
+                if let Err(why) = send_all(&mut socket, waiting.drain(..).map(Message::binary)).await {
+                    counters.lost.inc_by(sent as u64);
                     return Some(why);
                 }
                 counters.bytes.inc_by(bytes);

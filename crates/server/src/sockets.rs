@@ -5,6 +5,8 @@ use std::io::{self, ErrorKind};
 use std::time::Duration;
 
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
+use futures_util::{Sink, SinkExt as _};
+use tokio::time::error::Elapsed;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Error;
 use tokio_tungstenite::tungstenite::error::ProtocolError;
@@ -13,6 +15,8 @@ use crate::handshake::Refusal;
 
 /// The time that the other end has to read a message.
 pub(crate) const SEND_MAX: Duration = Duration::from_secs(5);
+/// The most bytes of one read. Before each read, tungstenite fills this much of its buffer with zeros (`FrameCodec::read_in`), by default 128 KiB.
+pub(crate) const READ_BYTES: usize = 8 * 1024;
 /// The longest silence on an open connection. The end that opened it sends a ping every second, so silence means that it is gone.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// The maximum length of the reason for closing a connection, in bytes (RFC 6455, 5.5).
@@ -23,10 +27,34 @@ const REASON_BYTES_MAX: usize = 123;
 /// # Errors
 /// The connection is broken, or the other end does not read.
 pub(crate) async fn send(socket: &mut WebSocket, message: Message) -> Result<(), Refusal> {
-    match timeout(SEND_MAX, socket.send(message)).await {
+    send_all(socket, [message]).await
+}
+
+/// Sends messages, with as few writes as possible.
+///
+/// # Errors
+/// The connection is broken, or the other end does not read.
+pub(crate) async fn send_all(
+    socket: &mut WebSocket,
+    messages: impl IntoIterator<Item = Message>,
+) -> Result<(), Refusal> {
+    match feed_and_flush(socket, messages).await {
         Ok(sent) => sent.map_err(|error| broken(&error)),
         Err(_) => Err(Refusal("the other end does not read".to_owned())),
     }
+}
+
+/// Collects messages in the buffer of a connection, and then writes it. The other end has [`SEND_MAX`] for each message, so a slow line is no failure.
+pub(crate) async fn feed_and_flush<M, S: Sink<M> + Unpin>(
+    socket: &mut S,
+    messages: impl IntoIterator<Item = M>,
+) -> Result<Result<(), S::Error>, Elapsed> {
+    for message in messages {
+        if let Err(error) = timeout(SEND_MAX, socket.feed(message)).await? {
+            return Ok(Err(error));
+        }
+    }
+    timeout(SEND_MAX, socket.flush()).await
 }
 
 /// Receives the next message. Returns `None` at the end of the connection, and an error after a long silence.

@@ -8,14 +8,12 @@ use cluster::host::{Request, RequestId};
 use futures_util::StreamExt;
 use raft_core::NodeId;
 use tokio::sync::mpsc::{self, Receiver, Sender};
-use tokio::sync::oneshot;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::address_book::AddressBook;
 use crate::config::Member;
 use crate::handshake::{self, Greeting, Refusal};
-use crate::os;
 use crate::peers::{self, KeepAlive, Socket};
 use crate::roster::{Roster, WAITS};
 use crate::to_client::ToClient;
@@ -41,35 +39,23 @@ pub(super) enum NetworkEvent {
     Message(NodeId, ToClient),
 }
 
-/// Opens a connection to every node that is or becomes known, and opens it again whenever it breaks, until the returned value is dropped.
+/// Opens a connection to every node that is or becomes known, and opens it again whenever it breaks. Never returns.
 ///
 /// Calls `handle` for each event. When `handle` returns false, the connection ends for good.
-///
-/// # Errors
-/// The system starts no thread.
-pub(super) fn open(
+pub(super) async fn connect_to_all(
     book: AddressBook,
     handle: impl Fn(NetworkEvent) -> bool + Clone + Send + Sync + 'static,
-) -> Result<oneshot::Sender<()>, String> {
-    let (alive, mut dropped) = oneshot::channel();
-    let network = os::network()?;
-    os::spawn("network", move || {
-        network.block_on(async {
-            let (mut known, mut changes) = (BTreeSet::new(), book.changes());
-            loop {
-                for node in book.ids().into_iter().filter(|node| known.insert(*node)) {
-                    let (queue, requests) = mpsc::channel(REQUESTS_MAX);
-                    handle(NetworkEvent::Found(node, queue));
-                    tokio::spawn(keep_connected(book.clone(), node, requests, handle.clone()));
-                }
-                tokio::select! {
-                    _ = changes.changed() => {}
-                    _ = &mut dropped => return,
-                }
-            }
-        });
-    })?;
-    Ok(alive)
+) {
+    let (mut known, mut changes) = (BTreeSet::new(), book.changes());
+    loop {
+        for node in book.ids().into_iter().filter(|node| known.insert(*node)) {
+            let (queue, requests) = mpsc::channel(REQUESTS_MAX);
+            handle(NetworkEvent::Found(node, queue));
+            tokio::spawn(keep_connected(book.clone(), node, requests, handle.clone()));
+        }
+        // The book itself keeps this channel open.
+        let _ = changes.changed().await;
+    }
 }
 
 /// Keeps a connection to a node until the clients are gone.
@@ -117,6 +103,7 @@ async fn exchange_messages(
     let (node, mut keep_alive) = (at.id, KeepAlive::new());
     // The clients hear of the node only when its roster has shown that it shares their history. An earlier version sends none.
     let (mut roster, mut events) = (None::<Roster>, vec![NetworkEvent::Connected(node)]);
+    let mut waiting = Vec::new();
     loop {
         let is_known = roster.is_some() || !greeting.has_extensions();
         if let Some(Err(why)) = roster.as_ref().map(|roster| book.check(roster)) {
@@ -134,14 +121,19 @@ async fn exchange_messages(
                     return Some(why);
                 }
             }
-            request = requests.recv(), if is_known => {
+            count = requests.recv_many(&mut waiting, REQUESTS_MAX), if is_known => {
+                if count == 0 {
+                    return None;
+                }
                 // The node of this process may have received its first entries meanwhile.
                 if let Some(Err(why)) = roster.as_ref().map(|roster| book.check(roster)) {
                     return Some(Refusal(why));
                 }
-                let (id, body) = request?;
-                let request = (id, if greeting.knows_keys { body } else { body.without_key() });
-                if let Err(why) = peers::send(&mut socket, Message::binary(codec::encode(&request))).await {
+                let messages = waiting.drain(..).map(|(id, body)| {
+                    let request = (id, if greeting.knows_keys { body } else { body.without_key() });
+                    Message::binary(codec::encode(&request))
+                });
+                if let Err(why) = peers::send_all(&mut socket, messages).await {
                     return Some(why);
                 }
             }
