@@ -37,11 +37,27 @@ impl FifoHash {
     }
 }
 
+/// The hash of a few words, of which some may still be missing. A value whose first words never change keeps their hash, and adds only
+/// the others after a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct WordHash(u64);
+
+impl WordHash {
+    /// Starts the hash of `count` words with the first of them.
+    pub(crate) fn start<const N: usize>(count: usize, first: [u64; N]) -> WordHash {
+        WordHash(WordHash(mix(count as u64)).finish(first))
+    }
+
+    /// Returns the hash of all words, of which these are the last.
+    pub(crate) fn finish<const N: usize>(self, last: [u64; N]) -> u64 {
+        last.iter()
+            .fold(self.0, |hash, word| mix(hash ^ mix(*word)).wrapping_add(BASE))
+    }
+}
+
 /// Returns the hash of a few words in this order.
-pub(crate) fn hash_words(words: &[u64]) -> u64 {
-    words.iter().fold(mix(words.len() as u64), |hash, word| {
-        mix(hash ^ mix(*word)).wrapping_add(BASE)
-    })
+pub(crate) fn hash_words<const N: usize>(words: [u64; N]) -> u64 {
+    WordHash::start(N, words).0
 }
 
 /// Mixes the bits of a word, so that every bit affects all others. Different words have different results.

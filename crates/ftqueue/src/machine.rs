@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, VecDeque};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::digest::{FifoHash, hash_words};
-use crate::session::{Admission, Session, SessionKey, Sessions};
+use crate::digest::{FifoHash, WordHash, hash_words};
+use crate::session::{Session, SessionKey, Sessions};
 use crate::{
     Answer, Command, ITEMS_MAX, KEYS_MAX, LABEL_MAX, LABEL_MIN, Label, Output, QUEUE_ITEMS_MAX, QUEUES_MAX, QueueError,
     QueueId, Read, SESSIONS_MAX, Sequence, SessionId, Write,
@@ -19,17 +19,9 @@ use crate::{
 ///
 /// Call [`FtQueue::apply`] for each committed command, in the order of the log, and [`FtQueue::read`] at any time. [`FtQueue::digest`]
 /// compares two copies.
-///
-/// Invariants:
-/// - Queue `n` is the `n`th that was created. Queues are never removed.
-/// - `by_label` contains each queue exactly once.
-/// - `items` is the sum of the queues' lengths, and `digest` the sum of their digests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FtQueue {
-    queues: Vec<Queue>,
-    by_label: BTreeMap<Label, QueueId>,
-    items: usize,
-    digest: u64,
+    queues: Queues,
     sessions: Sessions,
     limits: Limits,
 }
@@ -80,14 +72,10 @@ impl FtQueue {
                 session,
                 sequence,
                 write,
-            } => match self.sessions.admit(index, *session, *sequence) {
-                Admission::Answer(output) => output,
-                Admission::Apply => {
-                    let answer = self.write(write);
-                    self.sessions.answered(*session, *sequence, answer);
-                    Output::Answered(answer)
-                }
-            },
+            } => {
+                let apply = || self.queues.write(write, &self.limits);
+                self.sessions.write(index, *session, *sequence, apply)
+            }
         }
     }
 
@@ -99,24 +87,26 @@ impl FtQueue {
         match *read {
             Read::GetQid { label } => {
                 label.check()?;
-                self.by_label
+                self.queues
+                    .by_label
                     .get(&label)
                     .map(|qid| Answer::Qid(*qid))
                     .ok_or(QueueError::NoSuchLabel)
             }
             Read::Top { qid } => self
-                .queue(qid)?
+                .queues
+                .get(qid)?
                 .items
                 .front()
                 .map(|item| Answer::Item(*item))
                 .ok_or(QueueError::Empty),
-            Read::Qsize { qid } => Ok(Answer::Size(self.queue(qid)?.items.len() as u64)),
+            Read::Qsize { qid } => Ok(Answer::Size(self.queues.get(qid)?.items.len() as u64)),
         }
     }
 
     /// Returns all queues, by ascending id.
     pub fn queues(&self) -> impl ExactSizeIterator<Item = QueueView<'_>> {
-        self.queues.iter().enumerate().map(|(place, queue)| QueueView {
+        self.queues.all.iter().enumerate().map(|(place, queue)| QueueView {
             qid: QueueId(place as u64 + 1),
             label: queue.label,
             items: &queue.items,
@@ -125,7 +115,7 @@ impl FtQueue {
 
     /// Returns the number of items in all queues.
     pub fn item_count(&self) -> usize {
-        self.items
+        self.queues.items
     }
 
     /// Returns the open sessions, by ascending id.
@@ -152,7 +142,7 @@ impl FtQueue {
     /// Returns a hash of the whole state. It takes constant time. Machines with equal contents have equal digests, whatever happened
     /// before; machines with different contents almost certainly have different ones.
     pub fn digest(&self) -> u64 {
-        hash_words(&[self.queues.len() as u64, self.digest, self.sessions.digest()])
+        hash_words([self.queues.all.len() as u64, self.queues.digest, self.sessions.digest()])
     }
 
     /// Returns the serialized form of the machine without its sessions, for runs without the rule `sessions_in_snapshot`.
@@ -162,68 +152,93 @@ impl FtQueue {
             ..self.serialized()
         }
     }
+}
 
-    fn write(&mut self, write: &Write) -> Result<Answer, QueueError> {
+/// All queues.
+///
+/// Invariants:
+/// - Queue `n` is the `n`th that was created. Queues are never removed.
+/// - `by_label` contains each queue exactly once.
+/// - `items` is the sum of the queues' lengths, and `digest` the sum of their digests.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Queues {
+    all: Vec<Queue>,
+    by_label: BTreeMap<Label, QueueId>,
+    items: usize,
+    digest: u64,
+}
+
+impl Queues {
+    fn write(&mut self, write: &Write, limits: &Limits) -> Result<Answer, QueueError> {
         match *write {
-            Write::CreateQueue { label } => self.create(label),
-            Write::Push { qid, item } => self.push(qid, &[item]),
-            Write::PushAll { qid, ref items } => self.push(qid, items.as_slice()),
+            Write::CreateQueue { label } => self.create(label, VecDeque::new(), limits),
+            Write::Push { qid, ref item } => self.push(qid, std::slice::from_ref(item), limits),
+            Write::PushAll { qid, ref items } => self.push(qid, items.as_slice(), limits),
             Write::Pop { qid } => self.pop(qid),
         }
     }
 
-    fn create(&mut self, label: Label) -> Result<Answer, QueueError> {
+    /// Creates a queue with these items.
+    fn create(&mut self, label: Label, items: VecDeque<i64>, limits: &Limits) -> Result<Answer, QueueError> {
         label.check()?;
         if let Some(qid) = self.by_label.get(&label) {
             return Err(QueueError::LabelTaken { qid: *qid });
         }
-        if self.queues.len() >= self.limits.queues_max {
+        let all = self.items + items.len();
+        if self.all.len() >= limits.queues_max || items.len() > limits.queue_items_max || all > limits.items_max {
             return Err(QueueError::Full);
         }
-        let queue = Queue {
+        let qid = QueueId(self.all.len() as u64 + 1);
+        let mut hash = FifoHash::EMPTY;
+        for item in &items {
+            hash.push(*item);
+        }
+        let mut queue = Queue {
             label,
-            items: VecDeque::new(),
-            hash: FifoHash::EMPTY,
+            items,
+            hash,
+            name_hash: WordHash::start(4, [qid.0, label.0 as u64]),
+            digest: 0,
         };
-        let qid = QueueId(self.queues.len() as u64 + 1);
-        self.digest = self.digest.wrapping_add(queue.digest(qid));
-        self.queues.push(queue);
+        queue.update_digest(&mut self.digest);
+        self.all.push(queue);
         self.by_label.insert(label, qid);
+        self.items = all;
         Ok(Answer::Qid(qid))
     }
 
     /// Adds all items, or none.
-    fn push(&mut self, qid: QueueId, items: &[i64]) -> Result<Answer, QueueError> {
-        let (length, all) = (self.queue(qid)?.items.len() + items.len(), self.items + items.len());
-        if length > self.limits.queue_items_max || all > self.limits.items_max {
+    fn push(&mut self, qid: QueueId, items: &[i64], limits: &Limits) -> Result<Answer, QueueError> {
+        let queue = self.all.get_mut(place(qid)).ok_or(QueueError::NoSuchQueue)?;
+        let all = self.items + items.len();
+        if queue.items.len() + items.len() > limits.queue_items_max || all > limits.items_max {
             return Err(QueueError::Full);
         }
-        self.change(qid, |queue| items.iter().for_each(|item| queue.push(*item)))?;
+        for item in items {
+            queue.items.push_back(*item);
+            queue.hash.push(*item);
+        }
+        queue.update_digest(&mut self.digest);
         self.items = all;
         Ok(Answer::Pushed)
     }
 
     fn pop(&mut self, qid: QueueId) -> Result<Answer, QueueError> {
-        let item = self.change(qid, Queue::pop)?.ok_or(QueueError::Empty)?;
+        let queue = self.all.get_mut(place(qid)).ok_or(QueueError::NoSuchQueue)?;
+        let item = queue.items.pop_front().ok_or(QueueError::Empty)?;
+        queue.hash.pop(item);
+        queue.release_spare_memory();
+        queue.update_digest(&mut self.digest);
         self.items -= 1;
         Ok(Answer::Item(item))
     }
 
-    fn queue(&self, qid: QueueId) -> Result<&Queue, QueueError> {
-        self.queues.get(place(qid)).ok_or(QueueError::NoSuchQueue)
-    }
-
-    /// Changes a queue, and updates the digest.
-    fn change<T>(&mut self, qid: QueueId, change: impl FnOnce(&mut Queue) -> T) -> Result<T, QueueError> {
-        let queue = self.queues.get_mut(place(qid)).ok_or(QueueError::NoSuchQueue)?;
-        self.digest = self.digest.wrapping_sub(queue.digest(qid));
-        let result = change(queue);
-        self.digest = self.digest.wrapping_add(queue.digest(qid));
-        Ok(result)
+    fn get(&self, qid: QueueId) -> Result<&Queue, QueueError> {
+        self.all.get(place(qid)).ok_or(QueueError::NoSuchQueue)
     }
 }
 
-/// Returns the position of a queue in `queues`. Ids that no queue has give a position after the end.
+/// Returns the position of a queue in [`Queues::all`]. Ids that no queue has give a position after the end.
 fn place(qid: QueueId) -> usize {
     qid.0
         .checked_sub(1)
@@ -236,22 +251,28 @@ struct Queue {
     label: Label,
     items: VecDeque<i64>,
     hash: FifoHash,
+    /// The start of its digest, which depends only on its id and its label.
+    name_hash: WordHash,
+    digest: u64,
 }
 
 impl Queue {
-    fn push(&mut self, item: i64) {
-        self.items.push_back(item);
-        self.hash.push(item);
+    /// Updates the digest after a change, and the sum of all digests.
+    fn update_digest(&mut self, sum: &mut u64) {
+        let digest = self.name_hash.finish([self.items.len() as u64, self.hash.value()]);
+        *sum = sum.wrapping_sub(self.digest).wrapping_add(digest);
+        self.digest = digest;
     }
 
-    fn pop(&mut self) -> Option<i64> {
-        let item = self.items.pop_front()?;
-        self.hash.pop(item);
-        Some(item)
-    }
-
-    fn digest(&self, qid: QueueId) -> u64 {
-        hash_words(&[qid.0, self.label.0 as u64, self.items.len() as u64, self.hash.value()])
+    /// Halves the memory of a queue that uses less than a quarter of it. Otherwise each queue would keep the memory for the most items
+    /// that it ever had, and all queues together far more than [`ITEMS_MAX`] items need.
+    fn release_spare_memory(&mut self) {
+        /// A queue keeps the memory for this many items, so that a short one does not grow and shrink all the time.
+        const ITEMS_KEPT: usize = 256;
+        let capacity = self.items.capacity();
+        if capacity > ITEMS_KEPT && self.items.len() < capacity / 4 {
+            self.items.shrink_to(capacity / 2);
+        }
     }
 }
 
@@ -313,7 +334,8 @@ impl<'de> Deserialize<'de> for FtQueue {
         let Unchecked { queues, sessions } = Unchecked::deserialize(deserializer)?;
         let mut machine = FtQueue::default();
         for (label, items) in queues {
-            machine.restore_queue(label, items).map_err(D::Error::custom)?;
+            let created = machine.queues.create(label, items, &machine.limits);
+            created.map_err(D::Error::custom)?;
         }
         let keys = sessions.iter().filter(|(_, session)| session.key.is_some()).count();
         let are_too_many = keys > machine.limits.keys_max || sessions.len() - keys > machine.limits.sessions_max;
@@ -332,18 +354,14 @@ impl<'de> Deserialize<'de> for FtQueue {
 impl FtQueue {
     fn serialized(&self) -> SerializedMachine<'_> {
         SerializedMachine {
-            queues: self.queues.iter().map(|queue| (queue.label, &queue.items)).collect(),
+            queues: self
+                .queues
+                .all
+                .iter()
+                .map(|queue| (queue.label, &queue.items))
+                .collect(),
             sessions: self.sessions.iter().collect(),
         }
-    }
-
-    fn restore_queue(&mut self, label: Label, items: VecDeque<i64>) -> Result<(), QueueError> {
-        let Answer::Qid(qid) = self.create(label)? else {
-            unreachable!("creating a queue returns its id")
-        };
-        items
-            .into_iter()
-            .try_for_each(|item| self.push(qid, &[item]).map(|_| ()))
     }
 
     /// Creates a machine with other limits.

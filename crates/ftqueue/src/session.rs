@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::digest::hash_words;
+use crate::digest::{WordHash, hash_words};
 use crate::{Answer, KEY_LIFETIME_MS, Output, QueueError, Sequence, SessionId};
 
 /// The most sessions that expire when one with a key is opened. More than one lets their number shrink again, and few keep a command quick.
@@ -13,12 +13,11 @@ const EXPIRED_AT_ONCE_MAX: usize = 2;
 /// All open sessions.
 ///
 /// 1. A client opens a session with [`Sessions::open`]. If there are too many, the least recently used one expires.
-/// 2. For each write, [`Sessions::admit`] decides whether the machine applies it.
-/// 3. After the machine has applied a write, [`Sessions::answered`] must store the answer.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// 2. For each write, [`Sessions::write`] decides whether the machine applies it, and stores the answer.
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Sessions {
-    open: BTreeMap<SessionId, Session>,
-    /// The sessions without a key, by the log index of their last use.
+    open: BTreeMap<SessionId, OpenSession>,
+    /// The sessions without a key, by [`OpenSession::listed_at`]. A write leaves this order alone, because only an expiry needs it.
     by_use: BTreeSet<(u64, SessionId)>,
     /// The sessions with a key, by the log's time when they were last opened. The last of them has the current time.
     by_time: BTreeSet<(u64, SessionId)>,
@@ -27,6 +26,26 @@ pub(crate) struct Sessions {
     /// All sessions, by their nonce.
     by_nonce: BTreeSet<(u64, SessionId)>,
     /// The sum of the digests of all sessions.
+    digest: u64,
+}
+
+impl PartialEq for Sessions {
+    /// Compares the sessions themselves. Everything else is derived from them.
+    fn eq(&self, other: &Sessions) -> bool {
+        self.digest == other.digest && self.iter().eq(other.iter())
+    }
+}
+
+impl Eq for Sessions {}
+
+/// A session, with what is derived from it.
+#[derive(Clone, Debug)]
+struct OpenSession {
+    session: Session,
+    /// The log index of its last use, or of an earlier one.
+    listed_at: u64,
+    /// The start of its digest, which depends only on its id.
+    id_hash: WordHash,
     digest: u64,
 }
 
@@ -83,15 +102,6 @@ impl From<(u64, StoredSession)> for Session {
     }
 }
 
-/// The decision about a write.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Admission {
-    /// The write is new. Apply it, and call [`Sessions::answered`]; until then, the digest lacks the session.
-    Apply,
-    /// Do not apply the write, and return this answer.
-    Answer(Output),
-}
-
 impl Sessions {
     /// Opens a session at this log index, with the client's nonce. If a session with this nonce is already open, returns its id instead. If
     /// there are then more than `sessions_max` sessions, the least recently used one expires.
@@ -99,10 +109,16 @@ impl Sessions {
         let (id, session) = self.opened_at(index, nonce);
         self.replace(id, session);
         while self.by_use.len() > sessions_max.max(1) {
-            let Some((_, least_recent)) = self.by_use.first().copied() else {
+            let Some((listed_at, first)) = self.by_use.pop_first() else {
                 break;
             };
-            self.remove(least_recent);
+            match self.open.get_mut(&first) {
+                Some(open) if open.session.last_used > listed_at => {
+                    open.listed_at = open.session.last_used;
+                    self.by_use.insert((open.listed_at, first));
+                }
+                _ => self.remove(first),
+            }
         }
         id
     }
@@ -133,7 +149,7 @@ impl Sessions {
         }
         // The time must advance all the same, or no key would ever expire.
         let (_, newest) = *self.by_time.last()?;
-        let mut session = *self.open.get(&newest)?;
+        let mut session = self.open.get(&newest)?.session;
         session.key.as_mut()?.opened_ms = key.opened_ms;
         self.replace(newest, session);
         None
@@ -147,7 +163,8 @@ impl Sessions {
     /// Returns the open session with this nonce, or a new one, as it is after its use at this log index.
     fn opened_at(&self, index: u64, nonce: u64) -> (SessionId, Session) {
         let id = first_with(&self.by_nonce, nonce).unwrap_or(SessionId { index, nonce });
-        let (last, key) = self.open.get(&id).map_or((None, None), |known| (known.last, known.key));
+        let known = self.open.get(&id).map(|open| open.session);
+        let (last, key) = known.map_or((None, None), |known| (known.last, known.key));
         (
             id,
             Session {
@@ -158,44 +175,52 @@ impl Sessions {
         )
     }
 
-    /// Decides about a write at this log index.
+    /// Handles a write at this log index, and returns its answer. Calls `apply` only if the write is new.
     ///
     /// A session is known only if index and nonce are both equal: after a rollback, a new session can have the index of an undone one. Every
     /// command that names a session counts as use, applied or not, because it shows that the client is alive.
-    pub(crate) fn admit(&mut self, index: u64, id: SessionId, sequence: Sequence) -> Admission {
-        let Some(session) = self.open.get_mut(&id) else {
-            return Admission::Answer(Output::SessionExpired);
+    pub(crate) fn write(
+        &mut self,
+        index: u64,
+        id: SessionId,
+        sequence: Sequence,
+        apply: impl FnOnce() -> Result<Answer, QueueError>,
+    ) -> Output {
+        let Some(open) = self.open.get_mut(&id) else {
+            return Output::SessionExpired;
         };
-        self.digest = self.digest.wrapping_sub(session.digest(id));
-        if self.by_use.remove(&(session.last_used, id)) {
+        // Only an altered snapshot has a use after the present index.
+        if index < open.listed_at && self.by_use.remove(&(open.listed_at, id)) {
+            open.listed_at = index;
             self.by_use.insert((index, id));
         }
+        let session = &mut open.session;
         session.last_used = index;
         let output = match session.last {
             Some((last, answer)) if last == sequence => Output::Answered(answer),
             _ if sequence != session.next() => Output::OutOfSequence { next: session.next() },
             _ if session.key.is_some_and(|key| first_with(&self.done, key.key).is_some()) => Output::KeyReused,
-            _ => return Admission::Apply,
-        };
-        self.digest = self.digest.wrapping_add(session.digest(id));
-        Admission::Answer(output)
-    }
-
-    /// Stores the answer of an applied write.
-    pub(crate) fn answered(&mut self, id: SessionId, sequence: Sequence, answer: Result<Answer, QueueError>) {
-        if let Some(session) = self.open.get_mut(&id) {
-            session.last = Some((sequence, answer));
-            if let (Some(key), true) = (session.key, session.is_done()) {
-                self.done.insert((key.key, id));
+            _ => {
+                let answer = apply();
+                session.last = Some((sequence, answer));
+                if let (Some(key), Ok(_)) = (session.key, answer) {
+                    self.done.insert((key.key, id));
+                }
+                Output::Answered(answer)
             }
-            self.digest = self.digest.wrapping_add(session.digest(id));
-        }
+        };
+        let digest = session.digest(open.id_hash);
+        self.digest = self.digest.wrapping_sub(open.digest).wrapping_add(digest);
+        open.digest = digest;
+        output
     }
 
     /// Inserts a session with this state, or replaces its state.
     pub(crate) fn replace(&mut self, id: SessionId, session: Session) {
         self.remove(id);
-        self.digest = self.digest.wrapping_add(session.digest(id));
+        let id_hash = WordHash::start(6, [id.index, id.nonce]);
+        let digest = session.digest(id_hash);
+        self.digest = self.digest.wrapping_add(digest);
         if let Some(key) = session.key {
             self.by_time.insert((key.opened_ms, id));
             if session.is_done() {
@@ -205,7 +230,13 @@ impl Sessions {
             self.by_use.insert((session.last_used, id));
         }
         self.by_nonce.insert((id.nonce, id));
-        self.open.insert(id, session);
+        let open = OpenSession {
+            session,
+            listed_at: session.last_used,
+            id_hash,
+            digest,
+        };
+        self.open.insert(id, open);
     }
 
     /// Returns the number of open sessions.
@@ -220,7 +251,7 @@ impl Sessions {
 
     /// Returns all open sessions, by ascending id.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (SessionId, Session)> + '_ {
-        self.open.iter().map(|(id, session)| (*id, *session))
+        self.open.iter().map(|(id, open)| (*id, open.session))
     }
 
     /// Returns a hash of all open sessions.
@@ -229,11 +260,11 @@ impl Sessions {
     }
 
     fn remove(&mut self, id: SessionId) {
-        if let Some(session) = self.open.remove(&id) {
-            self.digest = self.digest.wrapping_sub(session.digest(id));
-            self.by_use.remove(&(session.last_used, id));
+        if let Some(open) = self.open.remove(&id) {
+            self.digest = self.digest.wrapping_sub(open.digest);
+            self.by_use.remove(&(open.listed_at, id));
             self.by_nonce.remove(&(id.nonce, id));
-            if let Some(key) = session.key {
+            if let Some(key) = open.session.key {
                 self.by_time.remove(&(key.opened_ms, id));
                 self.done.remove(&(key.key, id));
             }
@@ -258,7 +289,7 @@ impl Session {
         Sequence(self.last.map_or(0, |(sequence, _)| sequence.0).saturating_add(1))
     }
 
-    fn digest(&self, id: SessionId) -> u64 {
+    fn digest(&self, id_hash: WordHash) -> u64 {
         let (sequence, answer) = match self.last {
             None => (0, [0, 0]),
             Some((sequence, Ok(Answer::Qid(qid)))) => (sequence.0, [1, qid.0]),
@@ -272,8 +303,8 @@ impl Session {
             Some((sequence, Err(QueueError::Empty))) => (sequence.0, [9, 0]),
             Some((sequence, Err(QueueError::Full))) => (sequence.0, [10, 0]),
         };
-        let digest = hash_words(&[id.index, id.nonce, self.last_used, sequence, answer[0], answer[1]]);
+        let digest = id_hash.finish([self.last_used, sequence, answer[0], answer[1]]);
         self.key
-            .map_or(digest, |key| hash_words(&[digest, key.key, key.opened_ms]))
+            .map_or(digest, |key| hash_words([digest, key.key, key.opened_ms]))
     }
 }

@@ -479,6 +479,33 @@ fn the_least_recently_used_session_expires() {
     );
 }
 
+/// Writes without a session.
+impl FtQueue {
+    pub(super) fn create(&mut self, label: Label) -> Result<Answer, QueueError> {
+        self.queues.write(&Write::CreateQueue { label }, &self.limits)
+    }
+
+    fn push(&mut self, qid: QueueId, items: &[i64]) -> Result<Answer, QueueError> {
+        self.queues.push(qid, items, &self.limits)
+    }
+
+    fn pop(&mut self, qid: QueueId) -> Result<Answer, QueueError> {
+        self.queues.pop(qid)
+    }
+}
+
+#[test]
+fn a_queue_that_gets_shorter_releases_its_memory() {
+    let (mut machine, qid) = (FtQueue::default(), QueueId(1));
+    machine.create(Label(0)).unwrap();
+    machine.push(qid, &Vec::from_iter(0..50_000)).unwrap();
+    for item in 0..50_000 {
+        assert_eq!(machine.pop(qid), Ok(Answer::Item(item)));
+        let items = machine.queues().next().unwrap().items;
+        assert!(items.capacity() <= 256.max(5 * items.len()), "{item}");
+    }
+}
+
 #[test]
 fn queues_and_items_are_limited_as_documented() {
     let mut machine = FtQueue::default();
