@@ -96,12 +96,24 @@ impl Link {
     ///
     /// The `n`th message always uses the same random numbers, whatever the settings are. With a higher `loss`, a link therefore loses the
     /// same messages as before, and more.
+    #[inline]
     pub fn send(&mut self, now_us: u64) -> Fate {
         self.sent += 1;
         let settings = self.settings;
         if settings.cut {
             return Fate::Cut;
         }
+        if settings.loss > 0.0 || settings.duplicate > 0.0 || settings.jitter_us > 0 {
+            return self.draw_fate(now_us);
+        }
+        let (at_us, again_at_us) = (self.arrival(now_us, 0), None);
+        self.latest_arrival_us = self.latest_arrival_us.max(at_us);
+        Fate::Arrives { at_us, again_at_us }
+    }
+
+    /// Decides the fate of the current message from its random numbers.
+    fn draw_fate(&mut self, now_us: u64) -> Fate {
+        let settings = self.settings;
         let [loss, duplicate, jitter, jitter_again] = self.draw();
         if happens(loss, settings.loss) {
             return Fate::Lost;
@@ -113,12 +125,8 @@ impl Link {
         Fate::Arrives { at_us, again_at_us }
     }
 
-    /// Returns the random numbers of the current message. If the settings do not use them, they are 0, which saves time.
+    /// Returns the random numbers of the current message.
     fn draw(&mut self) -> [u64; 4] {
-        let settings = &self.settings;
-        if settings.loss <= 0.0 && settings.duplicate <= 0.0 && settings.jitter_us == 0 {
-            return [0; 4];
-        }
         if self.drawn + 1 < self.sent {
             self.random.set_word_pos(u128::from(self.sent - 1) * WORDS_PER_MESSAGE);
         }
@@ -126,6 +134,7 @@ impl Link {
         std::array::from_fn(|_| self.random.next_u64())
     }
 
+    #[inline]
     fn arrival(&self, now_us: u64, jitter: u64) -> u64 {
         let LinkSettings {
             delay_us,
