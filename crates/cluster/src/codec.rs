@@ -6,6 +6,8 @@
 //! - A false length inside a message cannot make it allocate more than a constant factor of the input. postcard passes on the length of a
 //!   sequence only if that many bytes follow, serde reserves at most 1 MiB for it, and texts are copied from the input itself.
 
+pub(crate) mod direct;
+
 use std::fmt;
 
 use ftqueue::Command;
@@ -22,6 +24,9 @@ pub const MESSAGE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// The longest frame that a node accepts from another, in bytes. It is well above the longest append that a leader sends.
 pub const FRAME_BYTES_MAX: usize = 1024 * 1024;
+
+/// The memory that a new message starts with, in bytes. It is enough for an append of one or two entries.
+pub(crate) const USUAL_BYTES: usize = 128;
 
 /// A message between nodes, with the time at which it arrives. The sender's link chooses this time at once, and the receiver holds the
 /// message until then.
@@ -90,7 +95,22 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
 /// # Errors
 /// See [`DecodeError`].
 pub fn decode_envelope(bytes: &[u8]) -> Result<Envelope, DecodeError> {
+    if direct::IS_USED
+        && bytes.len() <= FRAME_BYTES_MAX
+        && let Some(envelope) = direct::decode_envelope(bytes)
+    {
+        return Ok(envelope);
+    }
     decode_as(PROTOCOL_VERSION, FRAME_BYTES_MAX, bytes)
+}
+
+/// Encodes a frame for another node, and appends it to `bytes`.
+pub(crate) fn append_envelope(envelope: &Envelope, bytes: &mut Vec<u8>) {
+    if direct::IS_USED {
+        direct::append_envelope(envelope, bytes);
+    } else {
+        append_as(PROTOCOL_VERSION, envelope, bytes);
+    }
 }
 
 /// Decodes only the id of the message in a frame. Returns `None` if the frame does not start with one.
@@ -110,8 +130,6 @@ pub fn term_of(bytes: &[u8]) -> Option<Term> {
 
 /// Encodes a value of a format with a version of its own.
 pub(crate) fn encode_as<T: Serialize + ?Sized>(version: u8, value: &T) -> Vec<u8> {
-    /// Enough for an append of one or two entries without another allocation.
-    const USUAL_BYTES: usize = 128;
     let mut bytes = Vec::with_capacity(USUAL_BYTES);
     append_as(version, value, &mut bytes);
     bytes
@@ -120,6 +138,11 @@ pub(crate) fn encode_as<T: Serialize + ?Sized>(version: u8, value: &T) -> Vec<u8
 /// Encodes a value and appends it to `bytes`.
 pub(crate) fn append_as<T: Serialize + ?Sized>(version: u8, value: &T, bytes: &mut Vec<u8>) {
     bytes.push(version);
+    append_value(value, bytes);
+}
+
+/// Encodes a value without a version, and appends it to `bytes`.
+fn append_value<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) {
     let buffer = Buffer(std::mem::take(bytes));
     *bytes = postcard::serialize_with_flavor(value, buffer).expect("every sequence here knows its length");
 }
@@ -181,6 +204,20 @@ pub(crate) fn decode_start<T: DeserializeOwned>(
         return Err(DecodeError::Version { found, ours: version });
     }
     postcard::take_from_bytes(body).map_err(DecodeError::Malformed)
+}
+
+/// Encodes and decodes a `Vec<u8>` in one piece, for `#[serde(with)]`. The bytes are those of a plain `Vec<u8>`, which serde handles one by
+/// one.
+pub(crate) mod in_one_piece {
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    pub(crate) fn serialize<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_bytes(bytes)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
+        <&[u8]>::deserialize(deserializer).map(<[u8]>::to_vec)
+    }
 }
 
 impl fmt::Display for DecodeError {

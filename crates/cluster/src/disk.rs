@@ -499,7 +499,10 @@ impl<F: RawFile> Disk<F> {
 
 /// Returns a count if it is an integer from 0 to `bytes_max`.
 fn plausible(returned: f64, bytes_max: u64) -> Option<u64> {
-    (returned.fract() == 0.0 && returned >= 0.0 && returned <= bytes_max as f64).then_some(returned as u64)
+    let count = returned as i64;
+    u64::try_from(count)
+        .ok()
+        .filter(|bytes| count as f64 == returned && *bytes <= bytes_max)
 }
 
 fn refused(what: &'static str) -> impl Fn(Refusal) -> DiskError {

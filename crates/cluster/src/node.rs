@@ -6,6 +6,7 @@
 mod inputs;
 mod io;
 mod outputs;
+mod spare_frames;
 mod steps;
 
 use std::collections::VecDeque;
@@ -27,6 +28,7 @@ use crate::report_builder::ReportBuilder;
 use crate::requests::Requests;
 use crate::state;
 use crate::wal::{self, Files, Identity, Writer};
+use spare_frames::SpareFrames;
 use steps::StepLog;
 
 pub use io::{BootError, NodeConfig, NodeInput, NodeOutbox, OpenDisk, WriteId};
@@ -75,6 +77,8 @@ pub struct Node {
     report_builder: ReportBuilder,
     #[serde(skip)]
     step_log: StepLog,
+    #[serde(skip)]
+    spare_frames: SpareFrames,
 }
 
 type CoreOutbox = raft_core::Outbox<Command, Output>;
@@ -176,6 +180,7 @@ impl Node {
             paused: false,
             deferred: Vec::new(),
             step_log: StepLog::default(),
+            spare_frames: SpareFrames::default(),
             report_builder: ReportBuilder::after_boot(recovery.last_index),
         };
         for (peer, settings) in link_settings {
@@ -197,7 +202,7 @@ impl Node {
     /// Accepts any input in any state. If `now` is earlier than the latest time seen, the latest time counts.
     pub fn step(&mut self, now: Instant, input: NodeInput, out: &mut NodeOutbox) {
         self.handle_input(now, input, out);
-        self.handle_input(now, NodeInput::Tick, out);
+        self.handle_tick(now, out);
         self.flush(out);
     }
 
@@ -206,19 +211,30 @@ impl Node {
     /// A host calls this for everything that has arrived, then with a tick, and then calls [`Node::flush`] once. All inputs then share
     /// one write and one append for each follower.
     pub fn handle_input(&mut self, now: Instant, input: NodeInput, out: &mut NodeOutbox) {
-        if input == NodeInput::Tick && now < self.deadline() {
-            return; // Nothing is due, so there is nothing to do or to record.
+        if matches!(input, NodeInput::Tick) {
+            return self.handle_tick(now, out);
         }
         self.step_log.record_input(now, &input);
         self.apply_input(now, input, out);
     }
 
+    fn handle_tick(&mut self, now: Instant, out: &mut NodeOutbox) {
+        if now < self.deadline() {
+            return; // Nothing is due, so there is nothing to do or to record.
+        }
+        self.step_log.record_input(now, &NodeInput::Tick);
+        self.now = self.now.max(now);
+        self.tick(out);
+    }
+
     fn apply_input(&mut self, now: Instant, input: NodeInput, out: &mut NodeOutbox) {
         self.now = self.now.max(now);
         match input {
-            NodeInput::Tick if self.paused => {}
             NodeInput::Tick => self.tick(out),
-            NodeInput::Arrive { from, bytes } => self.receive_frame(from, &bytes, out),
+            NodeInput::Arrive { from, bytes } => {
+                self.receive_frame(from, &bytes, out);
+                self.spare_frames.keep(bytes);
+            }
             NodeInput::SetLink { peer, settings } => self.set_link(peer, settings),
             NodeInput::SetInbound { peer, cut } => self.inbound.set_cut(peer, cut),
             NodeInput::AlterMessage { message, surgery } => self.alter_message(message, surgery),
@@ -254,6 +270,7 @@ impl Node {
     }
 
     /// Returns when to give the node the next [`NodeInput::Tick`]. Each step can change this.
+    #[inline]
     pub fn deadline(&self) -> Instant {
         if self.paused {
             Instant::NEVER
@@ -263,16 +280,19 @@ impl Node {
     }
 
     /// Returns the state of the core.
+    #[inline]
     pub fn view(&self) -> View<'_, Replica> {
         self.raft.view()
     }
 
     /// Returns how long the last write took, or how long the oldest unfinished write has taken by `now`, whichever is longer.
+    #[inline]
     pub fn write_takes(&self, now: Instant) -> Duration {
         self.raft.write_takes(now)
     }
 
     /// Returns the queues as this node has applied them.
+    #[inline]
     pub fn queues(&self) -> &FtQueue {
         self.raft.view().machine.queues()
     }

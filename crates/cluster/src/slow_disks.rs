@@ -44,7 +44,14 @@ pub struct SlowMajority {
 impl SlowDisks {
     /// Records the duration of a node's last or current flush, if the node is slow. `None`: the node is fast enough, or does not run.
     /// `members` is the size of the cluster.
+    #[inline]
     pub fn set(&mut self, now: Instant, members: usize, node: NodeId, took: Option<Duration>) {
+        if took.is_some() || !self.slow.is_empty() {
+            self.change(now, members, node, took);
+        }
+    }
+
+    fn change(&mut self, now: Instant, members: usize, node: NodeId, took: Option<Duration>) {
         let place = self.slow.binary_search_by_key(&node, |(id, _)| *id);
         match (place, took) {
             (Ok(place), Some(took)) => self.slow[place].1 = took,

@@ -38,7 +38,8 @@ use ftqueue::Command;
 use raft_core::{Entry, HardState, LogIndex, Machine as _, NodeId, Payload, Snapshot, Term};
 use serde::{Deserialize, Serialize};
 
-use crate::{Epoch, Replica, codec};
+use crate::codec::{self, direct};
+use crate::{Epoch, Replica};
 use file::{Contents, Found};
 use header::Header;
 
@@ -129,6 +130,7 @@ pub enum Record<L> {
         /// The term of that entry.
         last_included_term: Term,
         /// The bytes of the part.
+        #[serde(with = "codec::in_one_piece")]
         data: Vec<u8>,
         /// Whether this is the last part.
         done: bool,
@@ -308,11 +310,31 @@ impl Writer {
         let start = out.len();
         // The head contains the length of the body, so the body is encoded first.
         out.extend_from_slice(&[0; RECORD_HEAD_BYTES]);
-        codec::append_as(RECORD_VERSION, record, out);
-        let (head, body) = out[start..].split_at_mut(RECORD_HEAD_BYTES);
-        debug_assert!(body.len() <= RECORD_BODY_BYTES_MAX, "RECORD_ENTRIES_MAX entries fit");
-        file::fill_head(head, header.salt(), self.written, self.acknowledged, body);
-        self.written += (RECORD_HEAD_BYTES + body.len()) as u64;
+        encode_body(record, out);
+        let framed = &mut out[start..];
+        debug_assert!(
+            framed.len() <= RECORD_HEAD_BYTES + RECORD_BODY_BYTES_MAX,
+            "RECORD_ENTRIES_MAX entries fit"
+        );
+        file::fill_head(framed, header.salt(), self.written, self.acknowledged);
+        self.written += framed.len() as u64;
+    }
+}
+
+/// Appends the body of a record to `out`.
+fn encode_body(record: &Record<&[Entry<Command>]>, out: &mut Vec<u8>) {
+    // The position of the variant, and 0 for each `None`.
+    match record {
+        Record::Batch {
+            hard_state: None,
+            truncate_from: None,
+            append,
+        } if direct::IS_USED => {
+            out.extend_from_slice(&[RECORD_VERSION, 0, 0, 0]);
+            direct::append_entries(append, out);
+        }
+        Record::Acknowledged if direct::IS_USED => out.extend_from_slice(&[RECORD_VERSION, 1]),
+        _ => codec::append_as(RECORD_VERSION, record, out),
     }
 }
 

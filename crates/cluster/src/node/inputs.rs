@@ -32,7 +32,12 @@ impl Node {
     /// Delivers the messages that are due, and then lets the core's timer expire. In the other order, a host that runs late would make the
     /// node start an election although its leader had sent a heartbeat in time.
     pub(super) fn tick(&mut self, out: &mut NodeOutbox) {
-        while let Some(due) = self.inbound.take_due(self.now) {
+        if self.paused {
+            return;
+        }
+        while self.inbound.next() <= self.now
+            && let Some(due) = self.inbound.take_due(self.now)
+        {
             if due.cut {
                 self.drop_frame(Some(due.message), due.from, DropReason::Cut);
                 continue;

@@ -15,17 +15,32 @@ impl Node {
         self.drain_core_outbox(out);
     }
 
-    /// Moves the output of the core to `out`, encoded for the host.
+    /// Moves the output of the core to `out`, encoded for the host. Most steps have only one or two kinds of output.
     pub(super) fn drain_core_outbox(&mut self, out: &mut NodeOutbox) {
-        if self.core_outbox.is_empty() {
-            return;
+        if !self.core_outbox.events.is_empty() {
+            self.report_events(out);
         }
+        if !self.core_outbox.persist.is_empty() {
+            self.encode_writes(out);
+        }
+        if !self.core_outbox.messages.is_empty() {
+            self.send_messages(out);
+        }
+        if !self.core_outbox.outcomes.is_empty() {
+            self.answer_requests(out);
+        }
+    }
+
+    fn report_events(&mut self, out: &mut NodeOutbox) {
         for event in self.core_outbox.events.drain(..) {
             if let Event::BecameLeader { term, .. } = event {
                 out.leading = Some(term);
             }
             self.report_builder.add(self.now, Fact::Raft(event));
         }
+    }
+
+    fn encode_writes(&mut self, out: &mut NodeOutbox) {
         let mut persists = std::mem::take(&mut self.core_outbox.persist);
         for persist in persists.drain(..) {
             if let Some(snapshot) = &persist.snapshot {
@@ -46,11 +61,17 @@ impl Node {
             self.request_sync(Some(persist.id), out);
         }
         self.core_outbox.persist = persists;
+    }
+
+    fn send_messages(&mut self, out: &mut NodeOutbox) {
         let mut messages = std::mem::take(&mut self.core_outbox.messages);
         for (to, message) in messages.drain(..) {
             self.send(to, message, out);
         }
         self.core_outbox.messages = messages;
+    }
+
+    fn answer_requests(&mut self, out: &mut NodeOutbox) {
         let mut outcomes = std::mem::take(&mut self.core_outbox.outcomes);
         for (ticket, outcome) in outcomes.drain(..) {
             if let Some((request, reply)) = self.requests.settle(ticket, outcome, self.raft.view().machine.queues()) {
@@ -121,10 +142,16 @@ impl Node {
             deliver_at: Instant(at_us),
             frame,
         };
-        out.frames.push((to, codec::encode(&envelope)));
+        out.frames.push((to, self.encode_frame(&envelope)));
         if let Some(again_us) = again_at_us {
             envelope.deliver_at = Instant(again_us);
-            out.frames.push((to, codec::encode(&envelope)));
+            out.frames.push((to, self.encode_frame(&envelope)));
         }
+    }
+
+    fn encode_frame(&mut self, envelope: &Envelope) -> Vec<u8> {
+        let mut bytes = self.spare_frames.take();
+        codec::append_envelope(envelope, &mut bytes);
+        bytes
     }
 }

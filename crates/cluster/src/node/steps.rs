@@ -44,6 +44,7 @@ impl StepLog {
         self.steps.get_or_insert_default();
     }
 
+    #[inline]
     pub(super) fn record_input(&mut self, at: Instant, input: &NodeInput) {
         if let Some(steps) = &mut self.steps {
             steps.push(Step::Take(at, input.clone()));

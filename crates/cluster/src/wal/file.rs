@@ -181,27 +181,34 @@ pub(super) fn first_record(bytes: &[u8]) -> Result<(ReadRecord, &[u8]), Flaw> {
     Ok((record, rest))
 }
 
-/// Returns the checksum of a record. It includes the offset, so a copy of the record elsewhere in the file is invalid.
-pub(super) fn record_checksum(offset: u64, length: u32, acknowledged: u64, body: &[u8]) -> u32 {
-    // One update for all three numbers is faster: a log has many records, and most are short.
-    let mut place = [0; 20];
-    place[..8].copy_from_slice(&offset.to_le_bytes());
-    place[8..12].copy_from_slice(&length.to_le_bytes());
-    place[12..].copy_from_slice(&acknowledged.to_le_bytes());
+/// Returns the numbers that the checksum of a record covers before the body. They include the offset, so a copy of the record elsewhere in
+/// the file is invalid.
+fn checked_numbers(offset: u64, length: u32, acknowledged: u64) -> [u8; RECORD_HEAD_BYTES] {
+    let mut numbers = [0; RECORD_HEAD_BYTES];
+    numbers[..8].copy_from_slice(&offset.to_le_bytes());
+    numbers[8..12].copy_from_slice(&length.to_le_bytes());
+    numbers[12..].copy_from_slice(&acknowledged.to_le_bytes());
+    numbers
+}
+
+/// Returns the checksum of a record.
+fn record_checksum(offset: u64, length: u32, acknowledged: u64, body: &[u8]) -> u32 {
     let mut checksum = crc32fast::Hasher::new();
-    checksum.update(&place);
+    checksum.update(&checked_numbers(offset, length, acknowledged));
     checksum.update(body);
     checksum.finalize()
 }
 
-/// Fills in the head of a record with this body, for its offset in the file.
-pub(super) fn fill_head(head: &mut [u8], salt: u32, offset: u64, acknowledged: u64, body: &[u8]) {
-    let length = body.len() as u32;
-    head[..4].copy_from_slice(&RECORD_MAGIC);
-    head[4..8].copy_from_slice(&length.to_le_bytes());
-    head[8..16].copy_from_slice(&acknowledged.to_le_bytes());
-    let checksum = salt ^ record_checksum(offset, length, acknowledged, body);
-    head[16..].copy_from_slice(&checksum.to_le_bytes());
+/// Fills in the head of a record that has its body, for its offset in the file.
+pub(super) fn fill_head(record: &mut [u8], salt: u32, offset: u64, acknowledged: u64) {
+    let length = (record.len() - RECORD_HEAD_BYTES) as u32;
+    // The numbers are as long as the head. In its place, one pass covers them and the body, which is faster for short records.
+    record[..RECORD_HEAD_BYTES].copy_from_slice(&checked_numbers(offset, length, acknowledged));
+    let checksum = salt ^ crc32fast::hash(record);
+    record[..4].copy_from_slice(&RECORD_MAGIC);
+    record[4..8].copy_from_slice(&length.to_le_bytes());
+    record[8..16].copy_from_slice(&acknowledged.to_le_bytes());
+    record[16..RECORD_HEAD_BYTES].copy_from_slice(&checksum.to_le_bytes());
 }
 
 fn decode_record(framed: &Framed<'_>) -> Result<ReadRecord, Flaw> {
