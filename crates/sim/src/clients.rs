@@ -136,7 +136,7 @@ impl SimClient {
         let Some((call, operation)) = self.call.clone() else {
             return;
         };
-        if history.awaited().any(|awaited| awaited == call) {
+        if history.is_awaited(call) {
             return;
         }
         let again = history.invoke(self.number, operation.clone(), now);

@@ -38,6 +38,7 @@ impl Default for Coverage {
 
 impl Coverage {
     /// Counts an event in which an extension made a difference.
+    #[inline]
     pub(crate) fn note_event(&mut self, id: NodeId, options: &Options, event: &Event) {
         let extension = match event {
             Event::Leadership(LeadershipEvent::PreVoteAnswered { refusal: Some(_), .. }) => Feature::PreVote as usize,

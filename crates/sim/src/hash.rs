@@ -20,12 +20,15 @@ impl Hash {
 
     /// Adds bytes and their number.
     pub(crate) fn bytes(&mut self, bytes: &[u8]) {
-        let mut words = bytes.chunks_exact(8);
-        for word in &mut words {
-            self.word(u64::from_le_bytes(word.try_into().unwrap_or_default()));
+        let (words, rest) = bytes.as_chunks();
+        for word in words {
+            self.word(u64::from_le_bytes(*word));
         }
-        let rest = words.remainder().iter().rev();
-        self.word(rest.fold(0, |word, byte| word << 8 | u64::from(*byte)));
+        self.word(match bytes.last_chunk() {
+            // The end of the last eight bytes is the rest. This needs no branch for its length.
+            Some(last) => u64::from_le_bytes(*last) >> 8 >> (56 - 8 * rest.len()),
+            None => rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte)),
+        });
         self.word(bytes.len() as u64);
     }
 
@@ -39,10 +42,17 @@ impl Hash {
 }
 
 /// Returns the hash of a few words.
+#[inline]
 pub(crate) fn of_words(words: &[u64]) -> u64 {
+    of_all(words.iter().copied())
+}
+
+/// Returns the hash of any number of words.
+#[inline]
+pub(crate) fn of_all(words: impl Iterator<Item = u64>) -> u64 {
     let mut hash = Hash::new();
     for word in words {
-        hash.word(*word);
+        hash.word(word);
     }
     hash.value()
 }

@@ -178,7 +178,12 @@ impl FaultKinds {
 
     /// Returns the kinds in the set, in the order of [`FaultKind::ALL`].
     pub fn iter(self) -> impl Iterator<Item = FaultKind> {
-        FaultKind::ALL.iter().copied().filter(move |kind| self.has(*kind))
+        let mut rest = self.0;
+        std::iter::from_fn(move || {
+            let kind = FaultKind::ALL.get(rest.trailing_zeros() as usize)?;
+            rest &= rest - 1;
+            Some(*kind)
+        })
     }
 
     /// Parses a comma-separated list, from left to right: `all`, a kind, or a kind with `-` before it, which removes it

@@ -16,6 +16,7 @@ mod admin;
 mod branch;
 mod clients;
 mod due;
+mod effects;
 mod events;
 mod faults;
 mod leadership;
@@ -41,7 +42,7 @@ use trace::{Faults, RunEvent};
 
 use self::events::Event;
 use crate::agenda::EventQueue;
-use crate::check::{Checker, Conduct, History, HistoryChecker, Violation};
+use crate::check::{Call, Checker, Conduct, ConfigurationKey, History, HistoryChecker, Violation};
 use crate::clients::SimClient;
 use crate::coverage::Coverage;
 use crate::disk::{Disk, UnflushedTail};
@@ -102,12 +103,15 @@ pub struct World<'a> {
     /// Faults that have begun and not ended: their indexes in the scenario, and their specs. A fault aimed at the
     /// leader names the node that it hit.
     active: Vec<(usize, Fault)>,
+    effects: effects::Effects,
     /// Whether all faults are over for good.
     healed: bool,
     /// The present epoch of the cluster.
     epoch: Epoch,
     /// The state to which a present fault will roll everything back.
     checkpoint: Option<Box<rollback::Checkpoint>>,
+    /// The memory of the calls that the last rollback has undone. The next checkpoint uses it.
+    spare_calls: Vec<Call>,
     random: ChaCha8Rng,
     /// The outbox that all node inputs share; `None` while it is in use.
     outbox: Option<Box<NodeOutbox>>,
@@ -135,6 +139,8 @@ pub struct World<'a> {
     checker: Option<Checker>,
     /// The members that the clients know.
     told_members: Vec<NodeId>,
+    /// The committed configuration that they were last compared with.
+    told_of: Option<ConfigurationKey>,
     /// When the world next looks for a leader.
     next_sample: Instant,
     /// The instant by which the repaired cluster must have a leader, until it has one.
@@ -238,9 +244,11 @@ impl<'a> World<'a> {
             next_fault: 0,
             next_operation: 0,
             active: Vec::new(),
+            effects: effects::Effects::default(),
             healed: false,
             epoch: Epoch::default(),
             checkpoint: None,
+            spare_calls: Vec::new(),
             random,
             outbox: None,
             facts: Vec::new(),
@@ -258,6 +266,7 @@ impl<'a> World<'a> {
             faults_by_hand: Faults::from(FAULTS_BY_HAND_FROM),
             checker: None,
             told_members: members.clone(),
+            told_of: None,
             next_sample: FIRST_FAULT,
             leader_due: None,
             leader_time: LeaderTime::default(),
@@ -419,7 +428,9 @@ impl<'a> World<'a> {
         for caller in &mut self.callers {
             caller.forget_waiting();
         }
-        for (fault, active) in std::mem::take(&mut self.active) {
+        let ending = std::mem::take(&mut self.active);
+        self.update_effects();
+        for (fault, active) in ending {
             self.fault_ends(fault, active.what)?;
         }
         self.set_links();

@@ -9,6 +9,7 @@ use ftqueue::{
 use raft_core::LogIndex;
 
 use super::Call;
+use super::by_write::ByWrite;
 use super::sessions::Sessions;
 
 /// The result of the committed commands, applied one after the other. It shares no code with [`ftqueue`].
@@ -20,7 +21,7 @@ pub struct Accounts {
     /// Number of items in all queues.
     item_count: usize,
     /// The applied writes, each once, however often the log has it.
-    pub(super) answers: BTreeMap<(SessionId, Sequence), Applied>,
+    pub(super) answers: ByWrite<Applied>,
     /// The log index at which each label got its queue.
     pub(super) created: BTreeMap<Label, (LogIndex, QueueId)>,
 }
@@ -187,17 +188,13 @@ impl Accounts {
     }
 
     /// Releases the states of queues before `index`, and the writes that are not needed.
-    pub(super) fn release(
-        &mut self,
-        index: LogIndex,
-        mut is_needed: impl FnMut(&(SessionId, Sequence), &Applied) -> bool,
-    ) {
+    pub(super) fn release(&mut self, index: LogIndex, is_needed: impl FnMut(&(SessionId, Sequence), &Applied) -> bool) {
         for queue in &mut self.queues {
             let later = queue.states.partition_point(|(at, ..)| *at <= index);
             // The last of them is the state at `index`.
             queue.states.drain(..later.saturating_sub(1));
         }
-        self.answers.retain(|key, applied| is_needed(key, applied));
+        self.answers.retain(is_needed);
     }
 
     fn queue_mut(&mut self, qid: QueueId) -> Result<&mut Queue, QueueError> {

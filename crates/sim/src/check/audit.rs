@@ -3,12 +3,13 @@
 //! Client events and the log arrive by different ways, and either can be late. A call that the log does not explain yet
 //! is no violation. It waits until the log has certainly reached it, and is then decided from the calls alone.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use ftqueue::{Answer, Command, FtQueue, Operation, QueueId, Sequence, SessionId, Write};
 use raft_core::{Duration, Instant, LogIndex};
 
 use super::accounting::Applied;
+use super::by_write::ByWrite;
 use super::explain::Explained;
 use super::linearizability::judge_after;
 use super::monitor::{ALWAYS, Before, Kind, NEVER, Op};
@@ -168,6 +169,23 @@ impl HistoryChecker {
         Ok(true)
     }
 
+    /// Returns a clone whose calls use the memory of `spare`. The calls take megabytes, and the system is slow to
+    /// provide new memory.
+    pub(crate) fn clone_into_spare(&mut self, mut spare: Vec<Call>) -> HistoryChecker {
+        let calls = std::mem::take(self.history.calls_mut());
+        let mut clone = self.clone();
+        spare.clone_from(&calls);
+        (*self.history.calls_mut(), *clone.history.calls_mut()) = (calls, spare);
+        clone
+    }
+
+    /// Returns the memory of the calls, for [`HistoryChecker::clone_into_spare`].
+    pub(crate) fn into_spare(mut self) -> Vec<Call> {
+        let mut spare = std::mem::take(self.history.calls_mut());
+        spare.clear();
+        spare
+    }
+
     /// Gives up all calls without an answer, because a new epoch begins.
     pub(crate) fn all_give_up(&mut self) {
         self.history.all_give_up();
@@ -215,19 +233,21 @@ impl HistoryChecker {
         let calls = self.history.calls_mut();
         self.explained.advance(calls, &self.accounts);
         let end = self.explained.end();
-        let is_over = |call: &mut Call| match call.returned {
+        let is_over = |call: &Call| match call.returned {
             Some(returned) => returned.order < end,
             None => call.given_up && call.invoked < end,
         };
-        let over: Vec<Call> = calls.extract_if(.., is_over).collect();
+        // Few calls remain, so these are moved. They return to the large list at the end, which keeps its memory.
+        let remaining = calls.extract_if(.., |call| !is_over(call)).collect();
+        let mut over = std::mem::replace(calls, remaining);
         self.settled += over.iter().filter(|call| call.returned.is_some()).count() as u64;
         self.calls_max = calls.len() + CALLS_MAX;
         let low = calls.iter().filter_map(|call| call.not_before).min();
         let done = self.explained.done;
         self.past.add_calls(&over, &self.accounts);
         (self.past.queues, self.past.labels) = (self.accounts.items().count() as u64, self.accounts.labels().collect());
-        let gone: BTreeSet<_> = over.iter().filter_map(|call| call.key).collect();
-        let claimed: BTreeSet<_> = calls.iter().filter_map(|call| call.key).collect();
+        let gone: ByWrite<()> = over.iter().filter_map(|call| call.key).collect();
+        let claimed: ByWrite<()> = calls.iter().filter_map(|call| call.key).collect();
         let oldest = LogIndex(self.applied.0.saturating_sub(UNCLAIMED_MAX));
         let low = low.unwrap_or(done).min(done);
         let mut unclaimed = Vec::new();
@@ -249,7 +269,11 @@ impl HistoryChecker {
         self.past.add_unclaimed(unclaimed);
         self.explained.release(&over, &self.accounts);
         self.decided = None;
-        self.items.settle(&over)
+        let settled = self.items.settle(&over);
+        over.clear();
+        over.append(calls);
+        *calls = over;
+        settled
     }
 
     /// Returns the items that each queue should have, by ascending id.
@@ -342,16 +366,16 @@ impl HistoryChecker {
         let kept = self.past.pushes.iter().chain(&self.past.early);
         let mut ops: Vec<(QueueId, Op)> = kept.map(|((qid, _), op)| (*qid, *op)).collect();
         ops.extend(self.past.pops.iter().copied());
-        let claimed: BTreeSet<_> = calls.iter().filter_map(|call| call.key).collect();
+        let claimed: ByWrite<()> = calls.iter().filter_map(|call| call.key).collect();
         let mut whole = !self.past.has_gaps;
-        for (key, applied) in &self.accounts.answers {
+        for (key, applied) in self.accounts.answers.iter() {
             let op = |kind: Kind| Op {
                 from: ALWAYS,
                 to: NEVER,
                 kind,
                 call: None,
             };
-            if claimed.contains(key) || applied.answer.is_err() {
+            if claimed.contains(&key) || applied.answer.is_err() {
                 continue;
             }
             let (to, items) = applied.write.pushes().unwrap_or((QueueId(0), &[]));

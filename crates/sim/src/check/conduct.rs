@@ -3,40 +3,52 @@
 //! A node can break such a rule many times before an entry is lost. These checks need every single input of every
 //! node, so only simulated scenarios use them.
 
-use std::collections::BTreeMap;
-
 use cluster::Replica;
 use cluster::host::{Fact, MessageSummary};
-use cluster::node::Node;
-use raft_core::{Entry, Event, FollowReason, Instant, LogIndex, NodeId, Role, Term, View};
+use raft_core::{Entry, Event, FollowReason, Instant, LogIndex, Role, Term, View};
 
-use super::voters::Voters;
+use super::voters::{ConfigurationKey, Voters};
 use super::{Checker, Property, Violation};
 
 type Breach = (Property, String);
 
-/// Watches the nodes of one run. Call [`Conduct::stepped`] after [`Checker::stepped`].
+/// Watches the nodes of one run. Call [`Conduct::stepped`] after [`Checker::check_step`].
 #[derive(Debug, Default)]
 pub(crate) struct Conduct {
     /// The first broken rule. The run continues, because a lost entry or a wrong answer shows more.
     pub(crate) first_breach: Option<Violation>,
     /// The highest term that a node has started.
     started: Term,
-    /// For each node, the configuration of its log and the index of the one in force, when they were last compared.
-    compared: BTreeMap<NodeId, (Voters, LogIndex)>,
+    /// The last comparison of each node, at the index of its id.
+    compared: Vec<Option<Compared>>,
+}
+
+/// The configuration of a node's log, when it was last compared with the one in force.
+#[derive(Clone, Debug)]
+struct Compared {
+    key: ConfigurationKey,
+    voters: Voters,
+    /// Whether the node is one of these voters.
+    is_voter: bool,
+    /// The index of the configuration in force.
+    index: LogIndex,
 }
 
 impl Conduct {
-    /// Checks a node after an input.
-    pub(crate) fn stepped(&mut self, at: Instant, checker: &Checker, node: &Node, facts: &[(Instant, Fact)]) {
-        if self.first_breach.is_some() || node.is_paused() {
+    /// Checks a node after an input, unless the node is paused.
+    pub(crate) fn stepped(
+        &mut self,
+        at: Instant,
+        checker: &Checker,
+        view: &View<'_, Replica>,
+        facts: &[(Instant, Fact)],
+    ) {
+        if self.first_breach.is_some() {
             return;
         }
-        let view = node.view();
-        let voters = checker.voters_of(view.id);
         let checked = self
-            .check_configuration(&view, voters)
-            .and_then(|()| self.check_facts(&view, voters, facts));
+            .check_configuration(view, checker)
+            .and_then(|()| self.check_facts(view, checker, facts));
         if let Err((property, detail)) = checked {
             self.first_breach = Some(Violation {
                 property,
@@ -48,22 +60,13 @@ impl Conduct {
         }
     }
 
-    fn check_configuration(&mut self, view: &View<'_, Replica>, voters: &Voters) -> Result<(), Breach> {
-        let (id, index) = (view.id, view.configuration_index);
-        if self
-            .compared
-            .get(&id)
-            .is_none_or(|known| (&known.0, known.1) != (voters, index))
-        {
-            if Voters::of(view.configuration) != *voters {
-                return Err((
-                    Property::MembersFollowLog,
-                    format!("{id} does not use the last configuration of its log"),
-                ));
-            }
-            self.compared.insert(id, (voters.clone(), index));
-        }
-        if view.role == Role::Leader && view.commit_index >= index && !voters.has(id) {
+    fn check_configuration(&mut self, view: &View<'_, Replica>, checker: &Checker) -> Result<(), Breach> {
+        let (id, index, key) = (view.id, view.configuration_index, checker.key_of_log(view.id));
+        let is_voter = match self.compared.get(usize::from(id.0)) {
+            Some(Some(known)) if (known.key, known.index) == (key, index) => known.is_voter,
+            _ => self.compare(view, key, checker.voters_of(id))?,
+        };
+        if !is_voter && view.role == Role::Leader && view.commit_index >= index {
             return Err((
                 Property::LedByMandate,
                 format!("{id} still leads, although its removal from the voters is committed"),
@@ -72,13 +75,41 @@ impl Conduct {
         Ok(())
     }
 
+    /// Compares the configuration in force with that of the log, if one of them has changed. Returns whether the node is
+    /// a voter.
+    #[cold]
+    fn compare(&mut self, view: &View<'_, Replica>, key: ConfigurationKey, voters: &Voters) -> Result<bool, Breach> {
+        let (id, index, place) = (view.id, view.configuration_index, usize::from(view.id.0));
+        self.compared.resize(self.compared.len().max(place + 1), None);
+        let known = &mut self.compared[place];
+        let has_changed = (known.as_ref()).is_none_or(|known| (&known.voters, known.index) != (voters, index));
+        if has_changed && Voters::of(view.configuration) != *voters {
+            return Err((
+                Property::MembersFollowLog,
+                format!("{id} does not use the last configuration of its log"),
+            ));
+        }
+        let is_voter = voters.has(id);
+        *known = Some(Compared {
+            key,
+            voters: voters.clone(),
+            is_voter,
+            index,
+        });
+        Ok(is_voter)
+    }
+
     fn check_facts(
         &mut self,
         view: &View<'_, Replica>,
-        voters: &Voters,
+        checker: &Checker,
         facts: &[(Instant, Fact)],
     ) -> Result<(), Breach> {
         let (id, term, leads) = (view.id, view.term, view.role == Role::Leader);
+        if !leads && term <= self.started {
+            return Ok(()); // The node has started no term, and the other rules are those of a leader.
+        }
+        let mut was_elected = false;
         let is_elected = || {
             facts
                 .iter()
@@ -96,6 +127,7 @@ impl Conduct {
                 ) => {
                     self.started = self.started.max(term);
                 }
+                Fact::Raft(Event::BecameLeader { .. }) => was_elected = true,
                 Fact::Raft(Event::Appended { first, last, .. }) if leads => {
                     (first.0..=last.0).try_for_each(|index| check_appended(view, LogIndex(index)))?;
                 }
@@ -119,8 +151,8 @@ impl Conduct {
             ));
         }
         if leads
-            && is_elected()
-            && let Some((votes, all)) = voters.shortfall(|voter| view.votes.contains(&voter))
+            && was_elected
+            && let Some((votes, all)) = checker.voters_of(id).shortfall(|voter| view.votes.contains(&voter))
         {
             return Err((
                 Property::LedByMandate,

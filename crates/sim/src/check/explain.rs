@@ -6,11 +6,10 @@
 //! An explained call stays explained, whatever follows. So each check continues where the last one ended, and a long
 //! history costs no more each second than a short one.
 
-use std::collections::BTreeSet;
-
-use ftqueue::{Answer, Operation, QueueError, Read, Sequence, SessionId, Write};
+use ftqueue::{Answer, Operation, QueueError, Read, Write};
 use raft_core::{Instant, LogIndex};
 
+use super::by_write::ByWrite;
 use super::history::Returned;
 use super::{Accounts, Call, CallId};
 
@@ -27,10 +26,10 @@ pub(super) struct Explained {
     pub(super) stuck: Option<(u64, Instant)>,
     /// The order of the next invocation or return to explain.
     next: u64,
-    /// Calls whose invocation was checked, and that had not returned.
-    open: BTreeSet<CallId>,
+    /// Calls whose invocation was checked, and that had not returned, by ascending id.
+    open: Vec<CallId>,
     /// The writes in the log that already explain a call.
-    claimed: BTreeSet<(SessionId, Sequence)>,
+    claimed: ByWrite<()>,
 }
 
 impl Explained {
@@ -50,7 +49,8 @@ impl Explained {
     pub(super) fn advance(&mut self, calls: &mut [Call], accounts: &Accounts) {
         self.stuck = None;
         let known = calls.partition_point(|call| call.invoked < self.next);
-        let mut events: Vec<(u64, usize, Option<Returned>)> = Vec::new();
+        // The order of each return, and the position of its call.
+        let mut returns: Vec<(u64, usize)> = Vec::new();
         // A call that is missing was never sent.
         self.open
             .retain(|id| calls.binary_search_by_key(id, |call| call.id).is_ok());
@@ -60,7 +60,7 @@ impl Explained {
             };
             let call = &calls[place];
             match call.returned {
-                Some(returned) => events.push((returned.order, place, Some(returned))),
+                Some(returned) => returns.push((returned.order, place)),
                 // It may have taken effect by now, but not before it was invoked.
                 None if self.is_too_early(call, accounts) => {
                     self.stuck = Some((call.invoked, call.at));
@@ -70,11 +70,22 @@ impl Explained {
             }
         }
         for (place, call) in calls.iter().enumerate().skip(known) {
-            events.push((call.invoked, place, None));
-            events.extend(call.returned.map(|returned| (returned.order, place, Some(returned))));
+            returns.extend(call.returned.map(|returned| (returned.order, place)));
         }
-        events.sort_unstable_by_key(|(order, ..)| *order);
-        for (order, place, returned) in events {
+        // They are almost sorted, and the stable sort makes use of that.
+        returns.sort_by_key(|(order, _)| *order);
+        let (mut returns, mut next_call) = (returns.into_iter().peekable(), known);
+        loop {
+            let invoked = calls.get(next_call).map(|call| call.invoked);
+            let next_return = returns.next_if(|(order, _)| invoked.is_none_or(|invoked| *order < invoked));
+            let (order, place, returned) = match (next_return, invoked) {
+                (Some((order, place)), _) => (order, place, calls[place].returned),
+                (None, Some(order)) => {
+                    next_call += 1;
+                    (order, next_call - 1, None)
+                }
+                (None, None) => return,
+            };
             let call = &mut calls[place];
             let Some(returned) = returned else {
                 call.not_before.get_or_insert(self.done);
@@ -82,7 +93,9 @@ impl Explained {
                     self.stuck = Some((order, call.at));
                     return;
                 }
-                self.open.insert(call.id);
+                if let Err(place) = self.open.binary_search(&call.id) {
+                    self.open.insert(place, call.id);
+                }
                 self.next = order + 1;
                 continue;
             };
@@ -91,9 +104,11 @@ impl Explained {
                 return;
             };
             if let Some(key) = call.key {
-                self.claimed.insert(key);
+                self.claimed.insert(key, ());
             }
-            self.open.remove(&call.id);
+            if let Ok(place) = self.open.binary_search(&call.id) {
+                self.open.remove(place);
+            }
             self.next = order + 1;
             self.done = self.done.max(at);
             self.calls += 1;
@@ -106,14 +121,13 @@ impl Explained {
         self.stuck.map_or(u64::MAX, |(order, _)| order)
     }
 
-    /// Releases calls that were explained or given up.
+    /// Releases calls that were explained or given up. `over` must be ordered by invocation.
     pub(super) fn release(&mut self, over: &[Call], accounts: &Accounts) {
         let returned = over.iter().filter(|call| call.returned.is_some()).count();
         self.calls = self.calls.saturating_sub(returned);
-        for call in over {
-            self.open.remove(&call.id);
-        }
-        self.claimed.retain(|key| accounts.answers.contains_key(key));
+        self.open
+            .retain(|id| over.binary_search_by_key(id, |call| call.id).is_err());
+        self.claimed.retain(|key, ()| accounts.answers.contains(key));
     }
 
     /// Goes back to an instant at which the log was applied up to `applied`.
@@ -126,7 +140,7 @@ impl Explained {
         let next = self.next;
         let waits = |call: &&Call| call.invoked < next && call.returned.is_none_or(|returned| returned.order >= next);
         self.open = calls.iter().filter(waits).map(|call| call.id).collect();
-        self.claimed.retain(|key| accounts.answers.contains_key(key));
+        self.claimed.retain(|key, ()| accounts.answers.contains(key));
     }
 
     fn is_too_early(&self, call: &Call, accounts: &Accounts) -> bool {

@@ -55,6 +55,11 @@ pub struct Returned {
 }
 
 impl Call {
+    /// Reports whether its client waits for the answer.
+    fn is_awaited(&self) -> bool {
+        self.returned.is_none() && !self.given_up
+    }
+
     /// Returns the queue and the items of a push.
     pub(super) fn pushes(&self) -> Option<(QueueId, &[i64])> {
         match &self.operation {
@@ -111,11 +116,14 @@ impl History {
 
     /// Returns the calls for which a client waits.
     pub(crate) fn awaited(&self) -> impl Iterator<Item = CallId> {
-        let awaited = self
-            .calls
-            .iter()
-            .filter(|call| call.returned.is_none() && !call.given_up);
+        let awaited = self.calls.iter().filter(|call| call.is_awaited());
         awaited.map(|call| call.id)
+    }
+
+    /// Reports whether a client waits for this call.
+    pub(crate) fn is_awaited(&self, id: CallId) -> bool {
+        let place = self.calls.binary_search_by_key(&id, |call| call.id);
+        place.is_ok_and(|place| self.calls[place].is_awaited())
     }
 
     /// Adds a call.
@@ -162,7 +170,9 @@ impl History {
     /// Removes a call that was given up before it was sent, so it cannot have had an effect.
     pub fn never_sent(&mut self, call: CallId, at: Instant) {
         self.gave_up(call, at);
-        self.calls.retain(|known| known.id != call);
+        if let Ok(place) = self.calls.binary_search_by_key(&call, |known| known.id) {
+            self.calls.remove(place);
+        }
     }
 
     /// Records that the client has given up. The operation may have taken effect, or still do so.
@@ -195,12 +205,12 @@ impl History {
 
     /// Returns a call that has not been released.
     pub(crate) fn call(&mut self, id: CallId) -> &mut Call {
-        // Ids are consecutive. So if no call between them was removed, a call is as far behind the first one as its id
-        // says; otherwise it is closer.
-        let first = self.calls.first().map_or(0, |call| call.id.0);
-        let furthest = id.0.saturating_sub(first);
-        let place = match self.calls.get(furthest) {
-            Some(call) if call.id == id => Ok(furthest),
+        // Ids are consecutive, and most calls that change are recent. If no later call was removed, a call is as far
+        // before the last one as its id says.
+        let behind = self.calls.last().map_or(0, |last| last.id.0.saturating_sub(id.0));
+        let guess = self.calls.len().saturating_sub(1 + behind);
+        let place = match self.calls.get(guess) {
+            Some(call) if call.id == id => Ok(guess),
             _ => self.calls.binary_search_by_key(&id, |call| call.id),
         };
         &mut self.calls[place.expect("a call is released only after its end")]

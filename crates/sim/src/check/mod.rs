@@ -9,6 +9,7 @@
 
 mod accounting;
 mod audit;
+mod by_write;
 mod conduct;
 mod explain;
 mod forgetting;
@@ -34,7 +35,7 @@ pub use history::{Call, CallId, History, Returned};
 pub use linearizability::{Verdict, Window, judge};
 pub(crate) use lost_writes::LostWrites;
 pub use safety::Checker;
-pub(crate) use voters::Voters;
+pub(crate) use voters::{ConfigurationKey, Voters};
 
 /// A guarantee that the checkers enforce.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -16,13 +16,14 @@ mod starting_point;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use cluster::Replica;
 use cluster::host::Fact;
 use cluster::node::{Node, WriteId};
 use ftqueue::Command;
-use raft_core::{Event, HardState, Instant, LogIndex, MembershipEvent, NodeId, Progress, RejoinEnd, Role, Term};
+use raft_core::{Event, HardState, Instant, LogIndex, MembershipEvent, NodeId, Progress, RejoinEnd, Role, Term, View};
 
 use self::disks::{Disk, PendingWrite, Unflushed};
-use self::logs::Link;
+use self::logs::{KnownEntries, Link};
 use self::members::to_store;
 use super::forgetting::StorageLoss;
 use super::voters::{ConfigurationKey, Voters};
@@ -56,8 +57,9 @@ pub struct Checker {
     /// Nodes that voted twice in a term because they lost their data in between.
     voted_twice: BTreeSet<(NodeId, Term)>,
     elections: u64,
-    /// For each log index, the links of all entries that any node ever had there.
-    entries: Window<Vec<Link>>,
+    entries: KnownEntries,
+    /// The links that the present check adds to a log. Only its memory is kept between checks.
+    added: Vec<Link>,
     committed: Window<Committed>,
     /// Committed commands since the last [`Checker::take_commands`].
     commands: Vec<(LogIndex, Command)>,
@@ -107,6 +109,8 @@ struct NodeSlot {
     unwritten_from: usize,
     /// Writes that are not flushed yet, oldest first.
     writes: VecDeque<PendingWrite>,
+    /// The links that these writes append.
+    appended: VecDeque<Link>,
     disk: Disk,
     /// What the node had not flushed when it was found.
     unflushed: Option<Unflushed>,
@@ -125,7 +129,8 @@ impl Checker {
             votes: BTreeMap::new(),
             voted_twice: BTreeSet::new(),
             elections: 0,
-            entries: Window::default(),
+            entries: KnownEntries::default(),
+            added: Vec::new(),
             committed: Window::default(),
             commands: Vec::new(),
             digests: Window::default(),
@@ -139,6 +144,11 @@ impl Checker {
     /// Returns the last index that any node considers committed.
     pub fn committed_index(&self) -> LogIndex {
         LogIndex(self.committed.end() as u64)
+    }
+
+    /// Reports whether [`Checker::take_commands`] has any.
+    pub(crate) fn has_commands(&self) -> bool {
+        !self.commands.is_empty()
     }
 
     /// Returns the commands that were committed since the last call, with their log indexes.
@@ -206,14 +216,26 @@ impl Checker {
         facts: &[(Instant, Fact)],
         wrote: Option<WriteId>,
     ) -> Result<(), Violation> {
+        self.check_step(at, &node.view(), facts, wrote)
+    }
+
+    /// Checks a node like [`Checker::stepped`], for a caller that has its view.
+    pub(crate) fn check_step(
+        &mut self,
+        at: Instant,
+        view: &View<'_, Replica>,
+        facts: &[(Instant, Fact)],
+        wrote: Option<WriteId>,
+    ) -> Result<(), Violation> {
         self.now = at;
-        let view = node.view();
-        let mut changed_from = usize::MAX;
+        let (mut changed_from, mut has_promised) = (usize::MAX, false);
         self.slot_mut(view.id);
+        let slot = &mut self.slots[place(view.id)];
         for (_, fact) in facts {
-            let (Fact::Raft(event), slot) = (fact, &mut self.slots[place(view.id)]) else {
-                continue;
-            };
+            if let Fact::Sent { summary, .. } = fact {
+                has_promised |= elections::may_promise(summary);
+            }
+            let Fact::Raft(event) = fact else { continue };
             match event {
                 Event::Appended { first: from, .. } | Event::Truncated { from, .. } => {
                     changed_from = changed_from.min(from.0 as usize - 1);
@@ -229,30 +251,35 @@ impl Checker {
                 _ => {}
             }
         }
-        self.log_changed(&view, changed_from)?;
+        self.log_changed(view, changed_from)?;
         if let Some(write) = wrote {
             let slot = &mut self.slots[place(view.id)];
+            let before = slot.appended.len();
+            for (_, link) in slot.log.since(slot.unwritten_from) {
+                slot.appended.push_back(*link);
+            }
             slot.writes.push_back(PendingWrite {
                 write,
-                hard_state: to_store(&view),
+                hard_state: to_store(view),
                 base: slot.base,
                 keep: slot.unwritten_from,
                 from: slot.unwritten_from.max(slot.log.first()),
-                append: slot.log.since(slot.unwritten_from).map(|(_, link)| *link).collect(),
+                count: slot.appended.len() - before,
             });
             slot.unwritten_from = slot.log.end();
         }
-        for (_, fact) in facts {
-            if let Fact::Sent { to, summary, .. } = fact {
-                self.message_sent(view.id, view.term, *to, summary)?;
+        if has_promised {
+            for (_, fact) in facts {
+                if let Fact::Sent { to, summary, .. } = fact {
+                    self.message_sent(view.id, view.term, *to, summary)?;
+                }
             }
         }
-        self.check_state(node)
+        self.check_state(view)
     }
 
     /// Compares the state of a node with the earlier states of all nodes.
-    fn check_state(&mut self, node: &Node) -> Result<(), Violation> {
-        let view = node.view();
+    fn check_state(&mut self, view: &View<'_, Replica>) -> Result<(), Violation> {
         let id = view.id;
         let slot = &self.slots[place(id)];
         let began_to_lead = view.role == Role::Leader && !(slot.leads && slot.term == view.term);
@@ -278,22 +305,9 @@ impl Checker {
                 format!("{id} committed entries that its log lacks, or applied entries that are not committed"),
             );
         }
-        // A leader forgets a removed node, and starts from nothing if that node asks again.
-        let is_followed =
-            |follower| !slot.admitted.contains(&follower) && self.voters_of(id).members.contains(&follower);
-        let fell = |now: &Progress| {
-            let before = slot.matched.iter().find(|(follower, _)| *follower == now.id);
-            before.is_some_and(|(_, before)| now.match_index < *before) && is_followed(now.id)
-        };
-        if !began_to_lead && view.progress.iter().any(fell) {
-            let detail = format!("{id} leads {} and lowered the match index of a follower", view.term);
-            return self.violated(Property::Monotonic, Some(id), detail);
-        }
+        self.check_followers(view, began_to_lead)?;
         let slot = &mut self.slots[place(id)];
-        slot.matched.clear();
-        slot.matched
-            .extend(view.progress.iter().map(|progress| (progress.id, progress.match_index)));
-        slot.to_store = to_store(&view);
+        slot.to_store = to_store(view);
         (slot.term, slot.vote, slot.leads) = (view.term, view.voted_for, view.role == Role::Leader);
         (slot.commit_index, slot.last_applied) = (view.commit_index, view.last_applied);
         if began_to_lead {
@@ -305,7 +319,7 @@ impl Checker {
             }
         }
         if view.last_applied > applied_before {
-            self.applied(id, view.last_applied, node.queues().digest())?;
+            self.applied(id, view.last_applied, view.machine.queues().digest())?;
         }
         self.checks += 1;
         if self.checks.is_multiple_of(CHECKS_BETWEEN_RELEASES) {
@@ -314,7 +328,41 @@ impl Checker {
         Ok(())
     }
 
+    /// Checks that a leader has not lowered the match index of a follower.
+    fn check_followers(&mut self, view: &View<'_, Replica>, began_to_lead: bool) -> Result<(), Violation> {
+        let id = view.id;
+        let slot = &mut self.slots[place(id)];
+        // Usually the followers are the same as before, and each is at least as far.
+        let mut advanced = 0;
+        for ((follower, before), now) in slot.matched.iter_mut().zip(view.progress) {
+            if *follower != now.id || *before > now.match_index {
+                break;
+            }
+            *before = now.match_index;
+            advanced += 1;
+        }
+        if advanced == view.progress.len() && advanced == slot.matched.len() {
+            return Ok(());
+        }
+        let slot = &self.slots[place(id)];
+        // A leader forgets a removed node, and starts from nothing if that node asks again.
+        let is_followed =
+            |follower| !slot.admitted.contains(&follower) && self.voters_of(id).members.contains(&follower);
+        let fell = |now: &Progress| {
+            let before = slot.matched.iter().find(|(follower, _)| *follower == now.id);
+            before.is_some_and(|(_, before)| now.match_index < *before) && is_followed(now.id)
+        };
+        if !began_to_lead && view.progress.iter().any(fell) {
+            let detail = format!("{id} leads {} and lowered the match index of a follower", view.term);
+            return self.violated(Property::Monotonic, Some(id), detail);
+        }
+        let matched = view.progress.iter().map(|progress| (progress.id, progress.match_index));
+        self.slots[place(id)].matched = matched.collect();
+        Ok(())
+    }
+
     /// Releases what no node shows any more and no disk can bring back.
+    #[cold]
     fn release_old(&mut self) {
         let alive = || self.slots.iter().filter(|slot| !slot.lost);
         let bases = |slot: &NodeSlot| {
@@ -351,6 +399,7 @@ impl Checker {
         });
     }
 
+    #[cold]
     fn violated(&self, property: Property, node: Option<NodeId>, detail: String) -> Result<(), Violation> {
         Err(Violation {
             property,

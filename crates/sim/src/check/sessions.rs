@@ -52,11 +52,13 @@ impl Sessions {
 
     /// Reports whether the write at this log index is applied.
     pub(super) fn admits(&mut self, index: LogIndex, id: SessionId, sequence: Sequence) -> bool {
-        if self.by_nonce.get(&id.nonce).is_none_or(|known| known.id != id) {
+        let Some(session) = self.by_nonce.get_mut(&id.nonce).filter(|known| known.id == id) else {
             return false;
+        };
+        if self.plain.remove(&(session.last_used, id)) {
+            self.plain.insert((index.0, id));
         }
-        let session = self.used_at(index, id.nonce);
-        self.put(session);
+        session.last_used = index.0;
         let is_taken = |SessionKey { key, .. }| self.done.range((key, 0)..=(key, u64::MAX)).next().is_some();
         sequence.0 == session.last_write.map_or(0, |last| last.0).saturating_add(1)
             && !session.key.is_some_and(is_taken)

@@ -5,7 +5,7 @@ use raft_core::{Configuration, Member, NodeId, Standing};
 use crate::hash::Hash;
 
 /// The hash of a configuration.
-pub(super) type ConfigurationKey = u64;
+pub(crate) type ConfigurationKey = u64;
 
 /// Stands for the founders, whose configuration is in no log.
 pub(super) const FOUNDERS: ConfigurationKey = 0;

@@ -5,7 +5,6 @@ use raft_core::{Duration, Instant, Role};
 use rand::Rng;
 
 use super::{Event, NodeSlot, World};
-use crate::plan::FaultSpec;
 
 /// The longest delay of a message between a client and a node, in microseconds.
 const CLIENT_DELAY_US_MAX: u64 = 2_000;
@@ -27,10 +26,7 @@ impl World<'_> {
 
     /// Returns when a message between a client and a node arrives, or `None` if it is lost.
     pub(super) fn client_way(&mut self) -> Option<Instant> {
-        let lost_per_mille = self.active().find_map(|fault| match fault.what {
-            FaultSpec::Drop { per_mille } => Some(u64::from(per_mille)),
-            _ => None,
-        });
+        let lost_per_mille = self.effects.dropped_per_mille.map(u64::from);
         let (loss, delay) = (self.random.next_u64(), self.random.next_u64());
         if lost_per_mille.is_some_and(|per_mille| loss % 1000 < per_mille) {
             return None;

@@ -13,6 +13,8 @@ pub(super) struct DeadlineCache {
     /// For each member: the end of its next flush, and its timer.
     slots: Vec<(Instant, Instant)>,
     callers: Vec<Instant>,
+    /// The earliest of `callers`.
+    first_caller: Instant,
     /// Whether all deadlines must be read again.
     pub(super) is_stale: bool,
 }
@@ -43,6 +45,10 @@ impl DeadlineCache {
             ..DeadlineCache::default()
         }
     }
+
+    fn find_first_caller(&mut self) {
+        self.first_caller = self.callers.iter().copied().fold(Instant::NEVER, Instant::min);
+    }
 }
 
 impl World<'_> {
@@ -51,16 +57,20 @@ impl World<'_> {
         match touched {
             _ if self.due.is_stale => {}
             Touched::Node(place) => self.due.slots[place] = self.node_deadlines(place),
-            Touched::Client(place) => self.due.callers[place] = self.callers[place].client.deadline(),
+            Touched::Client(place) => {
+                self.due.callers[place] = self.callers[place].client.deadline();
+                self.due.find_first_caller();
+            }
             Touched::Many => self.due.is_stale = true,
         }
     }
 
-    /// Returns the next flush or timer, and when it is due.
-    pub(super) fn next_due(&mut self) -> (Instant, Option<Next>) {
+    /// Returns the next flush or timer, and when it is due, if that is before `before`.
+    pub(super) fn next_due(&mut self, before: Instant) -> Option<(Instant, Next)> {
         if std::mem::take(&mut self.due.is_stale) {
             self.due.slots = (0..self.slots.len()).map(|place| self.node_deadlines(place)).collect();
             self.due.callers = self.callers.iter().map(|caller| caller.client.deadline()).collect();
+            self.due.find_first_caller();
         }
         // Only now and then, because reading all deadlines is what the cache avoids.
         const EVENTS_BETWEEN_CHECKS: u64 = 61;
@@ -71,20 +81,19 @@ impl World<'_> {
                         .all(|(caller, due)| caller.client.deadline() == *due),
             "the deadlines of everything that changed were read again"
         );
-        let mut first = (Instant::NEVER, None);
-        let mut offer = |at: Instant, next: Next| {
-            if at < first.0 {
-                first = (at, Some(next));
-            }
+        // Mostly a frame comes first. Then the earliest time is all that is needed.
+        let of_nodes = self.due.slots.iter().map(|(flushed, timer)| flushed.0.min(timer.0));
+        let at = Instant(of_nodes.fold(self.due.first_caller.0, u64::min));
+        if at >= before {
+            return None;
+        }
+        let mut slots = self.due.slots.iter();
+        let next = match slots.position(|(flushed, timer)| *flushed == at || *timer == at) {
+            Some(place) if self.due.slots[place].0 == at => Next::Flushed(place),
+            Some(place) => Next::Timer(place),
+            None => Next::Client(self.due.callers.iter().position(|due| *due == at)?),
         };
-        for (place, (flushed, timer)) in self.due.slots.iter().enumerate() {
-            offer(*flushed, Next::Flushed(place));
-            offer(*timer, Next::Timer(place));
-        }
-        for (place, at) in self.due.callers.iter().enumerate() {
-            offer(*at, Next::Client(place));
-        }
-        first
+        Some((at, next))
     }
 
     fn node_deadlines(&self, place: usize) -> (Instant, Instant) {

@@ -129,11 +129,8 @@ impl<'a> World<'a> {
     }
 
     fn next(&mut self) -> (Instant, Next) {
-        let mut first = (self.scheduled.next(), Next::Coming);
-        let (due, of) = self.next_due();
-        if let Some(next) = of.filter(|_| due < first.0) {
-            first = (due, next);
-        }
+        let scheduled = self.scheduled.next();
+        let mut first = self.next_due(scheduled).unwrap_or((scheduled, Next::Coming));
         if !self.healed {
             if let Some((at, ..)) = self.scenario.operations.get(self.next_operation)
                 && *at < first.0
@@ -228,6 +225,7 @@ impl<'a> World<'a> {
             Event::FaultEnds { fault } => {
                 if let Some(at) = self.active.iter().position(|(active, _)| *active == fault) {
                     let (_, active) = self.active.swap_remove(at);
+                    self.update_effects();
                     self.fault_ends(fault, active.what)?;
                 }
                 Ok(())

@@ -26,6 +26,7 @@ impl World<'_> {
             text: what.to_string(),
         });
         self.active.push((fault, Fault { at, lasts, what }));
+        self.update_effects();
         self.schedule(at + lasts, Event::FaultEnds { fault });
         match what {
             FaultSpec::Crash { node, tail } => {
@@ -265,13 +266,17 @@ impl World<'_> {
 
     /// Reports whether the next flush of the node fails.
     pub(super) fn fails_to_flush(&self, id: NodeId) -> bool {
-        self.active()
-            .any(|fault| matches!(fault.what, FaultSpec::FailedFlush { node } if node == id))
+        self.effects.fails_disks
+            && self
+                .active()
+                .any(|fault| matches!(fault.what, FaultSpec::FailedFlush { node } if node == id))
     }
 
     pub(super) fn is_full(&self, id: NodeId) -> bool {
-        self.active()
-            .any(|fault| matches!(fault.what, FaultSpec::DiskFull { node } if node == id))
+        self.effects.fails_disks
+            && self
+                .active()
+                .any(|fault| matches!(fault.what, FaultSpec::DiskFull { node } if node == id))
     }
 
     /// Reports whether a majority remains without the node.
@@ -375,6 +380,9 @@ impl World<'_> {
 
     /// Counts the faults that drop or delay a frame.
     pub(super) fn count_on_link(&mut self, from: NodeId, to: NodeId, fate: Fate) {
+        if matches!(fate, Fate::Arrives { .. }) && !self.effects.slows_links {
+            return;
+        }
         let kind = |fault: &Fault| match (fate, fault.what) {
             (Fate::Cut, _) => self.cuts(fault, from, to),
             (Fate::Lost, FaultSpec::Drop { .. }) => Some(FaultKind::Drop),
@@ -395,6 +403,9 @@ impl World<'_> {
 
     /// Counts the present faults of a node that receives an input.
     pub(super) fn count_on_node(&mut self, id: NodeId) {
+        if !self.effects.alters_time {
+            return;
+        }
         let kind = |fault: &Fault| match fault.what {
             FaultSpec::Pause { node } if node == id => Some(FaultKind::Pause),
             FaultSpec::Skew { node, .. } if node == id => Some(FaultKind::Skew),

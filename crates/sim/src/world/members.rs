@@ -72,6 +72,10 @@ impl World<'_> {
     /// Tells the clients the committed members, if these have changed.
     pub(super) fn inform_clients(&mut self) {
         let Some(checker) = &self.checker else { return };
+        let key = checker.committed_key();
+        if self.told_of.replace(key) == Some(key) {
+            return;
+        }
         let members = &checker.committed_voters().members;
         if *members == self.told_members {
             return;

@@ -2,7 +2,7 @@
 
 use cluster::codec;
 use cluster::host::Fact;
-use cluster::node::{BootError, Node, NodeConfig, NodeInput, NodeOutbox};
+use cluster::node::{BootError, Node, NodeConfig, NodeInput, NodeOutbox, WriteId};
 use cluster::record::Durability;
 use cluster::wal::{Damage, Flaw};
 use netem::Fate;
@@ -194,14 +194,11 @@ impl World<'_> {
         node.step(self.now, input, &mut outbox);
         self.facts.clear();
         node.take_facts(&mut self.facts);
-        if let Some(checker) = &mut self.checker {
-            let stepped = checker.stepped(self.now, node, &self.facts, outbox.sync);
-            if stepped.is_err() {
-                self.report_facts(NodeId(place as u8 + 1)); // Its messages are never sent.
-            }
-            stepped?;
+        let checked = self.check_step(place, outbox.sync);
+        if checked.is_err() {
+            self.report_facts(NodeId(place as u8 + 1)); // Its messages are never sent.
         }
-        self.watch_extensions(place);
+        checked?;
         self.note_slow_disk(place);
         self.collect_commits();
         self.carry_out(place, &mut outbox)?;
@@ -210,14 +207,16 @@ impl World<'_> {
         Ok(())
     }
 
-    /// Checks and counts what the extensions of Raft did in a node's last step.
-    fn watch_extensions(&mut self, place: usize) {
+    /// Checks a node's last step, and counts what the extensions of Raft did in it.
+    fn check_step(&mut self, place: usize, wrote: Option<WriteId>) -> Result<(), Violation> {
         let slot = &mut self.slots[place];
-        let (Some(node), Some(checker)) = (&slot.node, &self.checker) else {
-            return;
+        let (Some(node), Some(checker)) = (&slot.node, &mut self.checker) else {
+            return Ok(());
         };
-        if self.scenario.settings.features != Features::NONE {
-            self.conduct.stepped(self.now, checker, node, &self.facts);
+        let view = node.view();
+        checker.check_step(self.now, &view, &self.facts, wrote)?;
+        if self.scenario.settings.features != Features::NONE && !node.is_paused() {
+            self.conduct.stepped(self.now, checker, &view, &self.facts);
         }
         for (_, fact) in &self.facts {
             if let Fact::Raft(event) = fact {
@@ -225,11 +224,11 @@ impl World<'_> {
             }
         }
         slot.lacks_until.take_if(|needed| {
-            let view = node.view();
             !view.is_rejoining
                 && view.durable_hard_state.voted_for != Some(NodeId::NOBODY)
                 && view.durable_index >= *needed
         });
+        Ok(())
     }
 
     /// Records whether the node's last or present flush takes longer than the shortest election timeout.
@@ -242,7 +241,10 @@ impl World<'_> {
     }
 
     fn collect_commits(&mut self) {
-        for (index, command) in self.checker.iter_mut().flat_map(Checker::take_commands) {
+        let Some(checker) = self.checker.as_mut().filter(|checker| checker.has_commands()) else {
+            return;
+        };
+        for (index, command) in checker.take_commands() {
             self.audit.committed(index, &command);
             self.coverage.committed();
         }
@@ -407,11 +409,7 @@ impl World<'_> {
 
     /// Reports whether the fault `UnheardLeaders` drops this message.
     fn is_unheard(&mut self, bytes: &[u8]) -> bool {
-        let per_mille = self.active().find_map(|fault| match fault.what {
-            FaultSpec::UnheardLeaders { per_mille } => Some(per_mille),
-            _ => None,
-        });
-        per_mille.is_some_and(|per_mille| {
+        self.effects.unheard_per_mille.is_some_and(|per_mille| {
             let is_of_leader = |frame| matches!(frame, Message::AppendEntries(_) | Message::InstallSnapshot(_));
             self.random.next_u64() % 1000 < u64::from(per_mille)
                 && codec::decode_envelope(bytes).is_ok_and(|envelope| is_of_leader(envelope.frame))

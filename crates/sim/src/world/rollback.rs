@@ -59,7 +59,7 @@ impl World<'_> {
             fault,
             slots: slots.collect(),
             checker: self.checker.clone(),
-            audit: self.audit.clone(),
+            audit: self.audit.clone_into_spare(std::mem::take(&mut self.spare_calls)),
         }));
     }
 
@@ -100,6 +100,7 @@ impl World<'_> {
         }
         let mut undone = std::mem::replace(&mut self.audit, audit);
         self.audit.history.restore_after(&mut undone.history);
+        self.spare_calls = undone.into_spare();
         // Connections between clients and nodes are closed with the epoch, so their messages are dropped.
         let is_of_clients = |event: &Event| {
             matches!(

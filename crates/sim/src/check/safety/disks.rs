@@ -1,5 +1,7 @@
 //! Checks the disks: a node recovers what it had flushed, and committed entries stay on the disks of a majority.
 
+use std::collections::VecDeque;
+
 use cluster::node::{Node, WriteId};
 use ftqueue::Command;
 use raft_core::{Entry, HardState, Instant, NodeId};
@@ -12,7 +14,7 @@ use crate::check::window::Window;
 use crate::check::{Property, Violation};
 
 /// What a disk must have after a crash.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Disk {
     pub(super) hard_state: HardState,
     pub(super) base: usize,
@@ -29,7 +31,8 @@ pub(super) struct PendingWrite {
     pub(super) keep: usize,
     /// The index of the first appended entry. It is greater than `keep` if a snapshot replaces the entries between.
     pub(super) from: usize,
-    pub(super) append: Vec<Link>,
+    /// Number of appended entries. Their links are in [`NodeSlot::appended`].
+    pub(super) count: usize,
 }
 
 /// What a node had not flushed when it was found. A crash may lose it.
@@ -77,7 +80,7 @@ impl Checker {
                 );
                 return self.violated(Property::RecoveredWhole, Some(view.id), detail);
             };
-            disk.apply(write);
+            disk.apply(&write, &mut slot.appended);
         }
         *slot = NodeSlot {
             term: view.term,
@@ -88,7 +91,7 @@ impl Checker {
             disk,
             ..NodeSlot::default()
         };
-        self.check_state(node)
+        self.check_state(&view)
     }
 
     /// Records that a flush and all before it are complete.
@@ -106,11 +109,12 @@ impl Checker {
             let held = held.take_while(|(index, link)| self.committed.get(*index).is_some_and(|it| it.link == **link));
             let last = held.last().map(|(index, _)| index);
             let kept = |index: usize| {
-                index.checked_sub(done.from).and_then(|at| done.append.get(at)) == slot.disk.log.get(index)
+                let at = index.checked_sub(done.from).filter(|at| *at < done.count);
+                at.and_then(|at| slot.appended.get(at)) == slot.disk.log.get(index)
             };
             // A link identifies everything before it, so the last one decides.
             dropped = dropped.max(last.filter(|index| !kept(*index)));
-            slot.disk.apply(done);
+            slot.disk.apply(&done, &mut slot.appended);
         }
         let Some(index) = dropped else { return Ok(()) };
         let Some((link, by)) = self.committed.get(index).map(|known| (known.link, known.by)) else {
@@ -133,6 +137,7 @@ impl Checker {
     pub fn moved(&mut self, id: NodeId) {
         let slot = &mut self.slots[place(id)];
         slot.writes.clear();
+        slot.appended.clear();
         slot.unflushed = None;
         slot.unwritten_from = slot.log.end();
         slot.disk = Disk {
@@ -183,15 +188,16 @@ impl Disk {
     /// Reports whether `log` is the log after the snapshot of this disk.
     fn holds(&self, log: &[Entry<Command>]) -> bool {
         let before = self.base.checked_sub(1).and_then(|last| self.log.get(last));
-        let last = chained(before.copied().unwrap_or_default(), log).last().copied();
+        let last = chained(before.copied().unwrap_or_default(), log).last();
         self.log.end() == self.base + log.len() && (last.is_none() || last.as_ref() == self.log.last())
     }
 
-    fn apply(&mut self, write: PendingWrite) {
+    /// Applies the oldest unflushed write, and takes its links from the front of `appended`.
+    fn apply(&mut self, write: &PendingWrite, appended: &mut VecDeque<Link>) {
         self.hard_state = write.hard_state;
         self.base = write.base;
         self.log.truncate(write.keep);
         self.log.skip_to(write.from);
-        self.log.extend(write.append);
+        self.log.extend((0..write.count).map_while(|_| appended.pop_front()));
     }
 }

@@ -8,6 +8,15 @@ use super::logs::Link;
 use super::{Checker, Committed, place};
 use crate::check::{Property, Violation};
 
+/// Reports whether [`Checker::message_sent`] may have to check a message. The frequent messages of a leader promise
+/// nothing.
+pub(super) fn may_promise(summary: &MessageSummary) -> bool {
+    !matches!(
+        summary,
+        MessageSummary::Heartbeat { .. } | MessageSummary::Append { .. }
+    )
+}
+
 impl Checker {
     /// Checks a message that a node sent: it may vote once in a term, across restarts, and acknowledge only what is
     /// flushed.

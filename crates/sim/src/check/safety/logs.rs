@@ -1,12 +1,15 @@
 //! Checks Log Matching and Leader Append-Only over the whole log of every node. A chain of hashes for each log avoids
 //! comparing again what did not change.
 
+use std::collections::BTreeMap;
+
 use cluster::Replica;
 use ftqueue::{Command, Write};
 use raft_core::{Entry, NodeId, Payload, Role, Term, View};
 
 use super::{Checker, place};
 use crate::check::voters::{ConfigurationKey, key_of};
+use crate::check::window::Window;
 use crate::check::{Property, Violation};
 use crate::hash;
 
@@ -21,6 +24,58 @@ pub(super) struct Link {
     pub(super) chain: u64,
     /// The last configuration up to this entry.
     pub(super) configuration: ConfigurationKey,
+}
+
+impl Link {
+    /// Returns the link of the entry that follows this one.
+    #[inline]
+    fn followed_by(&self, entry: &Entry<Command>) -> Link {
+        Link {
+            term: entry.term,
+            chain: hash::of_words(&[self.chain, entry.term.0, payload_hash(&entry.payload)]),
+            configuration: entry.configuration().map_or(self.configuration, key_of),
+        }
+    }
+}
+
+/// For each log index, the links of all entries that any node ever had there: one for each term.
+#[derive(Clone, Debug, Default)]
+pub(super) struct KnownEntries {
+    /// The first link that was seen at each index. Most indexes never have another.
+    pub(super) earliest: Window<Option<Link>>,
+    others: BTreeMap<(usize, Term), Link>,
+}
+
+impl KnownEntries {
+    /// Returns the link of the entry with this index and term.
+    pub(super) fn get(&self, index: usize, term: Term) -> Option<Link> {
+        let earliest = self.earliest.get(index)?.filter(|link| link.term == term);
+        earliest.or_else(|| self.others.get(&(index, term)).copied())
+    }
+
+    /// Adds a link, unless its index and term have one. Reports whether it agrees with what is known.
+    fn add(&mut self, index: usize, link: Link) -> bool {
+        while self.earliest.end() <= index {
+            self.earliest.push(None);
+        }
+        match self.earliest.get(index) {
+            None => true, // Every running node has replaced it by a snapshot.
+            Some(Some(known)) if known.term == link.term => *known == link,
+            Some(Some(_)) => *self.others.entry((index, link.term)).or_insert(link) == link,
+            Some(None) => {
+                if let Some(unknown) = self.earliest.get_mut(index) {
+                    *unknown = Some(link);
+                }
+                true
+            }
+        }
+    }
+
+    /// Releases the links before `first`.
+    pub(super) fn release_before(&mut self, first: usize) {
+        self.earliest.release_before(first);
+        self.others = self.others.split_off(&(self.earliest.first(), Term(0)));
+    }
 }
 
 impl Checker {
@@ -48,6 +103,13 @@ impl Checker {
                 .min(slot.log.end())
                 .min(view.last_index().0 as usize)
         };
+        self.replace_from(keep, before, view)
+    }
+
+    /// Checks the entries of a log from the index `keep` on, and replaces their links. `before` is the link of the last
+    /// entry in the snapshot.
+    fn replace_from(&mut self, keep: usize, before: Link, view: &View<'_, Replica>) -> Result<(), Violation> {
+        let (id, base) = (view.id, view.snapshot_index().0 as usize);
         let slot = &self.slots[place(id)];
         if keep == slot.log.end() && keep == view.last_index().0 as usize {
             return Ok(());
@@ -77,8 +139,11 @@ impl Checker {
         let slot = &self.slots[place(id)];
         let last_kept = keep.checked_sub(1).and_then(|last| slot.log.get(last)).copied();
         // Entries that the snapshot replaces and the log did not have, and entries that changed after it.
-        let included = self.committed.since(keep).map(|(_, committed)| committed.link);
-        let mut added: Vec<Link> = included.take(base.saturating_sub(keep)).collect();
+        let mut added = std::mem::take(&mut self.added);
+        if keep < base {
+            let included = self.committed.since(keep).map(|(_, committed)| committed.link);
+            added.extend(included.take(base - keep));
+        }
         let behind = if keep > base {
             last_kept.unwrap_or(before)
         } else {
@@ -101,11 +166,14 @@ impl Checker {
         let slot = &mut self.slots[place(id)];
         slot.unwritten_from = slot.unwritten_from.min(unwritten_from);
         slot.log.truncate(keep);
-        slot.log.extend(added);
+        slot.log.extend(added.iter().copied());
+        added.clear();
+        self.added = added;
         Ok(())
     }
 
     /// Returns the link of the last entry in a node's snapshot. It must be committed.
+    #[inline]
     fn link_before(&self, view: &View<'_, Replica>) -> Result<Link, Violation> {
         let Some(snapshot) = view.snapshot else {
             return Ok(Link::default());
@@ -137,52 +205,32 @@ impl Checker {
             let last = (slot.log.first()..slot.log.end().min(base)).rev().find(known);
             return last.map_or(slot.log.first(), |last| last + 1);
         }
-        let shown = chained(before, view.log);
-        let same = shown
-            .iter()
-            .zip(slot.log.since(base))
-            .take_while(|(now, (_, before))| now == before);
+        // Each link is computed from the known one before it, so the processor need not wait for the previous hash.
+        let mut previous = &before;
+        let same = (view.log.iter().zip(slot.log.since(base)))
+            .take_while(|(entry, (_, known))| std::mem::replace(&mut previous, known).followed_by(entry) == **known);
         base + same.count()
     }
 
     pub(super) fn log_matching(&mut self, id: NodeId, link: Link, index: usize) -> Result<(), Violation> {
-        while self.entries.end() <= index {
-            self.entries.push(Vec::new());
+        if self.entries.add(index, link) {
+            return Ok(());
         }
-        let Some(known) = self.entries.get_mut(index) else {
-            return Ok(()); // Every running node has replaced it by a snapshot.
-        };
-        match known.iter().find(|known| known.term == link.term) {
-            Some(known) if *known != link => {
-                let detail = format!(
-                    "{id} and another node have an entry {} of {}, but their logs differ up to there",
-                    index + 1,
-                    link.term
-                );
-                self.violated(Property::LogMatching, Some(id), detail)
-            }
-            Some(_) => Ok(()),
-            None => {
-                known.push(link);
-                Ok(())
-            }
-        }
+        let detail = format!(
+            "{id} and another node have an entry {} of {}, but their logs differ up to there",
+            index + 1,
+            link.term
+        );
+        self.violated(Property::LogMatching, Some(id), detail)
     }
 }
 
 /// Returns the links of entries that follow `before`.
-pub(super) fn chained(before: Link, entries: &[Entry<Command>]) -> Vec<Link> {
-    let (mut chain, mut configuration) = (before.chain, before.configuration);
-    let link = |entry: &Entry<Command>| {
-        chain = hash::of_words(&[chain, entry.term.0, payload_hash(&entry.payload)]);
-        configuration = entry.configuration().map_or(configuration, key_of);
-        Link {
-            term: entry.term,
-            chain,
-            configuration,
-        }
-    };
-    entries.iter().map(link).collect()
+pub(super) fn chained(mut before: Link, entries: &[Entry<Command>]) -> impl Iterator<Item = Link> {
+    entries.iter().map(move |entry| {
+        before = before.followed_by(entry);
+        before
+    })
 }
 
 fn payload_hash(payload: &Payload<Command>) -> u64 {
@@ -203,8 +251,8 @@ fn payload_hash(payload: &Payload<Command>) -> u64 {
                 Write::Push { qid, item } => (3, qid.0, item as u64),
                 Write::Pop { qid } => (4, qid.0, 0),
                 Write::PushAll { qid, ref items } => {
-                    let items: Vec<u64> = items.as_slice().iter().map(|item| *item as u64).collect();
-                    (5, qid.0, hash::of_words(&items))
+                    let items = items.as_slice().iter().map(|item| *item as u64);
+                    (5, qid.0, hash::of_all(items))
                 }
             };
             hash::of_words(&[kind, session.index, session.nonce, sequence.0, first, second])

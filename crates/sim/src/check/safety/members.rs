@@ -1,10 +1,9 @@
-//! Derives the members from the logs. Each [`Link`] names the last configuration up to its entry.
+//! Derives the members from the logs. Each [link](super::logs::Link) names the last configuration up to its entry.
 
 use cluster::Replica;
 use cluster::node::Node;
 use raft_core::{Configuration, EmptyDisk, HardState, NodeId, Term, View};
 
-use super::logs::Link;
 use super::{Checker, NodeSlot, place};
 use crate::check::voters::{ConfigurationKey, FOUNDERS, Voters, key_of};
 
@@ -17,12 +16,24 @@ impl Checker {
 
     /// Returns the last committed configuration.
     pub(crate) fn committed_voters(&self) -> &Voters {
-        self.voters_at(self.committed.last().map(|committed| &committed.link))
+        self.voters_by(self.committed_key())
+    }
+
+    /// Returns the key of the last committed configuration.
+    pub(crate) fn committed_key(&self) -> ConfigurationKey {
+        let last = self.committed.last();
+        last.map_or(FOUNDERS, |committed| committed.link.configuration)
     }
 
     /// Returns the last configuration in the log of a node.
     pub(crate) fn voters_of(&self, id: NodeId) -> &Voters {
-        self.voters_at(self.slot(id).and_then(|slot| slot.log.last()))
+        self.voters_by(self.key_of_log(id))
+    }
+
+    /// Returns the key of the last configuration in the log of a node.
+    pub(crate) fn key_of_log(&self, id: NodeId) -> ConfigurationKey {
+        let last = self.slot(id).and_then(|slot| slot.log.last());
+        last.map_or(FOUNDERS, |link| link.configuration)
     }
 
     /// Reports whether any log has had a configuration.
@@ -34,7 +45,7 @@ impl Checker {
     pub(crate) fn open_groups(&self) -> impl Iterator<Item = &Vec<NodeId>> {
         let open = self.slots.iter().flat_map(|slot| slot.log.since(self.committed.end()));
         let all = open
-            .map(|(_, link)| self.voters_at(Some(link)))
+            .map(|(_, link)| self.voters_by(link.configuration))
             .chain([self.committed_voters()]);
         all.flat_map(|voters| [&voters.groups[0], &voters.planned])
     }
@@ -45,10 +56,6 @@ impl Checker {
             .values()
             .chain([&self.founders])
             .map(|voters| &voters.planned)
-    }
-
-    pub(super) fn voters_at(&self, link: Option<&Link>) -> &Voters {
-        self.voters_by(link.map_or(FOUNDERS, |link| link.configuration))
     }
 
     pub(super) fn voters_by(&self, key: ConfigurationKey) -> &Voters {

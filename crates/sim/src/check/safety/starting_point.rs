@@ -62,15 +62,14 @@ impl Checker {
         let base = view.snapshot_index().0 as usize;
         self.meet(node);
         self.learn(view.log.iter().filter_map(Entry::configuration));
-        let nothing_known = self.entries.end() == 0;
+        let nothing_known = self.entries.earliest.end() == 0;
         let before = match view.snapshot {
-            None if self.entries.first() > 0 && !view.log.is_empty() => return Err(UNCONNECTED),
+            None if self.entries.earliest.first() > 0 && !view.log.is_empty() => return Err(UNCONNECTED),
             None => Link::default(),
             Some(snapshot) => {
                 let term = snapshot.last_included_term;
-                let known = self.entries.get(base - 1);
-                match known.and_then(|links| links.iter().find(|link| link.term == term)) {
-                    Some(link) => *link,
+                match self.entries.get(base - 1, term) {
+                    Some(link) => link,
                     None if nothing_known => {
                         let chain = hash::of_words(&[base as u64, term.0]);
                         let included = snapshot.contents().and_then(|(included, _)| Some(included?.1));
@@ -81,8 +80,8 @@ impl Checker {
                             chain,
                             configuration,
                         };
-                        self.entries = Window::starting_at(base - 1);
-                        self.entries.push(vec![link]);
+                        self.entries.earliest = Window::starting_at(base - 1);
+                        self.entries.earliest.push(Some(link));
                         self.digests = Window::starting_at(base);
                         self.committed = Window::starting_at(base - 1);
                         self.committed.push(Committed {
