@@ -1,6 +1,6 @@
 //! Measures the simulator: compared with an earlier commit, and natively compared with a browser.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
@@ -9,31 +9,70 @@ use crate::checks::wasm_pack_test;
 use crate::tools;
 use site::workspace::{Workspace, run};
 
-/// The earlier commit for the comparison. It is the last one before the simulator got further kinds of faults.
-const BASELINE: &str = "d8a9f80";
+/// The earlier commit for the comparison.
+const BASELINE: &str = "e3649d1";
 
-/// The runs that both commits simulate, without faults: the seed and the number of nodes of each.
-const WITHOUT_FAULTS: [(&str, &str); 4] = [("3", "3"), ("3", "5"), ("11", "5"), ("3", "9")];
+/// The run with all faults: its seed and number of nodes. The Worker's test `events_a_second` simulates the same run.
+const WITH_FAULTS: (&str, &str) = ("3", "5");
+/// The other runs that both commits simulate: the seed and the number of nodes of each, and its faults.
+const OTHER_RUNS: [((&str, &str), &str); 5] = [
+    (("11", "5"), "all"),
+    (("3", "3"), "none"),
+    (("3", "5"), "none"),
+    (("11", "5"), "none"),
+    (("3", "9"), "none"),
+];
 /// How often each commit simulates each run. The commits take turns, so a change in the machine's speed affects both.
 const ROUNDS: usize = 7;
 
-/// The run that is measured natively and in a browser, with all faults: its seed and number of nodes. The Worker's test
-/// `events_a_second` simulates the same run.
-const WITH_FAULTS: (&str, &str) = ("3", "5");
-/// How often this run is repeated natively; the fastest one counts.
-const TIMES: usize = 3;
+/// The speed of both commits in one run.
+pub(crate) struct Comparison {
+    /// The median events a second of the earlier commit.
+    pub(crate) baseline: f64,
+    /// The median events a second of this commit.
+    pub(crate) here: f64,
+    /// The median of the ratios of all pairs: two runs, one right after the other.
+    pub(crate) ratio: f64,
+    /// The number of events of the earlier commit and of this one. They differ if the core has changed.
+    events: (f64, f64),
+}
+
+/// The result of [`figures`].
+pub(crate) struct Figures {
+    /// The release `ftq` of this commit, without a page.
+    pub(crate) ftq: PathBuf,
+    /// The release `ftq` of the earlier commit.
+    baseline_ftq: PathBuf,
+    /// The speeds with five nodes, all faults and checks, and 100 operations a second.
+    pub(crate) with_faults: Comparison,
+}
+
+/// Compiles this commit and the earlier one, and compares their speeds in the run with all faults.
+pub(crate) fn figures(workspace: &Workspace) -> Result<Figures> {
+    let ftq = compile_this_commit(workspace)?;
+    let baseline_ftq = compile_baseline(workspace)?;
+    let with_faults = compare(&baseline_ftq, &ftq, WITH_FAULTS, "all")?;
+    Ok(Figures {
+        ftq,
+        baseline_ftq,
+        with_faults,
+    })
+}
 
 /// Measures the simulator and prints the results.
 pub fn speed(workspace: &Workspace) -> Result<()> {
-    let here = compile(workspace, workspace.root.clone(), workspace.target.clone())?;
-    match compile_baseline(workspace) {
-        Ok(earlier) => compare(&earlier, &here)?,
-        Err(why) => println!("not compared with {BASELINE}: {why:#}"),
-    }
-    let native = (0..TIMES)
-        .map(|_| Ok(simulate(&here, WITH_FAULTS, "all")?.events_a_second()))
-        .collect::<Result<Vec<f64>>>()?;
-    let native = native.into_iter().fold(0.0, f64::max);
+    let ftq = compile_this_commit(workspace)?;
+    let native = match figures(workspace) {
+        Ok(figures) => {
+            print_comparisons(&figures)?;
+            figures.with_faults.here
+        }
+        Err(why) => {
+            println!("not compared with {BASELINE}: {why:#}");
+            let speeds = (0..ROUNDS).map(|_| Ok(simulate(&ftq, WITH_FAULTS, "all")?.events_a_second()));
+            median(&mut speeds.collect::<Result<Vec<f64>>>()?)
+        }
+    };
     println!("\nwith all faults, seed {}, {} nodes:", WITH_FAULTS.0, WITH_FAULTS.1);
     println!("native  {native:>12.0} events a second");
     let wasm = measure_in_browser(workspace)?;
@@ -42,39 +81,53 @@ pub fn speed(workspace: &Workspace) -> Result<()> {
     Ok(())
 }
 
-/// Compares the speed of this commit with the earlier one, and prints a table. Each ratio is the median of the ratios
-/// of all pairs: two runs, one right after the other.
-fn compare(earlier: &PathBuf, here: &PathBuf) -> Result<()> {
-    println!("events a second without faults (600 s, median of {ROUNDS} pairs):");
-    println!("seed  nodes  {BASELINE:>12}  {:>12}  ratio  events", "this commit");
-    let mut all = Vec::new();
-    for scenario in WITHOUT_FAULTS {
-        let (mut before, mut now, mut ratios) = (Vec::new(), Vec::new(), Vec::new());
-        let mut events = (0.0, 0.0);
-        for _ in 0..ROUNDS {
-            let (earlier, here) = (simulate(earlier, scenario, "none")?, simulate(here, scenario, "none")?);
-            before.push(earlier.events_a_second());
-            now.push(here.events_a_second());
-            ratios.push(here.events_a_second() / earlier.events_a_second());
-            events = (earlier.events, here.events);
-        }
-        let ratio = median(&mut ratios);
-        all.push(ratio);
-        let events = if events.0 == events.1 {
-            format!("{:.0}", events.0)
-        } else {
-            format!("{:.0} and {:.0}", events.0, events.1)
-        };
-        let (seed, nodes) = scenario;
-        println!(
-            "{seed:>4}  {nodes:>5}  {:>12.0}  {:>12.0}  {ratio:>5.2}  {events}",
-            median(&mut before),
-            median(&mut now)
-        );
+/// Compares the commits in the other runs too, and prints a table of all runs.
+fn print_comparisons(figures: &Figures) -> Result<()> {
+    println!("events a second (600 s, median of {ROUNDS} pairs):");
+    println!(
+        "seed  nodes  faults  {BASELINE:>12}  {:>12}  ratio  events",
+        "this commit"
+    );
+    print_row(WITH_FAULTS, "all", &figures.with_faults);
+    let mut product = figures.with_faults.ratio;
+    for (scenario, faults) in OTHER_RUNS {
+        let comparison = compare(&figures.baseline_ftq, &figures.ftq, scenario, faults)?;
+        print_row(scenario, faults, &comparison);
+        product *= comparison.ratio;
     }
-    let mean = all.iter().map(|ratio| ratio.ln()).sum::<f64>() / all.len() as f64;
-    println!("geometric mean of the ratios: {:.2}", mean.exp());
+    let mean = product.powf(1.0 / (1 + OTHER_RUNS.len()) as f64);
+    println!("geometric mean of the ratios: {mean:.2}");
     Ok(())
+}
+
+fn print_row((seed, nodes): (&str, &str), faults: &str, comparison: &Comparison) {
+    let events = match comparison.events {
+        (before, now) if before == now => format!("{now:.0}"),
+        (before, now) => format!("{before:.0} and {now:.0}"),
+    };
+    println!(
+        "{seed:>4}  {nodes:>5}  {faults:>6}  {:>12.0}  {:>12.0}  {:>5.2}  {events}",
+        comparison.baseline, comparison.here, comparison.ratio
+    );
+}
+
+/// Compares the speed of this commit with the earlier one in one run.
+fn compare(earlier: &Path, here: &Path, scenario: (&str, &str), faults: &str) -> Result<Comparison> {
+    let (mut before, mut now, mut ratios) = (Vec::new(), Vec::new(), Vec::new());
+    let mut events = (0.0, 0.0);
+    for _ in 0..ROUNDS {
+        let (earlier, here) = (simulate(earlier, scenario, faults)?, simulate(here, scenario, faults)?);
+        before.push(earlier.events_a_second());
+        now.push(here.events_a_second());
+        ratios.push(here.events_a_second() / earlier.events_a_second());
+        events = (earlier.events, here.events);
+    }
+    Ok(Comparison {
+        baseline: median(&mut before),
+        here: median(&mut now),
+        ratio: median(&mut ratios),
+        events,
+    })
 }
 
 fn median(figures: &mut [f64]) -> f64 {
@@ -83,21 +136,21 @@ fn median(figures: &mut [f64]) -> f64 {
 }
 
 /// The result of one simulation.
-struct Figures {
+struct Simulation {
     /// The number of simulated events.
     events: f64,
     /// How long the simulation took, in seconds.
     wall_seconds: f64,
 }
 
-impl Figures {
+impl Simulation {
     fn events_a_second(&self) -> f64 {
         self.events / self.wall_seconds
     }
 }
 
 /// Simulates 600 seconds with `ftq sim`.
-fn simulate(ftq: &PathBuf, (seed, nodes): (&str, &str), faults: &str) -> Result<Figures> {
+fn simulate(ftq: &Path, (seed, nodes): (&str, &str), faults: &str) -> Result<Simulation> {
     let mut command = Command::new(ftq);
     command.args(["sim", "--seed", seed, "--nodes", nodes, "--faults", faults]);
     let output = output_of(command.args(["--rate", "100", "--seconds", "600", "--json"]))?;
@@ -107,10 +160,15 @@ fn simulate(ftq: &PathBuf, (seed, nodes): (&str, &str), faults: &str) -> Result<
             .as_f64()
             .with_context(|| format!("`ftq sim --json` printed no {name}"))
     };
-    Ok(Figures {
+    Ok(Simulation {
         events: figure("events")?,
         wall_seconds: figure("wall_seconds")?,
     })
+}
+
+/// Compiles the `ftq` of this commit, and returns its path.
+fn compile_this_commit(workspace: &Workspace) -> Result<PathBuf> {
+    compile(workspace, workspace.root.clone(), workspace.target.clone())
 }
 
 /// Returns the `ftq` of the earlier commit. Compiles it once, in a separate work tree in the target folder.
