@@ -342,6 +342,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Returns a read-only view of the whole state.
+    #[inline]
     pub fn view(&self) -> View<'_, M> {
         View {
             id: self.config.id,

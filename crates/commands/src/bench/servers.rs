@@ -4,19 +4,20 @@
 //! affects both. Each client has one connection to the leader, and one write in progress.
 
 mod etcd;
+mod load;
 mod ours;
 
 use std::fs;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use server::config::StorageKind;
 use tempfile::TempDir;
-use ureq::Agent;
 
 use self::etcd::Etcd;
+use self::load::Writes;
 use self::ours::Ours;
 use crate::args::BenchServers;
 use crate::exit::Exit;
@@ -29,8 +30,6 @@ use crate::signals::Signals;
 const CLIENTS: [usize; 2] = [1, 256];
 /// The number of turns of each cluster.
 const TURNS: u32 = 3;
-/// The longest time for a write.
-const ANSWER_MAX: Duration = Duration::from_secs(10);
 /// The time that a cluster has to elect a leader.
 const START_MAX: Duration = Duration::from_secs(30);
 /// The time without load before the memory of the idle processes is measured.
@@ -45,8 +44,8 @@ enum Target {
 
 /// A running cluster. It stops when it is dropped.
 trait Cluster {
-    /// Returns the writes that each client repeats: the URL at the leader, and the body.
-    fn writes(&self) -> Vec<(String, Value)>;
+    /// Returns the writes that each client sends to the leader.
+    fn writes(&self) -> Result<Arc<Writes>, String>;
     /// Returns the process ids of its nodes.
     fn processes(&self) -> Vec<u32>;
 }
@@ -139,10 +138,11 @@ impl Row {
         let processes = cluster.processes().into_iter();
         self.idle_bytes
             .extend(processes.filter_map(|process| resident_bytes(&process.to_string())));
-        let writes = cluster.writes().into_iter();
-        let writes: Vec<(String, String)> = writes.map(|(url, body)| (url, body.to_string())).collect();
+        let writes = cluster.writes()?;
         for (cell, clients) in self.cells.iter_mut().zip(CLIENTS) {
-            cell.measure(clients, Duration::from_secs(args.seconds.into()), &writes, signals)?;
+            let (began, time) = (Instant::now(), Duration::from_secs(args.seconds.into()));
+            cell.latencies.extend(load::run(&writes, clients, time, signals)?);
+            cell.took += began.elapsed();
         }
         Ok(())
     }
@@ -161,42 +161,6 @@ impl Row {
 }
 
 impl Cell {
-    /// Measures the writes of several clients for `time`.
-    fn measure(
-        &mut self,
-        clients: usize,
-        time: Duration,
-        writes: &[(String, String)],
-        signals: &Signals,
-    ) -> Result<(), String> {
-        let (began, stop) = (Instant::now(), AtomicBool::new(false));
-        let results = thread::scope(|scope| {
-            let write = || {
-                let (agent, mut latencies) = (agent(), Vec::new());
-                for (url, body) in writes.iter().cycle().take_while(|_| !stop.load(Ordering::Relaxed)) {
-                    let since = Instant::now();
-                    let answer = agent.post(url).content_type("application/json").send(body);
-                    let read = answer.and_then(|mut answer| answer.body_mut().read_to_vec());
-                    read.map_err(|error| format!("{url}: {error}"))?;
-                    latencies.push(u32::try_from(since.elapsed().as_micros()).unwrap_or(u32::MAX));
-                }
-                Ok(latencies)
-            };
-            let clients: Vec<_> = (0..clients).map(|_| scope.spawn(write)).collect();
-            while began.elapsed() < time && !signals.received() {
-                thread::sleep(Duration::from_millis(20));
-            }
-            stop.store(true, Ordering::Relaxed);
-            let results = clients.into_iter().map(|client| client.join());
-            results
-                .map(|result| result.unwrap_or_else(|_| Err("a client has crashed".to_owned())))
-                .collect::<Result<Vec<Vec<u32>>, String>>()
-        })?;
-        self.took += began.elapsed();
-        self.latencies.extend(results.into_iter().flatten());
-        Ok(())
-    }
-
     fn per_second(&self) -> f64 {
         self.latencies.len() as f64 / self.took.as_secs_f64()
     }
@@ -208,17 +172,6 @@ impl Cell {
         let place = (latencies.len() * percent / 100).min(latencies.len().saturating_sub(1));
         latencies.get(place).map_or(f64::NAN, |us| f64::from(*us) / 1e3)
     }
-}
-
-/// Returns an HTTP client with one connection.
-fn agent() -> Agent {
-    // With a timeout for the whole request, ureq starts a thread for each one, to look up the address (`DefaultResolver`). That takes more processor time
-    // than the servers need for the write.
-    let config = Agent::config_builder()
-        .timeout_connect(Some(ANSWER_MAX))
-        .timeout_recv_response(Some(ANSWER_MAX))
-        .timeout_recv_body(Some(ANSWER_MAX));
-    config.build().into()
 }
 
 fn median(numbers: &[u64]) -> Option<u64> {

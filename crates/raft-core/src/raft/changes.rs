@@ -88,7 +88,7 @@ impl<M: Machine> Raft<M> {
         if self.due_configuration().map_or(LogIndex::ZERO, |(index, _)| *index) != self.members.index {
             self.adopt_configuration(out);
         }
-        if self.step_hold().is_some() || !self.members.latest().1.is_changing() || self.handover.is_running() {
+        if !self.members.latest().1.is_changing() || self.step_hold().is_some() || self.handover.is_running() {
             return;
         }
         if self.members.latest().1.is_joint {

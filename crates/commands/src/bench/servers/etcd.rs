@@ -3,12 +3,14 @@
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use super::{Cluster, START_MAX, agent};
+use super::load::{ANSWER_MAX, Writes};
+use super::{Cluster, START_MAX};
 
 const NODES: usize = 3;
 
@@ -73,7 +75,11 @@ impl Etcd {
 
 /// Reports whether a node is the leader. Returns `None` if it does not answer.
 fn is_leader(client: &str) -> Option<bool> {
-    let status = agent()
+    let agent = ureq::Agent::config_builder()
+        .timeout_global(Some(ANSWER_MAX))
+        .build()
+        .new_agent();
+    let status = agent
         .post(format!("{client}/v3/maintenance/status"))
         .send_json(json!({}));
     let status: Value = status.ok()?.body_mut().read_json().ok()?;
@@ -92,10 +98,10 @@ fn free_ports(count: usize) -> std::io::Result<Vec<u16>> {
 }
 
 impl Cluster for Etcd {
-    fn writes(&self) -> Vec<(String, Value)> {
+    fn writes(&self) -> Result<Arc<Writes>, String> {
         // The key "items" and the value "42", in Base64.
         let body = json!({ "key": "aXRlbXM=", "value": "NDI=" });
-        vec![(format!("{}/v3/kv/put", self.leader), body)]
+        Writes::new(self.leader.replace("http://", ""), [("/v3/kv/put".to_owned(), body)])
     }
 
     fn processes(&self) -> Vec<u32> {

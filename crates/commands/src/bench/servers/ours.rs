@@ -8,12 +8,13 @@ use std::time::{Duration, Instant};
 use cluster::client::OperationResult;
 use ftqueue::{Answer, Label, Operation, QueueId, Write};
 use raft_core::NodeId;
-use serde_json::{Value, json};
+use serde_json::json;
 use server::cluster_client::ClusterClient;
 use server::config::{ClusterConfig, StorageKind};
 use server::supervisor::Supervisor;
 use tempfile::TempDir;
 
+use super::load::Writes;
 use super::{Cluster, START_MAX};
 use crate::args::BenchServers;
 use crate::servers;
@@ -72,12 +73,12 @@ impl Ours {
 }
 
 impl Cluster for Ours {
-    fn writes(&self) -> Vec<(String, Value)> {
+    fn writes(&self) -> Result<Arc<Writes>, String> {
         let leader = self.config.nodes.iter().find(|node| node.id == self.leader);
         let address = leader.map_or_else(String::new, |node| format!("{}:{}", node.host, node.port));
-        let url = |action| format!("http://{address}/v1/queues/{}/{action}", self.queue.0);
-        let (push, pop) = ((url("items"), json!({ "items": [42] })), (url("pop"), json!({})));
-        [vec![push; PUSHES], vec![pop; PUSHES]].concat()
+        let path = |action| format!("/v1/queues/{}/{action}", self.queue.0);
+        let (push, pop) = ((path("items"), json!({ "items": [42] })), (path("pop"), json!({})));
+        Writes::new(address, [vec![push; PUSHES], vec![pop; PUSHES]].concat())
     }
 
     fn processes(&self) -> Vec<u32> {
