@@ -185,5 +185,11 @@ impl fmt::Display for TimingWarning {
 
 /// Formats a duration for a sentence, without trailing zeros.
 fn ms(span: Duration) -> impl fmt::Display {
-    fmt::from_fn(move |f| write!(f, "{} ms", span.as_millis_f64()))
+    // Without a floating-point number, whose formatting would make the page larger.
+    fmt::from_fn(move |f| match (span.0 / 1_000, span.0 % 1_000) {
+        (ms, 0) => write!(f, "{ms} ms"),
+        (ms, us) if us % 100 == 0 => write!(f, "{ms}.{} ms", us / 100),
+        (ms, us) if us % 10 == 0 => write!(f, "{ms}.{:02} ms", us / 10),
+        (ms, us) => write!(f, "{ms}.{us:03} ms"),
+    })
 }
