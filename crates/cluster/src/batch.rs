@@ -42,7 +42,7 @@ impl ClockOffset {
     pub fn estimate_ms(self) -> f64 {
         let ClockOffset { least_ms, most_ms } = self;
         if least_ms.is_finite() && most_ms.is_finite() {
-            0.0_f64.clamp(least_ms.min(most_ms), most_ms.max(least_ms))
+            0.0_f64.max(least_ms.min(most_ms)).min(most_ms.max(least_ms))
         } else {
             0.0
         }

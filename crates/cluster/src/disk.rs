@@ -523,6 +523,7 @@ impl DiskError {
                 bytes_max,
                 returned,
             } => {
+                let returned = crate::text::decimal(*returned);
                 format!(
                     "{platform} was asked to {what} and returned an impossible number of bytes: {returned} of at most {bytes_max}; \
                      its storage may be full"

@@ -45,4 +45,4 @@ pub use epoch::Epoch;
 pub use inbound_queue::WAITING_BYTES_MAX;
 pub use replica::Replica;
 pub use report_builder::FACTS_BETWEEN_REPORTS_MAX;
-pub use text::ActivityLine;
+pub use text::{ActivityLine, decimal};

@@ -99,11 +99,11 @@ impl fmt::Display for SlowMajority {
         let some = format!("{} of {}", self.nodes, self.members);
         write!(
             f,
-            "Disks are too slow for the timers: flushes of {} nodes take up to {:.0} ms, and the shortest election timeout is {} ms. \
+            "Disks are too slow for the timers: flushes of {} nodes take up to {} ms, and the shortest election timeout is {} ms. \
              Without the slow nodes there is no majority, so elections can fail and operations can wait. Longer timers help (Raft §5.6).",
             if all.is_empty() { &some } else { all },
-            self.took.as_millis_f64(),
-            self.election_min.as_millis_f64(),
+            self.took.0.saturating_add(500) / 1_000,
+            crate::text::decimal(self.election_min.as_millis_f64()),
         )
     }
 }

@@ -19,6 +19,34 @@ pub struct ActivityLine<'a> {
     pub fact: &'a Fact,
 }
 
+/// Writes a number with at most nine decimals. Rust's own code for floating-point numbers would add 6 kB to the first download of the page.
+pub fn decimal(number: f64) -> impl fmt::Display {
+    fmt::from_fn(move |f| {
+        const ONE: u64 = 1_000_000_000;
+        if !number.is_finite() {
+            return f.write_str(if number.is_nan() {
+                "NaN"
+            } else if number > 0.0 {
+                "inf"
+            } else {
+                "-inf"
+            });
+        }
+        let mut fraction = (number.abs().fract() * ONE as f64 + 0.5) as u64;
+        let whole = (number.abs() as u64).saturating_add(fraction / ONE);
+        write!(f, "{}{whole}", if number < 0.0 { "-" } else { "" })?;
+        fraction %= ONE;
+        if fraction > 0 {
+            f.write_str(".")?;
+        }
+        while fraction > 0 {
+            write!(f, "{}", fraction * 10 / ONE)?;
+            fraction = fraction * 10 % ONE;
+        }
+        Ok(())
+    })
+}
+
 impl fmt::Display for ActivityLine<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}  {}  {}", self.at, self.node, self.fact)
@@ -342,5 +370,32 @@ impl fmt::Display for AdminRequest {
             AdminRequest::TransferLeadership(Some(node)) => write!(f, "make {node} the leader"),
             AdminRequest::TransferLeadership(None) => f.write_str("transfer the leadership"),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn decimals_are_written_as_rust_writes_them() {
+        let large = (1_u64 << 53) as f64;
+        for number in [
+            0.0,
+            1.0,
+            -8.0,
+            0.001,
+            0.25,
+            33.3,
+            59_999.999,
+            4_294_967_288.0,
+            large,
+            f64::NAN,
+            f64::INFINITY,
+        ] {
+            assert_eq!(decimal(number).to_string(), number.to_string());
+        }
+        assert_eq!(decimal(0.1 + 0.2).to_string(), "0.3");
+        assert_eq!(decimal(1.999_999_999_9).to_string(), "2");
     }
 }

@@ -157,6 +157,7 @@ impl RawFile for OpfsLog {
             .write_with_u8_array_and_options(bytes, &self.at)
             .map_err(|error| refusal(&error))?;
         if NO_SPACE.contains(&written) {
+            let written = written as i64;
             return Err(Refusal::NoRoom(format!("the browser answered {written} to a write")));
         }
         Ok(written)

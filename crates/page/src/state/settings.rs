@@ -4,6 +4,7 @@ mod extensions;
 
 use std::fmt::Write;
 
+use cluster::decimal;
 use cluster::host::WORKERS_MAX;
 use netem::LinkSettings;
 use raft_core::{COMPACT_AFTER_ENTRIES, Duration, TIMEOUT_MAX, Timing};
@@ -208,6 +209,7 @@ impl Range {
         let Range { least, most, whole, .. } = *self;
         let value = value.filter(|value| (least..=most).contains(value));
         value.filter(|value| !whole || value.fract() == 0.0).ok_or_else(|| {
+            let (least, most) = (decimal(least), decimal(most));
             let kind = if whole { "whole number" } else { "number" };
             let unit = if self.unit.is_empty() { "" } else { " " };
             format!(
@@ -220,7 +222,7 @@ impl Range {
     /// Returns the nearest value in the range, or `None` if `value` is not a number.
     fn nearest(&self, value: f64) -> Option<f64> {
         let value = if self.whole { value.trunc() } else { value };
-        (!value.is_nan()).then(|| value.clamp(self.least, self.most))
+        (!value.is_nan()).then(|| value.max(self.least).min(self.most))
     }
 }
 
@@ -269,7 +271,7 @@ impl Settings {
             }
             return checked
                 .map(|_| ())
-                .map_err(|why| format!("{why}; {} is used", (known.read)(self)));
+                .map_err(|why| format!("{why}; {} is used", decimal((known.read)(self))));
         }
         if let Some(choice) = CHOICES.iter().find(|choice| choice.name == name) {
             let [on, off] = choice.words;
@@ -301,7 +303,7 @@ impl Settings {
             if self.single_keys { "on" } else { "off" }
         );
         for known in &NUMBERS {
-            let _ = write!(text, "&{}={}", known.name, (known.read)(self));
+            let _ = write!(text, "&{}={}", known.name, decimal((known.read)(self)));
         }
         self.extensions.write_fields(&mut text);
         text

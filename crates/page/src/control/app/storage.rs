@@ -319,10 +319,13 @@ fn names(nodes: impl Iterator<Item = NodeId>) -> String {
 
 fn megabytes(bytes: f64) -> String {
     if bytes < 5e4 {
-        "less than 0.1 MB".to_owned()
-    } else if bytes < 1e9 {
-        format!("{:.1} MB", bytes / 1e6)
+        return "less than 0.1 MB".to_owned();
+    }
+    let tenths = (bytes / if bytes < 1e9 { 1e5 } else { 1e8 } + 0.5) as u64;
+    let number = format!("{}.{}", tenths / 10, tenths % 10);
+    if bytes < 1e9 {
+        format!("{number} MB")
     } else {
-        format!("{:.1} GB", bytes / 1e9)
+        format!("{number} GB")
     }
 }
