@@ -9,6 +9,7 @@
 //! - *One flush a turn:* a disk can be so slow that a node which only flushed would never read its messages.
 
 mod start;
+mod whole_state;
 
 use std::mem;
 
@@ -24,6 +25,7 @@ use crate::record::TapeSegment;
 use crate::storage::Storage;
 
 pub use start::start;
+pub use whole_state::WholeState;
 
 /// The environment of a node in real time: wall clock, connections to peers, and the recorder of its inputs.
 pub trait Platform {
@@ -47,6 +49,11 @@ pub trait Platform {
 
     /// Sends recorded inputs to the recorder.
     fn record(&mut self, piece: &TapeSegment);
+
+    /// Returns the functions for the whole state of a node. Called only for a boot with a state, and for [`ToNode::Describe`].
+    fn whole_state(&self) -> WholeState {
+        WholeState::LINKED
+    }
 }
 
 /// Something that reached the host and that the node has not processed yet.
@@ -260,7 +267,7 @@ impl<P: Platform> Pump<P> {
                 }
                 ToNode::SetClock(setting) => return self.clock.set(setting),
                 ToNode::Describe { request } => {
-                    let recorded = self.node.recorded();
+                    let recorded = (self.platform.whole_state().recorded)(&self.node);
                     return self.messages.push(FromNode::Recorded { request, recorded });
                 }
                 ToNode::SetLink { peer, settings } => NodeInput::SetLink { peer, settings },

@@ -26,6 +26,7 @@ use crate::port::{self, Ports};
 use crate::scheduler::LoopScheduler;
 use crate::scope;
 use crate::storage::{self, StorageError};
+use crate::whole_state;
 
 /// The host of one node. A Worker has one; tests have several.
 pub struct Host {
@@ -90,10 +91,24 @@ impl Host {
         for message in batch.messages {
             match message {
                 ToNode::Boot(boot) => self.boot(*boot, port.take()),
+                ToNode::Describe { .. } if whole_state::get().is_none() => self.enqueue_after_fetch(message),
                 message => arrivals.push(Arrival::Message(Box::new(message), port.take())),
             }
         }
         self.enqueue(arrivals);
+    }
+
+    /// Queues a message as soon as the Worker has the functions for the whole state. The node keeps running meanwhile.
+    fn enqueue_after_fetch(&self, message: ToNode) {
+        let this = self.this.clone();
+        spawn_local(async move {
+            while !whole_state::fetch().await {
+                scope::sleep(RETRY_PAUSE_MS).await;
+            }
+            if let Some(host) = this.upgrade() {
+                host.enqueue([Arrival::Message(Box::new(message), None)]);
+            }
+        });
     }
 
     /// Starts the node that `boot` describes, and posts its inputs to `tape`. Only the first call has an effect.
@@ -294,6 +309,11 @@ async fn recover(boot: &Boot, host: Weak<Host>, tape: Option<MessagePort>) -> Re
         storage,
         files_were_missing,
     } = open(boot, &host).await.map_err(start_error)?;
+    let has_state = boot.resume.as_ref().is_some_and(|resume| resume.state.is_some());
+    if has_state && !whole_state::fetch().await {
+        let why = "its Worker could not load its code".to_owned();
+        return Err(StartError::Refused(why, Remedy::Restart));
+    }
     let durability = match &storage {
         Storage::Memory { .. } => Durability::Memory,
         _ if files_were_missing && boot.boot > 1 => Durability::Cleared,

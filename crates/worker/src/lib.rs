@@ -15,6 +15,7 @@ pub mod port;
 pub mod scheduler;
 pub mod scope;
 pub mod storage;
+mod whole_state;
 
 use std::panic;
 use std::rc::Rc;

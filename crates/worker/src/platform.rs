@@ -1,6 +1,6 @@
 //! The environment of a node in a Worker, as the run loop sees it.
 
-use cluster::pump::Platform;
+use cluster::pump::{Platform, WholeState};
 use cluster::record::TapeSegment;
 use raft_core::NodeId;
 use web_sys::MessagePort;
@@ -8,6 +8,7 @@ use web_sys::MessagePort;
 use crate::port::{self, Ports};
 use crate::scope;
 use crate::storage::Disk;
+use crate::whole_state;
 
 /// The Worker's clock, the ports to the other nodes, and the port to the recorder.
 pub struct WorkerPlatform {
@@ -41,5 +42,9 @@ impl Platform for WorkerPlatform {
         if let Some(tape) = &self.tape {
             port::post(tape, piece);
         }
+    }
+
+    fn whole_state(&self) -> WholeState {
+        whole_state::get().expect("the host fetches them before the run loop needs them")
     }
 }

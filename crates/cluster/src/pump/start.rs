@@ -1,6 +1,6 @@
 //! Starts a node in its host, from its disk or from a past state.
 
-use super::{Platform, Pump};
+use super::{Platform, Pump, WholeState};
 use crate::clock::Clock;
 use crate::host::{Boot, Recovery, Remedy};
 use crate::node::{BootError, Node, NodeConfig, NodeOutbox};
@@ -34,14 +34,15 @@ pub fn start<P: Platform>(
     };
     if let Some(state) = boot.resume.as_ref().and_then(|resume| resume.state.as_ref()) {
         let refused = |why: String| StorageReadError::Refused(why, Remedy::Reload);
-        node = Node::load(state).map_err(|error| refused(error.to_string()))?;
+        let WholeState { load, save, .. } = platform.whole_state();
+        node = load(state).map_err(|error| refused(error.to_string()))?;
         if node.epoch() != boot.epoch {
             let (found, expected) = (node.epoch(), boot.epoch);
             let why = format!("the state to continue from belongs to {found}, but the cluster is in {expected}");
             return Err(refused(why));
         }
         node.set_boot(boot.boot);
-        origin = Origin::State(node.save());
+        origin = Origin::State(save(&node));
         // The log file already contains all writes of the state, including those that it still waits for.
         outbox = NodeOutbox {
             open_disk: outbox.open_disk.take(),
