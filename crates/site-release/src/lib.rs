@@ -1,5 +1,10 @@
-//! Makes the site small for visitors: splits the page's module, strips what only tools read, and weighs the whole.
+//! Makes the site small for visitors: splits the page's module, rewrites the modules so that they compress well, and
+//! weighs the whole.
 
-pub mod imports;
+mod crc_table;
+mod imports;
+mod order;
+mod sections;
+pub mod shrink;
 pub mod split;
 pub mod weight;

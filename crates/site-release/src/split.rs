@@ -1,4 +1,4 @@
-//! Cuts a module in two, and strips modules.
+//! Cuts a module in two.
 
 use std::fs;
 use std::path::Path;
@@ -23,32 +23,4 @@ pub fn split(module: &Path, first: &Path, out: &Path, name: &str) -> Result<()> 
     let parts = wasm_split_cli_support::transform(options);
     parts.map_err(|why| anyhow!("{} cannot be split: {why:#}", module.display()))?;
     Ok(())
-}
-
-/// Removes the custom sections of each module in a folder: names and relocations, which only tools read.
-///
-/// # Errors
-/// A module cannot be read or written.
-pub fn strip_all(folder: &Path) -> Result<()> {
-    for entry in fs::read_dir(folder).with_context(|| format!("{} cannot be read", folder.display()))? {
-        let path = entry?.path();
-        if path.extension().is_some_and(|extension| extension == "wasm") {
-            strip(&path)?;
-        }
-    }
-    Ok(())
-}
-
-fn strip(module: &Path) -> Result<()> {
-    let bytes = fs::read(module).with_context(|| format!("{} cannot be read", module.display()))?;
-    let mut stripped = wasm_encoder::Module::new();
-    for payload in wasmparser::Parser::new(0).parse_all(&bytes) {
-        if let Some((id, range)) = payload?.as_section()
-            && id != wasm_encoder::SectionId::Custom as u8
-        {
-            let data = &bytes[usize::try_from(range.start)?..usize::try_from(range.end)?];
-            stripped.section(&wasm_encoder::RawSection { id, data });
-        }
-    }
-    fs::write(module, stripped.finish()).with_context(|| format!("{} cannot be written", module.display()))
 }

@@ -9,10 +9,10 @@ use anyhow::{Context, Result};
 use site::files;
 
 /// The most that everything fetched up to the first leader may weigh, in kB (1,000 bytes) of brotli.
-pub const BUDGET_KB: usize = 265;
+pub const BUDGET_KB: usize = 205;
 
 /// What the page fetches only when the cluster runs: its paths within a build begin with these.
-const LATER: [&str; 4] = ["recorder", "split_", "later", "texts"];
+const LATER: [&str; 5] = ["recorder", "split_", "chunk_", "later", "texts"];
 
 const BROTLI_QUALITY: u32 = 11;
 const BROTLI_WINDOW_BITS: u32 = 22;

@@ -135,7 +135,7 @@ pub fn build(workspace: &Workspace, profile: Profile, binder: &dyn Binder, out: 
         binding.into_iter().try_for_each(join)
     })?;
     if profile == Profile::Release {
-        run(release_tool(workspace)?.arg("strip").arg(out), "stripping the modules")?;
+        run(release_tool(workspace)?.arg("shrink").arg(out), "shrinking the modules")?;
     }
     Ok(())
 }
@@ -172,7 +172,7 @@ fn join<T>(thread: thread::ScopedJoinHandle<'_, T>) -> T {
 fn compile_together(workspace: &Workspace, build: &str) -> Result<[(&'static str, PathBuf); 2]> {
     let target = wasm_target_folder(workspace).join("serve");
     let packages = ["--package", PAGE, "--package", RECORDER];
-    let mut cargo = cargo_for_wasm(workspace, Profile::Serve, build, &target);
+    let mut cargo = cargo_for_wasm(workspace, "build", Profile::Serve, build, &target);
     run(cargo.args(packages), "compiling the page to WebAssembly")?;
     Ok([PAGE, RECORDER].map(|name| (name, compiled(&target, Profile::Serve, name))))
 }
@@ -181,7 +181,7 @@ fn compile_together(workspace: &Workspace, build: &str) -> Result<[(&'static str
 /// recorder replays all nodes, so there they are made fast.
 const SMALL_IN_PAGE: [&str; 3] = ["cluster", "raft-core", "ftqueue"];
 
-/// Makes a module small and fast, and keeps one processor busy for minutes.
+/// Makes a module small and fast, and keeps one processor busy for a minute.
 const SMALLEST: [&str; 2] = ["profile.release.lto=\"fat\"", "profile.release.codegen-units=1"];
 
 /// The linker writes down what refers to what, by which the page's module is split.
@@ -191,16 +191,19 @@ const KEEP_RELOCATIONS: &str = "target.wasm32-unknown-unknown.rustflags=[\"-Clin
 fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'static str, PathBuf); 2]> {
     let compile = |name: &'static str| -> Result<PathBuf> {
         let target = wasm_target_folder(workspace).join(name);
-        let mut cargo = cargo_for_wasm(workspace, Profile::Release, build, &target);
+        let subcommand = if name == PAGE { "rustc" } else { "build" };
+        let mut cargo = cargo_for_wasm(workspace, subcommand, Profile::Release, build, &target);
         cargo.args(["--package", name, "--config", KEEP_RELOCATIONS]);
         for setting in SMALLEST {
             cargo.args(["--config", setting]);
         }
         if name == PAGE {
-            cargo.args(["--features", "page/split"]);
+            // Cargo optimizes across crates only if it builds no `rlib` beside the module. The recorder goes without
+            // this: it would take minutes, and no visitor waits for it.
+            cargo.args(["--crate-type", "cdylib", "--features", "page/split"]);
             for small in SMALL_IN_PAGE {
                 cargo.arg("--config");
-                cargo.arg(format!("profile.release.package.{small}.opt-level=\"s\""));
+                cargo.arg(format!("profile.release.package.{small}.opt-level=\"z\""));
             }
         }
         run(&mut cargo, &format!("compiling {name} to WebAssembly"))?;
@@ -236,8 +239,15 @@ fn compiled(target: &Path, profile: Profile, name: &str) -> PathBuf {
     folder.join(name).with_extension("wasm")
 }
 
-fn cargo_for_wasm(workspace: &Workspace, profile: Profile, build: &str, target: &Path) -> Command {
-    let mut cargo = workspace.cargo_linted(&["build", "--lib", "--target", WASM_TARGET, "--profile", profile.name()]);
+fn cargo_for_wasm(workspace: &Workspace, subcommand: &str, profile: Profile, build: &str, target: &Path) -> Command {
+    let mut cargo = workspace.cargo_linted(&[
+        subcommand,
+        "--lib",
+        "--target",
+        WASM_TARGET,
+        "--profile",
+        profile.name(),
+    ]);
     // Names and relocations are needed until the modules are bound and split; none of them reaches a visitor.
     cargo.arg("--config");
     cargo.arg(format!("profile.{}.strip=\"none\"", profile.name()));

@@ -71,7 +71,9 @@ pub(crate) async fn load() -> Option<Translator> {
     });
     let translator = Translator::new(catalogue.ok()?);
     let shared = translator.clone();
-    let _ = TRANSLATE.with(|translate| translate.set(Box::new(move |english| shared.text(english))));
+    // If the optimizer saw that this is the only such closure, it would call it directly from the first module.
+    let hidden: Translate = std::hint::black_box(Box::new(move |english| shared.text(english)));
+    let _ = TRANSLATE.with(|translate| translate.set(hidden));
     app().send_catalogue(&file);
     Some(translator)
 }
