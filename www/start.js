@@ -72,6 +72,9 @@ window.addEventListener("error", (event) => {
   else if (event.message) failedToStart(`${event.message}. Reload the page; if that does not help, use a current browser.`);
 }, true);
 
+// The browser needs a while to open its files for the first time. Meanwhile, the page loads.
+const siteNamed = nameSite();
+
 const start = async () => {
   const missing =
     typeof WebAssembly !== "object" ? "WebAssembly" :
@@ -82,7 +85,7 @@ const start = async () => {
   if (self.origin === "null") return failedToStart("it has no origin. A frame with “sandbox” also needs “allow-same-origin”.");
   try {
     const { default: init, open_page } = await import("./page.js");
-    await Promise.all([init(), nameSite()]);
+    await Promise.all([init(), siteNamed]);
     await open_page();
   } catch (error) {
     failedToStart(`${error.message ?? error}. Reload the page; if that does not help, use a current browser.`);

@@ -28,12 +28,18 @@ const PIECES: &str = "build-";
 /// Files that keep their address in every build: the document, and the icons that a browser shows outside the page.
 const STAYS: [&str; 2] = ["index.html", "icons"];
 
+/// The first script of the document. The browser reads no further until it has run.
+const START: &str = r#"<script src="start.js"></script>"#;
+
 /// Lets the document load these files at once, although it needs them later: each would cost a round trip of its own.
-const ASKED_AT_ONCE: &str = r#"  <link rel="preload" href="page_bg.wasm" as="fetch" type="application/wasm" crossorigin>
+const ASKED_AT_ONCE: &str = r#"<link rel="preload" href="start.js" as="script">
   <link rel="modulepreload" href="page.js">
+  <link rel="modulepreload" href="page-parts.js">
   <link rel="modulepreload" href="worker.js">
-  <script type="module" src="offline.js" async></script>
-"#;
+  <link rel="preload" href="page_bg.wasm" as="fetch" type="application/wasm" crossorigin>"#;
+
+/// Registers the service worker.
+const OFFLINE: &str = r#"<script type="module" src="offline.js" async></script>"#;
 
 /// Returns the folder that [`crate::make`] lays the site out in.
 pub fn folder(workspace: &Workspace, audience: Audience) -> PathBuf {
@@ -120,7 +126,7 @@ fn make_offline(www: &Path, out: &Path) -> Result<()> {
     let index = out.join("index.html");
     write(
         &index,
-        &replaced(&read(&index)?, "</head>", &format!("{ASKED_AT_ONCE}</head>"))?,
+        &replaced(&read(&index)?, START, &[ASKED_AT_ONCE, START, OFFLINE].join("\n  "))?,
     )?;
     let build = name_build(out)?;
     let pieces = format!("{PIECES}{build}");
@@ -189,8 +195,7 @@ fn squeezed(css: &str) -> String {
 mod tests {
     use super::*;
 
-    const HTML: &str =
-        "<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<link href=\"style.css\">\n</head>\n</html>\n";
+    const HTML: &str = "<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<link href=\"style.css\">\n<script src=\"start.js\"></script>\n</head>\n</html>\n";
 
     /// An empty folder, removed at the end.
     struct Folder(PathBuf);
