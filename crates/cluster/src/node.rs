@@ -326,6 +326,11 @@ impl Node {
         self.report_builder.has_news()
     }
 
+    /// Reports whether more happened since the last report than that messages were received without any effect.
+    pub fn has_urgent_news(&self) -> bool {
+        self.report_builder.has_urgent_news()
+    }
+
     /// Returns what happened since the last report, or `None` if nothing did.
     pub fn take_report(&mut self, now: Instant) -> Option<Report> {
         if !self.report_builder.has_news() {

@@ -73,6 +73,10 @@ const STALL_US: u64 = 8_000;
 /// the first write after a flush can take as long as the flush itself.
 const MARKER_MS: f64 = 20.0;
 
+/// How long after the last report a node may put off the next one, if it has only received messages without any effect, in wall
+/// milliseconds. A leader then reports the answers to its heartbeats together with the next heartbeats.
+const QUIET_REPORT_MS: f64 = 100.0;
+
 /// When to run the next turn.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum NextTurn {
@@ -340,6 +344,10 @@ impl<P: Platform> Pump<P> {
             return None;
         }
         let wall_ms = self.platform.wall_ms();
+        let is_soon = |turn_ms: f64| turn_ms.max(wall_ms) < self.reported_wall_ms + QUIET_REPORT_MS;
+        if !self.node.has_urgent_news() && self.deadline().is_some_and(is_soon) {
+            return None;
+        }
         let due = self.reported_wall_ms + f64::from(REPORT_INTERVAL_MS);
         if wall_ms < due {
             return Some(due);

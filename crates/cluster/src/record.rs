@@ -5,7 +5,7 @@
 //!
 //! The host sends a [`TapeSegment`] to the recorder before any message or reply that results from it leaves the node, and before the
 //! node writes to its disk. So no message lacks its cause, and the next boot finds nothing on the disk that the recorder does not
-//! know of. A Worker that is terminated loses only inputs without any visible effect, of at most one report interval.
+//! know of. A Worker that is terminated loses only inputs without any visible effect, since its last report.
 
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};

@@ -16,6 +16,8 @@ pub(crate) struct ReportBuilder {
     omitted: u64,
     /// Whether there is anything to report.
     changed: bool,
+    /// Whether there is more to report than that messages were received.
+    is_urgent: bool,
 }
 
 impl Default for ReportBuilder {
@@ -46,6 +48,7 @@ impl ReportBuilder {
             },
             omitted: 0,
             changed: true,
+            is_urgent: true,
         }
     }
 
@@ -62,6 +65,7 @@ impl ReportBuilder {
             _ => {}
         }
         self.changed = true;
+        self.is_urgent |= !matches!(fact, Fact::Received { .. });
         if self.pending.facts.len() < FACTS_BETWEEN_REPORTS_MAX {
             self.pending.facts.push((at, fact));
         } else {
@@ -71,11 +75,15 @@ impl ReportBuilder {
 
     /// Marks the status as changed, for a change that has no fact.
     pub(crate) fn mark_changed(&mut self) {
-        self.changed = true;
+        (self.changed, self.is_urgent) = (true, true);
     }
 
     pub(crate) fn has_news(&self) -> bool {
         self.changed
+    }
+
+    pub(crate) fn has_urgent_news(&self) -> bool {
+        self.is_urgent
     }
 
     /// Returns everything since the last report.
@@ -85,7 +93,7 @@ impl ReportBuilder {
             pending.facts.push((*at, Fact::Omitted { count: self.omitted }));
         }
         self.omitted = 0;
-        self.changed = false;
+        (self.changed, self.is_urgent) = (false, false);
         pending
     }
 
@@ -99,7 +107,7 @@ impl ReportBuilder {
         self.pending.log_changed_from = None;
         self.pending.queues_changed = false;
         self.omitted = 0;
-        self.changed = false;
+        (self.changed, self.is_urgent) = (false, false);
     }
 
     fn log_changed(&mut self, from: LogIndex) {
@@ -108,5 +116,31 @@ impl ReportBuilder {
             .log_changed_from
             .map_or(from, |earliest| earliest.min(from));
         self.pending.log_changed_from = Some(earliest);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raft_core::NodeId;
+
+    use super::*;
+    use crate::host::MessageId;
+
+    #[test]
+    fn only_a_message_without_an_effect_can_wait() {
+        let message = MessageId {
+            from: NodeId(2),
+            boot: 1,
+            number: 1,
+        };
+        let mut builder = ReportBuilder::default();
+        assert!(builder.has_urgent_news());
+        builder.take_report();
+        builder.add(Instant(1), Fact::Received { message });
+        assert!(builder.has_news() && !builder.has_urgent_news());
+        builder.add(Instant(1), Fact::Synced { bytes: 1, wall_us: 1 });
+        builder.add(Instant(2), Fact::Received { message });
+        assert!(builder.has_urgent_news());
+        assert_eq!(builder.take_report().facts.len(), 3);
     }
 }
