@@ -193,6 +193,11 @@ impl<P: Platform> Pump<P> {
         self.node.deadline() <= self.now()
     }
 
+    /// Reports whether the election or heartbeat timer has expired. Unlike [`Pump::is_due`], ignores delayed messages that are due.
+    pub fn is_timer_due(&mut self) -> bool {
+        self.node.view().deadline <= self.now()
+    }
+
     /// Carries out the outbox: sends messages, writes and flushes. The node learns of the flush in the next turn, or in a later one if the
     /// disk is full.
     ///
@@ -309,16 +314,13 @@ impl<P: Platform> Pump<P> {
         }
     }
 
-    /// Sends the frames and replies of the outbox. Replies are posted at once: a report takes the observer longer to process, so it follows in a
-    /// batch of its own.
+    /// Sends the replies and frames of the outbox. Replies go first: a client waits for them, and the frames beside them mostly announce a commit.
+    /// A report takes the observer longer to process, so it follows in a batch of its own.
     fn send_outbox(&mut self, post: &dyn Fn(Batch<FromNode>)) {
         if self.outbox.frames.is_empty() && self.outbox.replies.is_empty() && self.outbox.leading.is_none() {
             return;
         }
         self.record_steps();
-        for (peer, frame) in self.outbox.frames.drain(..) {
-            self.platform.send(peer, &frame);
-        }
         let replies = self.outbox.replies.drain(..);
         self.messages
             .extend(replies.map(|(request, reply)| FromNode::Reply { request, reply }));
@@ -326,6 +328,9 @@ impl<P: Platform> Pump<P> {
             self.messages.push(FromNode::Leading { term });
         }
         self.post_messages(post);
+        for (peer, frame) in self.outbox.frames.drain(..) {
+            self.platform.send(peer, &frame);
+        }
     }
 
     /// Posts the waiting messages to the observer.

@@ -61,11 +61,13 @@ impl Host {
                     host.run_turn();
                 }
             };
+            let host = this.clone();
+            let needs_messages = move || host.upgrade().is_some_and(|host| host.is_timer_due());
             Host {
                 this: this.clone(),
                 arrivals: RefCell::default(),
                 stage: RefCell::new(Stage::Waiting),
-                scheduler: LoopScheduler::new(run),
+                scheduler: LoopScheduler::new(run, needs_messages),
                 flushed: Cell::new(false),
                 send: Box::new(send),
             }
@@ -173,6 +175,13 @@ impl Host {
             self.scheduler.run_soon();
         } else {
             self.run_turn();
+        }
+    }
+
+    fn is_timer_due(&self) -> bool {
+        match &mut *self.stage.borrow_mut() {
+            Stage::Running(pump) => pump.is_timer_due(),
+            _ => false,
         }
     }
 

@@ -43,7 +43,14 @@ pub fn start_node() {
         send(&Batch::of(Instant(0), FromNode::Died { message }));
         scope::global().close();
     }));
-    let host = Host::new(|batch| send(&batch));
+    let host = Host::new(|mut batch| {
+        for message in &mut batch.messages {
+            if let FromNode::Report(report) = message {
+                report.facts.retain(|(_, fact)| fact.is_shown_live());
+            }
+        }
+        send(&batch);
+    });
     listen(host);
     let ready = FromNode::Ready {
         build: BUILD.to_string(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use cluster::codec;
-use js_sys::{Object, Reflect, Uint8Array};
+use js_sys::{Object, Uint8Array};
 use raft_core::NodeId;
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
@@ -87,23 +87,29 @@ pub fn post<T: Serialize>(port: &MessagePort, value: &T) {
     let _ = port.post_message(&Uint8Array::from(codec::encode(value).as_slice()));
 }
 
+#[wasm_bindgen]
+extern "C" {
+    /// The object in which bytes travel between a page and a Worker, perhaps with a port.
+    #[wasm_bindgen(extends = Object)]
+    type Parcel;
+    #[wasm_bindgen(method, getter)]
+    fn bytes(this: &Parcel) -> JsValue;
+    #[wasm_bindgen(method, setter)]
+    fn set_bytes(this: &Parcel, bytes: &Uint8Array);
+    #[wasm_bindgen(method, getter)]
+    fn port(this: &Parcel) -> JsValue;
+}
+
 /// Wraps bytes in the object in which they travel between a page and a Worker.
 pub fn parcel(bytes: &[u8]) -> Object {
-    let parcel = Object::new();
-    Reflect::set(&parcel, &"bytes".into(), &Uint8Array::from(bytes)).expect("a new object takes properties");
-    parcel
+    let parcel: Parcel = Object::new().unchecked_into();
+    parcel.set_bytes(&Uint8Array::from(bytes));
+    parcel.into()
 }
 
 /// Returns the bytes in a [`parcel`], and the port that was transferred with them.
 pub fn unpack(parcel: &JsValue) -> Option<(Vec<u8>, Option<MessagePort>)> {
-    let bytes = Reflect::get(parcel, &"bytes".into())
-        .ok()?
-        .dyn_into::<Uint8Array>()
-        .ok()?
-        .to_vec();
-    let port = Reflect::get(parcel, &"port".into())
-        .ok()?
-        .dyn_into::<MessagePort>()
-        .ok();
-    Some((bytes, port))
+    let parcel: &Parcel = parcel.is_object().then(|| parcel.unchecked_ref())?;
+    let bytes = parcel.bytes().dyn_into::<Uint8Array>().ok()?.to_vec();
+    Some((bytes, parcel.port().dyn_into().ok()))
 }

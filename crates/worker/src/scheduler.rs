@@ -2,7 +2,8 @@
 //!
 //! The browser delivers messages in order. A message to itself therefore arrives after all messages that are queued
 //! already, and the run loop takes them together, with one write and one flush. If the Worker was idle,
-//! [`crate::host::Host`] does not wait for this and takes a message at once.
+//! [`crate::host::Host`] does not wait for this and takes a message at once. A timer that ends in time does not wait
+//! either, unless it may start an election.
 //!
 //! A timer that ends late although the loop was idle shows that the computer is busy. The host reports it to the page.
 
@@ -51,8 +52,10 @@ struct Timer {
 }
 
 impl LoopScheduler {
-    /// Creates a scheduler that calls `run`.
-    pub fn new(run: impl Fn() + 'static) -> LoopScheduler {
+    /// Creates a scheduler that calls `run`. When a timer ends, it asks `needs_messages` whether the loop must first receive the queued
+    /// messages.
+    pub fn new(run: impl Fn() + Clone + 'static, needs_messages: impl Fn() -> bool + 'static) -> LoopScheduler {
+        let run_at_once = run.clone();
         let ports = MessageChannel::new().expect("every Worker can make a channel");
         let channel = Rc::new(SelfChannel {
             sender: ports.port2(),
@@ -70,7 +73,11 @@ impl LoopScheduler {
         });
         channel.receiver.set_onmessage(Some(receive.as_ref().unchecked_ref()));
         let timing = Rc::clone(&channel);
-        let on_timer = Closure::<dyn Fn()>::new(move || timing.handle_timer());
+        let on_timer = Closure::<dyn Fn()>::new(move || {
+            if timing.handle_timer(&needs_messages) {
+                run_at_once();
+            }
+        });
         LoopScheduler {
             channel,
             on_timer,
@@ -156,15 +163,19 @@ impl SelfChannel {
         self.rounds.get() == 0
     }
 
-    fn handle_timer(&self) {
-        if let Some(timer) = self.timer.take() {
-            let now_wall_ms = scope::wall_ms();
-            let stalled = now_wall_ms - timer.due_wall_ms > STALL_MS;
+    /// Handles the end of the timer. Returns whether to run the loop at once; otherwise it runs after a message to itself.
+    fn handle_timer(&self, needs_messages: &dyn Fn() -> bool) -> bool {
+        let Some(timer) = self.timer.take() else { return false };
+        let now_wall_ms = scope::wall_ms();
+        // Time that the loop itself took, perhaps with a slow disk, is not the computer's fault.
+        let late_ms = now_wall_ms - timer.due_wall_ms.max(self.turned_wall_ms.get());
+        self.late_ms.set(self.late_ms.get().max(late_ms));
+        let stalled = now_wall_ms - timer.due_wall_ms > STALL_MS;
+        let waits = stalled || self.rounds.get() > 0 || needs_messages();
+        if waits {
             self.run_after(if stalled { 2 } else { 1 });
-            // Time that the loop itself took, perhaps with a slow disk, is not the computer's fault.
-            let late_ms = now_wall_ms - timer.due_wall_ms.max(self.turned_wall_ms.get());
-            self.late_ms.set(self.late_ms.get().max(late_ms));
         }
+        !waits
     }
 
     fn cancel_timer(&self) {

@@ -12,6 +12,28 @@ impl Fact {
     pub fn is_routine(&self) -> bool {
         matches!(self, Fact::Sent { .. } | Fact::Received { .. } | Fact::Synced { .. })
     }
+
+    /// Reports whether the page uses this event for the present. Workers report no others: most events belong to single
+    /// operations, and the recorder gets them by replaying the inputs.
+    pub fn is_shown_live(&self) -> bool {
+        matches!(
+            self,
+            Fact::Sent { .. }
+                | Fact::Altered { .. }
+                | Fact::Dropped { .. }
+                | Fact::Raft(
+                    Event::BecameLeader { .. }
+                        | Event::BecameFollower { .. }
+                        | Event::CommitAdvanced { .. }
+                        | Event::CommitHeld { .. }
+                        | Event::AppendRefused { .. }
+                        | Event::Backtracked { .. }
+                        | Event::PersistCompleted { .. }
+                        | Event::PersistStale { .. }
+                        | Event::WriteOutlastedTimeout { .. }
+                )
+        )
+    }
 }
 
 /// The id of a message between nodes.

@@ -1,8 +1,8 @@
 //! The Workers: one for each node. The page connects every pair of them with a message channel, and then takes no part
 //! in their traffic: messages between nodes go from Worker to Worker, so the page cannot delay them.
 //!
-//! From the crate `worker`, the page uses only the name of the build and the names of log files. Everything else that
-//! it knows about nodes arrives in messages.
+//! From the crate `worker`, the page uses only the name of the build, the names of log files and the form of messages.
+//! Everything else that it knows about nodes arrives in messages.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -11,7 +11,7 @@ use cluster::batch::Batch;
 use cluster::clock::Clock;
 use cluster::codec;
 use cluster::host::{Boot, FromNode, ToNode};
-use js_sys::{Array, Object, Promise, Reflect, Uint8Array};
+use js_sys::{Array, Object, Promise, Reflect};
 use netem::LinkSettings;
 use raft_core::{NodeId, Rules};
 use wasm_bindgen::prelude::*;
@@ -365,10 +365,7 @@ impl Fleet {
     /// Returns the object to post to a Worker: the messages, with the time at which they are sent.
     fn parcel(&self, messages: Vec<ToNode>) -> Object {
         let sent_at = self.clock.borrow_mut().now(browser::wall_ms());
-        let bytes = codec::encode(&Batch { sent_at, messages });
-        let parcel = Object::new();
-        let _ = Reflect::set(&parcel, &"bytes".into(), &Uint8Array::from(bytes.as_slice()));
-        parcel
+        worker::port::parcel(&codec::encode(&Batch { sent_at, messages }))
     }
 
     fn slot(&self, id: NodeId) -> Option<&NodeSlot> {
@@ -393,10 +390,8 @@ impl NodeSlot {
 
 /// Decodes a message from a Worker.
 pub(crate) fn read(data: &JsValue) -> Result<Batch<FromNode>, String> {
-    let bytes = browser::get(data, "bytes")
-        .dyn_into::<Uint8Array>()
-        .map_err(|_| "not bytes".to_owned())?;
-    codec::decode(&bytes.to_vec()).map_err(|error| error.to_string())
+    let (bytes, _) = worker::port::unpack(data).ok_or("not bytes")?;
+    codec::decode(&bytes).map_err(|error| error.to_string())
 }
 
 /// Returns the error for a node that does not exist.

@@ -331,6 +331,8 @@ impl Cluster {
     }
 
     /// Stores a node's report. Returns whether anything changed except its timer, which the page draws by itself.
+    ///
+    /// Workers report only the events for which [`Fact::is_shown_live`] holds.
     pub fn report(&mut self, id: NodeId, report: Report) -> bool {
         let up: Vec<NodeId> = self.nodes().filter(|node| node.is_up()).map(|node| node.id).collect();
         let Some(node) = self
