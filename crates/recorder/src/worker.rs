@@ -5,7 +5,7 @@
 //!
 //! No node ever waits for the recorder. It works for a few milliseconds and then rests, because the nodes need the processor. So it can fall
 //! behind the nodes; the page then says how far. For the same reason it rests after each picture of the timeline, except when a person has
-//! changed the view: see [`Host::paint`].
+//! changed the view: see [`Host::paint`]. While the cluster is idle, it works and paints four times a second.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -33,6 +33,9 @@ const WORK_MS: f64 = 4.0;
 const REST_MS: i32 = 8;
 /// How long it waits for further inputs before it starts to work, in wall milliseconds.
 const GATHER_MS: i32 = 12;
+/// The same while the cluster is idle and the page has sent nothing for [`ALERT_MS`].
+const CALM_GATHER_MS: i32 = 240;
+const ALERT_MS: f64 = 1_000.0;
 /// How long it works at once while a person waits for a file or an answer, in wall milliseconds.
 const BUSY_MS: f64 = 40.0;
 /// The shortest rest after a picture of a running cluster, in wall milliseconds.
@@ -94,6 +97,10 @@ struct Host {
     commands: RefCell<VecDeque<FileCommand>>,
     runs_commands: Cell<bool>,
     working: Cell<bool>,
+    /// The timer that starts the next work, while the cluster is idle.
+    calm_timer: Cell<Option<i32>>,
+    /// When the page sent its last message, in wall milliseconds.
+    heard_ms: Cell<f64>,
     /// Whether a frame of the screen was requested, and the timer that replaces it if the page is hidden.
     framed: Cell<bool>,
     no_frame: Cell<Option<i32>>,
@@ -346,6 +353,11 @@ impl Host {
     fn pass_on(self: &Rc<Self>, message: ToRecorder) {
         self.with(|recorder| recorder.hear(message));
         self.make_png();
+        self.heard_ms.set(self.wall_ms());
+        if let Some(timer) = self.calm_timer.take() {
+            scope().clear_timeout_with_handle(timer);
+            self.working.set(false);
+        }
         self.work();
         self.frame();
     }
@@ -373,11 +385,21 @@ impl Host {
             return;
         }
         // Inputs that arrive within a moment are replayed together.
-        self.after(GATHER_MS, Host::work_and_rest);
+        if self.is_calm() {
+            self.calm_timer
+                .set(Some(self.after(CALM_GATHER_MS, Host::work_and_rest)));
+        } else {
+            self.after(GATHER_MS, Host::work_and_rest);
+        }
+    }
+
+    fn is_calm(&self) -> bool {
+        self.wall_ms() - self.heard_ms.get() > ALERT_MS && self.recorded(|recorder| recorder.is_calm()) == Some(true)
     }
 
     /// Works for a few milliseconds, and again after a rest if more work remains.
     fn work_and_rest(self: &Rc<Self>) {
+        self.calm_timer.set(None);
         let is_busy = self.recorded(|recorder| recorder.is_busy()).unwrap_or_default();
         let until = self.wall_ms() + if is_busy { BUSY_MS } else { WORK_MS };
         let more = loop {
@@ -459,7 +481,11 @@ impl Host {
         let now_ms = self.wall_ms();
         let rest_ms = ((now_ms - started_ms) * PAINT_REST).clamp(FRAME_MS, PAINT_REST_MS_MAX);
         self.rests_until_ms.set(now_ms + rest_ms);
-        if self.recorded(|recorder| recorder.wants_paint()).unwrap_or_default() {
+        if self.is_calm() {
+            // A picture follows each piece of work.
+            self.rests_until_ms.set(now_ms);
+            self.work();
+        } else if self.recorded(|recorder| recorder.wants_paint()).unwrap_or_default() {
             self.after(rest_ms.ceil() as i32, Host::frame);
         }
     }

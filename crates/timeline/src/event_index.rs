@@ -319,6 +319,15 @@ impl EventIndex {
         self.operations.until(until) > self.operations.until(from)
     }
 
+    /// Reports whether nothing but heartbeats and their answers has happened since an instant.
+    pub fn is_quiet_since(&self, at: Instant) -> bool {
+        self.informative.before(at) == self.informative.len()
+            && self.operations.before(at) == self.operations.len()
+            && [&self.rare, &self.commits, &self.fine]
+                .iter()
+                .all(|marks| marks.before(at) == marks.len())
+    }
+
     /// Returns the messages that are in flight at an instant and will arrive.
     pub fn on_the_way(&self, at: Instant) -> impl Iterator<Item = Flight> {
         let lists = [&self.informative, &self.routine].into_iter();

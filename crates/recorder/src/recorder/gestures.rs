@@ -162,6 +162,16 @@ impl Recorder {
         self.timeline.stale || (self.view.run == LIVE && self.rate > 0.0 && self.view.at.is_none())
     }
 
+    /// Reports whether the timeline shows a present in which only heartbeats have passed for a second, at full speed. A few pictures a second
+    /// are enough for that.
+    pub fn is_calm(&self) -> bool {
+        const QUIET_US: u64 = 1_000_000;
+        let since = Instant(self.now.0.saturating_sub(QUIET_US));
+        let shows_present = self.view.run == LIVE && self.view.at.is_none();
+        let is_awaited = self.is_busy() || !self.checks.is_empty();
+        shows_present && self.rate >= 1.0 && !is_awaited && self.live().record.is_quiet_since(since)
+    }
+
     /// Reports whether the timeline changed for another reason than the progress of time.
     pub fn timeline_was_touched(&self) -> bool {
         self.timeline.stale
