@@ -7,6 +7,7 @@ mod causes;
 mod controls;
 mod deleting;
 mod delivery;
+mod effort;
 mod elections;
 mod endurance;
 mod engines;

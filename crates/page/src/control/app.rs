@@ -1,8 +1,9 @@
-//! The state of the page ([`App`]), and the loop that draws it.
+//! The state of the page: [`App`].
 //!
 //! The submodules change the state:
 //!
 //! - [`acts`]: what a person does to nodes, links and settings
+//! - [`frames`]: the loop that draws the page
 //! - [`lessons`]: the gallery, lessons, and playing the past
 //! - [`members`]: changes of the members and of the leader
 //! - [`operations`]: from a command to its answer
@@ -11,13 +12,9 @@
 //! - [`rollback`]: rollbacks of the real cluster
 //! - [`storage`]: the files of the cluster, and the space for them
 //! - [`time`]: virtual time
-//!
-//! The page shares the computer with the nodes, so it draws no more often than necessary. While only time passes, it
-//! draws 20 frames a second and renews its texts four times a second. At slow speeds, it draws every frame. After an
-//! expensive frame it pauses: messages from nodes and clients arrive through the same thread, and without a graphics
-//! card, drawing takes processor time from the nodes.
 
 mod acts;
+mod frames;
 mod lessons;
 mod members;
 mod node_messages;
@@ -50,24 +47,12 @@ use crate::state::panel::Panel;
 use crate::state::results::{ResultLine, Results};
 use crate::state::selection::{Selection, SideTab};
 use crate::state::settings::Settings;
+use frames::Frames;
 pub(crate) use recording::{copy_link, link, run_in};
 use rollback::RollbackState;
 use storage::StorageWatch;
 pub(crate) use storage::{ask_a_person, delete_doomed};
 pub(crate) use time::STEP;
-
-/// The duration of one frame of the screen, in wall milliseconds.
-const FRAME_MS: f64 = 16.0;
-/// The shortest time between two frames while only time passes, in wall milliseconds. This is enough for the eye.
-const MOVING_FRAME_MS: f64 = 50.0;
-/// The shortest time between two updates of the texts while only time passes, in wall milliseconds.
-const TEXT_MS: f64 = 250.0;
-/// Below this speed, the page draws every frame.
-const SLOW_RATE: f64 = 0.25;
-/// The pause after a frame: a multiple of the time that the frame took, and the longest pause in wall milliseconds. The
-/// first is for times when clients wait for answers.
-const REST_WHILE_CLIENTS_WAIT: (f64, f64) = (9.0, 250.0);
-const REST: (f64, f64) = (1.0, 250.0);
 
 /// The state of the page. There is one, from the moment at which the page has opened.
 ///
@@ -107,6 +92,8 @@ pub(crate) struct App {
 pub(crate) struct Signals {
     /// Increases when something that the page knows about the cluster changes.
     pub(crate) version: RwSignal<u64>,
+    /// Increases with `version`, except when only time has passed.
+    pub(crate) changes: RwSignal<u64>,
     /// Increases when the recorder reports something about the runs.
     pub(crate) panel: RwSignal<u64>,
     /// The settings.
@@ -145,15 +132,6 @@ struct Timers {
     warned_of_slow_disks: Cell<bool>,
 }
 
-/// What is drawn in each frame.
-#[derive(Default)]
-struct Frames {
-    changed: Cell<bool>,
-    /// The wall time of the last update of the texts, in milliseconds.
-    texts_wall_ms: Cell<f64>,
-    painters: RefCell<Vec<Box<dyn Fn()>>>,
-}
-
 thread_local! {
     static APP: OnceCell<Rc<App>> = const { OnceCell::new() };
 }
@@ -189,6 +167,7 @@ impl App {
             storage: StorageWatch::default(),
             signals: Signals {
                 version: RwSignal::new(0),
+                changes: RwSignal::new(0),
                 panel: RwSignal::new(0),
                 settings: RwSignal::new(settings),
                 corrected: RwSignal::new(None),
@@ -307,16 +286,6 @@ impl App {
         self.live.borrow().members()
     }
 
-    /// Asks for a new frame, because something visible may have changed.
-    pub(crate) fn touch(&self) {
-        self.frames.changed.set(true);
-    }
-
-    /// Calls `paint` in each frame in which something may have changed.
-    pub(crate) fn on_frame(&self, paint: impl Fn() + 'static) {
-        self.frames.painters.borrow_mut().push(Box::new(paint));
-    }
-
     /// Shows a notice until a person dismisses it.
     pub(crate) fn notify(&self, text: String) {
         /// The most notices. Beyond this, the oldest are removed.
@@ -343,54 +312,5 @@ impl App {
                 app().notify(notice);
             }
         });
-    }
-
-    /// Draws a frame if anything has changed, and schedules the next. The browser requests no frames for a hidden page.
-    pub(crate) fn draw(self: &Rc<Self>) {
-        let began_wall_ms = wall_ms();
-        // In the past, nothing moves by itself.
-        let moving = !self.shows_past() && !self.is_time_stopped();
-        if let Some((lines, errors_removed)) = self.results.borrow_mut().take_changed() {
-            self.signals.lines.set(lines);
-            self.signals.errors_removed.set(errors_removed);
-        }
-        let texts_are_old = moving && began_wall_ms - self.frames.texts_wall_ms.get() >= TEXT_MS;
-        if self.frames.changed.replace(false) || texts_are_old {
-            self.frames.texts_wall_ms.set(began_wall_ms);
-            self.signals.version.update(|version| *version += 1);
-        } else if !moving {
-            // A clock that nobody reads counts as stopped, and nothing else may read it now.
-            self.now();
-            let app = self.clone();
-            return browser::next_frame(move || app.draw());
-        }
-        for paint in self.frames.painters.borrow().iter() {
-            paint();
-        }
-        let app = self.clone();
-        browser::after_frame(move || app.draw_next(wall_ms() - began_wall_ms, moving));
-    }
-
-    /// Schedules the next frame, with a pause if the last one was expensive. The browser's own part is most of its
-    /// cost.
-    fn draw_next(self: Rc<Self>, took_ms: f64, moving: bool) {
-        let is_idle = self.clients.borrow().are_idle();
-        let (times, rest_ms_max) = if is_idle { REST } else { REST_WHILE_CLIENTS_WAIT };
-        let is_slow = self
-            .signals
-            .settings
-            .with_untracked(|settings| settings.rate < SLOW_RATE);
-        let rest_ms_min = if moving && !is_slow {
-            MOVING_FRAME_MS - took_ms
-        } else {
-            0.0
-        };
-        let rest_ms = (took_ms * times).min(rest_ms_max).max(rest_ms_min);
-        let draw = move || browser::next_frame(move || self.draw());
-        if rest_ms < FRAME_MS {
-            draw();
-        } else {
-            browser::after(rest_ms as i32, draw);
-        }
     }
 }

@@ -70,6 +70,11 @@ pub(crate) fn wall_ms() -> f64 {
     CLOCK.with(|(performance, began_ms)| began_ms + performance.now())
 }
 
+/// Marks the present moment in the browser's profiler, and for measurements.
+pub(crate) fn mark(name: &str) {
+    let _ = CLOCK.with(|(performance, _)| performance.mark(name));
+}
+
 /// Waits for `ms` wall milliseconds.
 pub(crate) async fn sleep(ms: i32) {
     let promise = Promise::new(&mut |resolve, _| {
@@ -133,6 +138,11 @@ pub(crate) fn after(ms: i32, then: impl FnOnce() + 'static) -> u32 {
     };
     TIMERS.with_borrow_mut(|timers| timers.push(timer));
     number
+}
+
+/// Cancels a timer, unless it has run.
+pub(crate) fn cancel(number: u32) {
+    remove_timer(number);
 }
 
 /// Removes and returns a timer that has not run yet.

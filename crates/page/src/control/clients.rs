@@ -14,7 +14,7 @@ use trace::ClientEvent;
 use super::browser;
 
 /// The most operations in progress at once. Further ones wait.
-pub(crate) const CLIENTS_MAX: u16 = 64;
+pub(crate) const CLIENTS_MAX: u16 = 256;
 /// The most waiting operations. This stops a load generator that is faster than the cluster.
 pub(crate) const WAITING_MAX: usize = 10_000;
 

@@ -448,6 +448,25 @@ pub(crate) async fn log_bytes(place: &str, node: NodeId) -> Option<f64> {
     bytes
 }
 
+/// Returns those of these nodes that have no log file. Files that cannot be opened for another reason count as present.
+pub(crate) async fn without_files(place: &str, nodes: Vec<NodeId>) -> Vec<NodeId> {
+    let directory = match directory(place).await {
+        Ok(directory) => directory,
+        Err(error) => return if is_missing(&error) { nodes } else { Vec::new() },
+    };
+    let mut missing = Vec::new();
+    'nodes: for node in nodes {
+        for name in file_names(node) {
+            let file = JsFuture::from(directory.get_file_handle(&name)).await;
+            if !file.is_err_and(|error| is_missing(&error)) {
+                continue 'nodes;
+            }
+        }
+        missing.push(node);
+    }
+    missing
+}
+
 fn is_missing(error: &JsValue) -> bool {
     browser::get(error, "name").as_string().as_deref() == Some("NotFoundError")
 }

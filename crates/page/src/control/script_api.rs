@@ -3,7 +3,8 @@
 //! Every function returns a promise of plain data. The present and the past have the same form. `docs/scripting.md`
 //! describes all fields, and scripts rely on their names.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
 use std::rc::Rc;
 
 use cluster::host::{AdminRequest, Arriving, QueueSummary, RequestId, Status, Storage, ToNode};
@@ -27,6 +28,39 @@ const AHEAD_MAX: Duration = Duration::from_millis(5_000);
 const ANSWER_MS_MAX: f64 = 30_000.0;
 /// If a timer is this late, the page has stood still. In wall milliseconds.
 const LATE_MS: f64 = 5_000.0;
+
+/// A promise of `submit`, until it is settled.
+type Unanswered = Rc<Cell<Option<Deferred>>>;
+
+thread_local! {
+    /// The calls of `submit` since the oldest one without an answer, each with its wall time in milliseconds.
+    static SUBMITTED: RefCell<VecDeque<(f64, Unanswered)>> = const { RefCell::new(VecDeque::new()) };
+    /// Whether the timer of [`watch_submitted`] is set. One timer serves all calls.
+    static IS_WATCHING: Cell<bool> = const { Cell::new(false) };
+}
+
+#[wasm_bindgen]
+extern "C" {
+    /// The outcome of an operation. There can be thousands a second, and [`object`] would convert each name each time.
+    #[wasm_bindgen(extends = Object)]
+    type Outcome;
+    #[wasm_bindgen(method, setter)]
+    fn set_ok(this: &Outcome, ok: bool);
+    #[wasm_bindgen(method, setter)]
+    fn set_text(this: &Outcome, text: &JsValue);
+    #[wasm_bindgen(method, setter)]
+    fn set_value(this: &Outcome, value: &JsValue);
+    #[wasm_bindgen(method, setter)]
+    fn set_error(this: &Outcome, error: &JsValue);
+    #[wasm_bindgen(method, setter)]
+    fn set_tries(this: &Outcome, tries: u32);
+    #[wasm_bindgen(method, setter)]
+    fn set_leaders(this: &Outcome, leaders: &JsValue);
+    #[wasm_bindgen(method, setter)]
+    fn set_wall_ms(this: &Outcome, wall_ms: f64);
+    #[wasm_bindgen(method, setter)]
+    fn set_virtual_ms(this: &Outcome, virtual_ms: f64);
+}
 
 /// Creates `window.ftqueue`.
 pub(crate) fn install() {
@@ -261,7 +295,8 @@ fn submit(text: JsValue) -> Promise {
     });
     let (promise, deferred) = Deferred::new();
     let deferred = Rc::new(Cell::new(Some(deferred)));
-    wait_for(Rc::clone(&deferred), wall_ms());
+    SUBMITTED.with_borrow_mut(|submitted| submitted.push_back((wall_ms(), Rc::clone(&deferred))));
+    watch_submitted();
     app.enter(&text, move |mut returned| {
         if let Some(why) = in_branch.filter(|_| returned.ok) {
             (returned.ok, returned.text) = (false, why);
@@ -273,64 +308,80 @@ fn submit(text: JsValue) -> Promise {
     promise
 }
 
-/// Answers a script that has waited for half a minute while no operation at all got a result.
+/// Forgets the oldest calls of `submit` that have their answers, and returns the first that has none.
+fn oldest_unanswered() -> Option<(f64, Unanswered)> {
+    SUBMITTED.with_borrow_mut(|submitted| {
+        loop {
+            let (_, promise) = submitted.front()?;
+            if let Some(deferred) = promise.take() {
+                promise.set(Some(deferred));
+                return submitted.front().cloned();
+            }
+            submitted.pop_front();
+        }
+    })
+}
+
+/// Answers each script that has waited for half a minute while no operation at all got a result.
 ///
 /// The operation itself stays in progress, and its line stays among the results.
-fn wait_for(deferred: Rc<Cell<Option<Deferred>>>, since_wall_ms: f64) {
+fn watch_submitted() {
+    let Some((since_wall_ms, _)) = oldest_unanswered() else {
+        return;
+    };
+    if IS_WATCHING.replace(true) {
+        return;
+    }
     let quiet_ms = app().clients.borrow().quiet_ms(since_wall_ms);
     let wait_ms = (ANSWER_MS_MAX - quiet_ms).max(1.0);
-    let due_wall_ms = browser::wall_ms() + wait_ms;
+    let due_wall_ms = wall_ms() + wait_ms;
     browser::after(wait_ms as i32, move || {
-        let Some(kept) = deferred.take() else { return };
         let app = app();
-        if browser::wall_ms() > due_wall_ms + LATE_MS {
+        if wall_ms() > due_wall_ms + LATE_MS {
             // The page stood still. Reading the clock detects this.
             app.now();
         }
-        if app.clients.borrow().quiet_ms(since_wall_ms) < ANSWER_MS_MAX {
-            deferred.set(Some(kept));
-            return wait_for(deferred, since_wall_ms);
+        while let Some((since_wall_ms, promise)) = oldest_unanswered()
+            && app.clients.borrow().quiet_ms(since_wall_ms) >= ANSWER_MS_MAX
+            && let Some(deferred) = promise.take()
+        {
+            deferred.resolve(&outcome(&no_answer(&app, since_wall_ms)));
         }
-        let why = if app.is_time_stopped() {
-            "time is stopped"
-        } else if app.live.borrow().nodes().all(|node| !node.is_up()) {
-            "no node runs"
-        } else {
-            "the cluster does not answer"
-        };
-        kept.resolve(&outcome(&ResultOutcome {
-            ok: false,
-            text: format!(
-                "no answer within {} s: {why}. The operation is still in progress and may be applied",
-                ANSWER_MS_MAX / 1_000.0
-            ),
-            value: None,
-            tries: 0,
-            leaders: Vec::new(),
-            wall_ms: wall_ms() - since_wall_ms,
-            virtual_ms: 0.0,
-        }));
+        IS_WATCHING.set(false);
+        watch_submitted();
     });
 }
 
+fn no_answer(app: &App, since_wall_ms: f64) -> ResultOutcome {
+    let why = if app.is_time_stopped() {
+        "time is stopped"
+    } else if app.live.borrow().nodes().all(|node| !node.is_up()) {
+        "no node runs"
+    } else {
+        "the cluster does not answer"
+    };
+    let text = format!(
+        "no answer within {} s: {why}. The operation is still in progress and may be applied",
+        ANSWER_MS_MAX / 1_000.0
+    );
+    ResultOutcome {
+        wall_ms: wall_ms() - since_wall_ms,
+        ..ResultOutcome::immediate(false, text)
+    }
+}
+
 fn outcome(outcome: &ResultOutcome) -> JsValue {
-    object([
-        ("ok", outcome.ok.into()),
-        ("text", outcome.text.as_str().into()),
-        ("value", or_null(outcome.value, integer)),
-        (
-            "error",
-            if outcome.ok {
-                JsValue::NULL
-            } else {
-                outcome.text.as_str().into()
-            },
-        ),
-        ("tries", outcome.tries.into()),
-        ("leaders", list(outcome.leaders.iter().map(|&leader| leader.into()))),
-        ("wall_ms", outcome.wall_ms.into()),
-        ("virtual_ms", outcome.virtual_ms.into()),
-    ])
+    let text = JsValue::from(&outcome.text);
+    let object: Outcome = Object::new().unchecked_into();
+    object.set_ok(outcome.ok);
+    object.set_text(&text);
+    object.set_value(&or_null(outcome.value, integer));
+    object.set_error(&if outcome.ok { JsValue::NULL } else { text });
+    object.set_tries(outcome.tries);
+    object.set_leaders(&list(outcome.leaders.iter().map(|&leader| leader.into())));
+    object.set_wall_ms(outcome.wall_ms);
+    object.set_virtual_ms(outcome.virtual_ms);
+    object.into()
 }
 
 /// Returns the node with this number.

@@ -11,6 +11,8 @@ use ftqueue::shortened;
 /// The most results that are listed, and the most characters of each command.
 const LINES_MAX: usize = 500;
 const LETTERS_MAX: usize = 100;
+/// The most new lines that a frame shows while operations keep coming. The others would scroll out of sight at once.
+const FLOOD_LINES_MAX: u64 = 40;
 
 /// An operation and its result.
 #[derive(Clone, Debug, PartialEq)]
@@ -21,6 +23,13 @@ pub struct ResultLine {
     pub line: String,
     /// The result, or `None` while the operation is in progress.
     pub outcome: Option<ResultOutcome>,
+}
+
+impl ResultLine {
+    /// Reports whether the operation succeeded; `None` while it is in progress.
+    fn is_ok(&self) -> Option<bool> {
+        self.outcome.as_ref().map(|outcome| outcome.ok)
+    }
 }
 
 /// The result of an operation.
@@ -64,6 +73,12 @@ pub struct Results {
     next: u64,
     /// The number of errors that were removed from the list.
     errors_removed: u64,
+    /// The number of successes in the list.
+    successes: usize,
+    /// The value of `next` at the last frame.
+    drawn: u64,
+    /// Lines with lower numbers are not drawn until the flood of operations ends, unless they are errors.
+    hidden_below: u64,
     changed: bool,
 }
 
@@ -87,6 +102,7 @@ impl Results {
     /// Stores the result of the operation `number`.
     pub fn finish(&mut self, number: u64, outcome: ResultOutcome) {
         if let Ok(place) = self.lines.binary_search_by_key(&number, |line| line.number) {
+            self.successes += usize::from(outcome.ok);
             let line = self.lines[place].line.clone();
             self.lines[place] = Arc::new(ResultLine {
                 number,
@@ -99,19 +115,68 @@ impl Results {
         self.changed = true;
     }
 
-    /// Returns the list and the number of removed errors if they have changed since the last call.
-    pub fn take_changed(&mut self) -> Option<(Vec<Arc<ResultLine>>, u64)> {
-        std::mem::take(&mut self.changed).then(|| (self.lines.iter().cloned().collect(), self.errors_removed))
+    /// Returns the lines to draw and the number of removed errors if they have changed since the last call. `is_idle`
+    /// says that no operation is in progress: then all lines are drawn.
+    pub fn take_changed(&mut self, is_idle: bool) -> Option<(Vec<Arc<ResultLine>>, u64)> {
+        if is_idle {
+            self.changed |= std::mem::take(&mut self.hidden_below) > 0;
+        } else if self.next - self.drawn > FLOOD_LINES_MAX {
+            self.hidden_below = self.next - FLOOD_LINES_MAX;
+        }
+        self.drawn = self.next;
+        let is_drawn = |line: &&Arc<ResultLine>| line.number >= self.hidden_below || line.is_ok() == Some(false);
+        let lines = self.lines.iter().filter(is_drawn).cloned();
+        std::mem::take(&mut self.changed).then(|| (lines.collect(), self.errors_removed))
     }
 
     /// Removes one line: the oldest success, because a person may not have read an error yet. Without a success, the
     /// oldest line.
     fn remove_one(&mut self) {
-        let went_well = |line: &Arc<ResultLine>| line.outcome.as_ref().is_some_and(|outcome| outcome.ok);
-        let place = self.lines.iter().position(went_well).unwrap_or(0);
-        let gone = self.lines.remove(place);
-        if gone.is_some_and(|line| line.outcome.as_ref().is_some_and(|outcome| !outcome.ok)) {
-            self.errors_removed += 1;
+        let success = || self.lines.iter().position(|line| line.is_ok() == Some(true));
+        let place = (self.successes > 0).then(success).flatten().unwrap_or(0);
+        match self.lines.remove(place).and_then(|line| line.is_ok()) {
+            Some(true) => self.successes -= 1,
+            Some(false) => self.errors_removed += 1,
+            None => {}
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn run(results: &mut Results, count: u64, ok: bool) {
+        for _ in 0..count {
+            let number = results.start("pop 1");
+            results.finish(number, ResultOutcome::immediate(ok, String::new()));
+        }
+    }
+
+    fn drawn(results: &mut Results, is_idle: bool) -> Option<Vec<u64>> {
+        let (lines, _) = results.take_changed(is_idle)?;
+        Some(lines.iter().map(|line| line.number).collect())
+    }
+
+    #[test]
+    fn a_flood_shows_its_errors_and_its_end_until_it_is_over() {
+        let mut results = Results::default();
+        run(&mut results, 1, false);
+        run(&mut results, 999, true);
+        assert_eq!(drawn(&mut results, false), Some((0..1).chain(960..1000).collect()));
+        run(&mut results, 1, true);
+        assert_eq!(drawn(&mut results, false), Some((0..1).chain(960..1001).collect()));
+        assert_eq!(drawn(&mut results, true), Some((0..1).chain(502..1001).collect()));
+        assert_eq!(drawn(&mut results, true), None);
+    }
+
+    #[test]
+    fn errors_are_removed_only_after_the_last_success() {
+        let mut results = Results::default();
+        run(&mut results, 3, false);
+        run(&mut results, 10, true);
+        run(&mut results, 499, false);
+        let (lines, errors_removed) = results.take_changed(true).unwrap();
+        assert_eq!((lines.len(), lines[0].number, errors_removed), (LINES_MAX, 2, 2));
     }
 }

@@ -24,9 +24,14 @@ thread_local! {
 
 /// Fetches the views as soon as there is a leader or a notice to show, but at the latest after a while.
 pub(crate) fn fetch_in_time() {
-    let look = || {
+    let had_leader = Cell::new(false);
+    let look = move || {
         let app = app();
-        if app.live.borrow().leader().is_some() || !app.signals.notices.with_untracked(Vec::is_empty) {
+        if !had_leader.get() && app.live.borrow().leader().is_some() {
+            had_leader.set(true);
+            browser::mark("first leader");
+        }
+        if had_leader.get() || !app.signals.notices.with_untracked(Vec::is_empty) {
             fetch();
         }
     };

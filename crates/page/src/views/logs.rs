@@ -56,7 +56,7 @@ struct Drawn {
     scroll_left: i32,
     size: (i32, i32),
     theme: String,
-    version: u64,
+    changes: u64,
     selected: Option<LogIndex>,
 }
 
@@ -248,7 +248,7 @@ impl Handle {
             scroll_left: scroller.scroll_left(),
             size: (scroller.client_width(), scroller.client_height()),
             theme: canvas::theme(),
-            version: app.signals.version.get_untracked(),
+            changes: app.signals.changes.get_untracked(),
             selected: match app.signals.selected.get_untracked() {
                 Selection::Entry(_, index) => Some(index),
                 _ => None,

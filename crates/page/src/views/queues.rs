@@ -53,7 +53,7 @@ pub(crate) fn Queues() -> impl IntoView {
     let members = app().signals.shown_members;
     let shown = Memo::new(move |_| {
         let app = app();
-        app.signals.version.track();
+        app.signals.changes.track();
         Shown::of(&app, chosen.get())
     });
     view! {
@@ -138,15 +138,14 @@ fn coming(node: &Node, queue: QueueId) -> Vec<(i64, LogIndex)> {
         .as_ref()
         .map_or(LogIndex::ZERO, |status| status.last_applied);
     let later = (applied.0 + 1..=node.last_index().0).map(LogIndex);
-    // A write that was sent twice can be in the log twice, but counts once.
-    let first = later.filter(|index| repeated(node, *index).is_none());
-    let pushes = first.flat_map(|index| {
+    let pushes = later.flat_map(|index| {
         let pushed = match node.entry(index).map(|entry| &entry.payload) {
             Some(Payload::Command(Command::Write { write, .. })) => write.pushes(),
             _ => None,
         };
         let items = pushed
-            .filter(|(qid, _)| *qid == queue)
+            // A write that was sent twice can be in the log twice, but counts once.
+            .filter(|(qid, _)| *qid == queue && repeated(node, index).is_none())
             .map_or(&[][..], |(_, items)| items);
         items.iter().map(move |item| (*item, index))
     });

@@ -21,6 +21,7 @@ impl App {
     pub(crate) fn enter(self: &Rc<Self>, line: &str, then: impl FnOnce(ResultOutcome) + 'static) {
         let line = line.trim().to_owned();
         let number = self.results.borrow_mut().start(&line);
+        self.touch();
         let app = self.clone();
         let finish = move |outcome: ResultOutcome| {
             app.results.borrow_mut().finish(number, outcome.clone());

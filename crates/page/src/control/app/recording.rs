@@ -140,7 +140,7 @@ impl App {
             };
             previous_page::set_unsaved_runs(unsaved_runs as u32);
             self.signals.panel.update(|version| *version += 1);
-            self.touch();
+            self.redraw();
         }
     }
 

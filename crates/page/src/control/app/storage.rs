@@ -213,12 +213,9 @@ async fn look_for_files() {
             .filter(|node| node.is_up() && node.storage == Some(Storage::Opfs));
         keeps.map(|node| (node.id, node.boot)).collect()
     };
-    let mut gone = Vec::new();
-    for node in running() {
-        if cluster_slot::log_bytes(&directory, node.0).await.is_none() {
-            gone.push(node);
-        }
-    }
+    let mut gone = running();
+    let missing = cluster_slot::without_files(&directory, gone.iter().map(|(id, _)| *id).collect()).await;
+    gone.retain(|(id, _)| missing.contains(id));
     // A node that was wiped or rolled back meanwhile has its files in another place.
     let still = running();
     gone.retain(|node| still.contains(node));
