@@ -17,6 +17,8 @@ pub use slow_line::Pace;
 use browser::Manners;
 use browsers::Browsers;
 
+use std::fs::OpenOptions;
+use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -93,6 +95,15 @@ fn carry_out(page: Page, test: impl FnOnce(&Page)) -> Page {
             page.close();
             resume_unwind(panic);
         }
+    }
+}
+
+/// Appends the result of a measurement to the file that the variable `FTQUEUE_FIGURES` names, if it names one.
+pub fn figure(key: &str, value: f64) {
+    if let Some(file) = std::env::var_os(xtask::bench::FIGURES_VARIABLE) {
+        let file = OpenOptions::new().create(true).append(true).open(file);
+        let written = file.and_then(|mut file| writeln!(file, "{key} {value:.3}"));
+        written.expect("the file of the figures can be written");
     }
 }
 

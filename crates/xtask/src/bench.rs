@@ -8,9 +8,12 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 
 use crate::engines::{ENGINE_VARIABLE, Engine};
-use site::compile::Profile;
+use site::compile::{Profile, release_tool};
 use site::layout::Audience;
 use site::workspace::{Workspace, run};
+
+/// The variable that names a file to which measurements append their results, as lines of a key and a number.
+pub const FIGURES_VARIABLE: &str = "FTQUEUE_FIGURES";
 
 /// The strain on a cluster in `cargo xtask endure`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +33,22 @@ pub fn bench(workspace: &Workspace) -> Result<()> {
     let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
     for tests in ["latency::", "bench::"] {
         measure(workspace, engine, &site, tests, &[])?;
+    }
+    Ok(())
+}
+
+/// Builds the site and appends the page's main figures to `file`: the first download, the first leader, the idle page,
+/// one push, and many pushes in flight.
+pub fn figures(workspace: &Workspace, file: &Path) -> Result<()> {
+    let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
+    // The tests run in another folder.
+    let file = std::path::absolute(file)?;
+    let mut weigh = release_tool(workspace)?;
+    weigh.arg("weigh").arg(&site).env(FIGURES_VARIABLE, &file);
+    run(&mut weigh, "weighing the site")?;
+    let variables = [(FIGURES_VARIABLE, file.display().to_string())];
+    for tests in ["bench::first_leader", "bench::idle", "latency::"] {
+        measure(workspace, Engine::Chromium, &site, tests, &variables)?;
     }
     Ok(())
 }

@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use sim::{Scenario, ScenarioOptions, file};
-use tests::{Pace, Page, Site, drive, drive_site, eventually};
+use tests::{Pace, Page, Site, drive, drive_site, eventually, figure};
 
+use crate::latency::only_figures;
 use crate::lifecycle::starts_load;
 use crate::processes::processor_seconds;
 
@@ -106,8 +107,8 @@ fn pictures_and_looks() {
     });
 }
 
-/// Measures how long a first visitor waits for a leader: close to the site, and through a connection with 9 Mbit/s and
-/// 60 ms.
+/// Measures how long a first visitor waits until the page shows a leader, and until it has all its panels: close to the
+/// site, and through a connection with 9 Mbit/s and 60 ms.
 #[test]
 #[ignore = "a measurement: cargo xtask bench"]
 fn first_leader() {
@@ -117,28 +118,33 @@ fn first_leader() {
         round_trip: Duration::from_millis(60),
     };
     let site = Site::compressed("first-leader");
-    for (place, pace) in [("beside the site", None), ("at 9 Mbit/s and 60 ms", Some(far))] {
-        let mut waited_ms: Vec<f64> = (0..VISITS)
-            .map(|_| {
-                let mut waited_ms = f64::NAN;
-                let visit = |page: &Page| {
-                    let leader = page.eval(
-                        "for (;;) {
-                           if ((await ftqueue.status()).leader !== null) return performance.now();
-                           await new Promise(done => setTimeout(done, 5));
-                         }",
-                    );
-                    waited_ms = leader.as_f64().unwrap_or(f64::NAN);
-                };
-                match pace {
-                    Some(pace) => drive_site(&site.far_away(pace), "", visit),
-                    None => drive_site(&site, "", visit),
-                }
-                waited_ms
-            })
-            .collect();
-        waited_ms.sort_unstable_by(f64::total_cmp);
-        println!("the first leader {place}, in ms after the address was entered: {waited_ms:.0?}");
+    for (key, place, pace) in [
+        ("first_leader_ms", "beside the site", None),
+        ("first_leader_far_ms", "at 9 Mbit/s and 60 ms", Some(far)),
+    ] {
+        let (mut leader_ms, mut panels_ms) = (Vec::new(), Vec::new());
+        for _ in 0..VISITS {
+            let visit = |page: &Page| {
+                let times = page.eval(
+                    "for (;;) {
+                       const [leader] = performance.getEntriesByName('first leader');
+                       if (leader) return [leader.startTime, performance.now()];
+                       await new Promise(done => setTimeout(done, 5));
+                     }",
+                );
+                leader_ms.push(times[0].as_f64().unwrap_or(f64::NAN));
+                panels_ms.push(times[1].as_f64().unwrap_or(f64::NAN));
+            };
+            match pace {
+                Some(pace) => drive_site(&site.far_away(pace), "", visit),
+                None => drive_site(&site, "", visit),
+            }
+        }
+        leader_ms.sort_unstable_by(f64::total_cmp);
+        panels_ms.sort_unstable_by(f64::total_cmp);
+        figure(key, leader_ms[leader_ms.len() / 2]);
+        println!("the first leader {place}, in ms after the address was entered: {leader_ms:.0?}");
+        println!("all panels: {panels_ms:.0?}");
     }
 }
 
@@ -148,6 +154,9 @@ fn first_leader() {
 fn idle() {
     const SECONDS: u64 = 10;
     for (what, query) in [("an idle page", ""), ("the same, not recorded", "?record=no")] {
+        if only_figures() && !query.is_empty() {
+            continue;
+        }
         drive(query, |page| {
             page.leader_within(10.0);
             // Code that is fetched and compiled after the first election does not belong to the measurement.
@@ -155,6 +164,9 @@ fn idle() {
             let before = processor_seconds();
             std::thread::sleep(Duration::from_secs(SECONDS));
             let part = (processor_seconds() - before) / SECONDS as f64;
+            if query.is_empty() {
+                figure("idle_cores", part);
+            }
             println!("{what:<44} {:.0} % of a processor, for the whole browser", part * 100.0);
         });
     }

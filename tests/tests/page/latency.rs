@@ -2,7 +2,7 @@
 //! measurements. They never fail for being slow.
 
 use serde_json::Value;
-use tests::{Page, Site, drive_site};
+use tests::{Page, Site, drive_site, figure};
 
 const PUSHES: u32 = 400;
 
@@ -44,6 +44,11 @@ fn ready(page: &Page, nodes: u32, more: &str) {
     page.eval("await new Promise(done => setTimeout(done, 3000));");
 }
 
+/// Reports whether only the measurements are wanted that have a [`figure`].
+pub(crate) fn only_figures() -> bool {
+    std::env::var_os(xtask::bench::FIGURES_VARIABLE).is_some()
+}
+
 fn site() -> Site {
     Site::with_files(
         "floor",
@@ -63,7 +68,7 @@ fn site() -> Site {
 fn of_one_push() {
     drive_site(&site(), "?start=none", |page| {
         println!("nodes  floor            its traffic alone   a push, not recorded           recorded");
-        for nodes in [1, 3, 5] {
+        for nodes in [1, 3, 5].into_iter().filter(|nodes| *nodes == 5 || !only_figures()) {
             let (mut floors, mut alone) = (Vec::new(), Vec::new());
             let (mut bare, mut recorded) = (Vec::new(), Vec::new());
             let mut parts = (0.0, 0.0);
@@ -81,6 +86,11 @@ fn of_one_push() {
             }
             let mean = |all: &[f64]| all.iter().sum::<f64>() / all.len() as f64;
             let (floor, alone) = (mean(&floors), mean(&alone));
+            if nodes == 5 {
+                figure("push_floor_ms", floor);
+                figure("push_ms", percentile(bare.clone(), 0.5));
+                figure("push_recorded_ms", percentile(recorded.clone(), 0.5));
+            }
             let row = |all: Vec<f64>| {
                 let p50 = percentile(all.clone(), 0.5);
                 format!(
@@ -108,6 +118,10 @@ fn of_a_thousand_in_flight() {
     drive_site(&site(), "?start=none", |page| {
         for more in ["&record=no", ""] {
             for nodes in [1, 5] {
+                let has_figure = nodes == 5 && more.is_empty();
+                if only_figures() && !has_figure {
+                    continue;
+                }
                 ready(page, nodes, more);
                 let told = page.eval(
                     "let [done, failed, running] = [0, 0, true];
@@ -123,10 +137,13 @@ fn of_a_thousand_in_flight() {
                      await all;
                      return { rate: (after - before) / (ended - started) * 1000, failed };",
                 );
+                let rate = told["rate"].as_f64().unwrap_or(f64::NAN);
+                if has_figure {
+                    figure("pushes_in_flight_per_s", rate);
+                }
                 println!(
-                    "{nodes} nodes, 1000 in flight{}: {:.0} operations a second, {} failed",
+                    "{nodes} nodes, 1000 in flight{}: {rate:.0} operations a second, {} failed",
                     if more.is_empty() { ", recorded" } else { "" },
-                    told["rate"].as_f64().unwrap_or(f64::NAN),
                     told["failed"]
                 );
             }
