@@ -149,6 +149,20 @@ fn simulations_of_release_e68f273_replay() {
     }
 }
 
+#[test]
+fn a_simulation_of_commit_e3649d1_has_the_same_events() {
+    let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
+        .args(["replay", "--json"])
+        .arg(released().join("../e3649d1/faults.ftq"))
+        .output()
+        .unwrap();
+    let run: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(
+        [&run["trace_hash"], &run["state_hash"]],
+        ["3160304c7669b0eb", "49ccd8e4b640e456"]
+    );
+}
+
 /// A running program of `programs/`.
 struct Program {
     child: Child,

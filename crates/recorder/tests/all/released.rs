@@ -155,3 +155,11 @@ fn a_file_of_version_6_with_a_branch_has_its_hash() {
     let run = ReplayedRun::of(file).unwrap();
     assert_eq!((file[4], run.hash()), (6, run.kept_hash()));
 }
+
+/// Its followers answer every heartbeat, although they use extensions.
+#[test]
+fn a_file_of_version_7_has_its_hash() {
+    let file = include_bytes!("../../../../tests/released/e3649d1/run.ftq");
+    let run = ReplayedRun::of(file).unwrap();
+    assert_eq!((file[4], run.hash()), (7, run.kept_hash()));
+}
