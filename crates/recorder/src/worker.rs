@@ -483,7 +483,6 @@ impl Host {
         self.rests_until_ms.set(now_ms + rest_ms);
         if self.is_calm() {
             // A picture follows each piece of work.
-            self.rests_until_ms.set(now_ms);
             self.work();
         } else if self.recorded(|recorder| recorder.wants_paint()).unwrap_or_default() {
             self.after(rest_ms.ceil() as i32, Host::frame);
