@@ -161,9 +161,7 @@ fn idle() {
             page.leader_within(10.0);
             // Code that is fetched and compiled after the first election does not belong to the measurement.
             std::thread::sleep(Duration::from_secs(SECONDS));
-            let before = processor_seconds();
-            std::thread::sleep(Duration::from_secs(SECONDS));
-            let part = (processor_seconds() - before) / SECONDS as f64;
+            let part = processor_seconds(|| std::thread::sleep(Duration::from_secs(SECONDS))) / SECONDS as f64;
             if query.is_empty() {
                 figure("idle_cores", part);
             }

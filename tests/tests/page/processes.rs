@@ -1,5 +1,6 @@
 //! Measures the memory and the processor time of the browser: of all processes that this process has started.
 
+use std::collections::BTreeMap;
 use std::fs;
 
 /// Linux counts processor time in hundredths of a second.
@@ -11,11 +12,15 @@ pub(crate) fn memory_mb() -> f64 {
     kb as f64 / 1000.0
 }
 
-/// Returns the processor time of the browser in seconds.
-pub(crate) fn processor_seconds() -> f64 {
+/// Returns the processor time that the browser takes while `act` runs, in seconds. Processes that end meanwhile, such as those of an earlier page, do
+/// not count.
+pub(crate) fn processor_seconds(act: impl FnOnce()) -> f64 {
     // The time in user mode and in the kernel.
-    let ticks = |process| -> f64 { fields(process).iter().skip(11).take(2).sum() };
-    ours().into_iter().map(ticks).sum::<f64>() / TICKS_A_SECOND
+    let ticks = |process| -> (u32, f64) { (process, fields(process).iter().skip(11).take(2).sum()) };
+    let before: BTreeMap<u32, f64> = ours().into_iter().map(ticks).collect();
+    act();
+    let taken = |(process, after): (u32, f64)| (after - before.get(&process).unwrap_or(&0.0)).max(0.0);
+    ours().into_iter().map(ticks).map(taken).sum::<f64>() / TICKS_A_SECOND
 }
 
 /// Returns all direct and indirect child processes.
