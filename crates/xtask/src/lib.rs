@@ -12,6 +12,7 @@ pub mod image;
 pub mod kept;
 pub mod package;
 mod packages;
+pub mod performance;
 pub mod server;
 pub mod speed;
 pub mod stage;

@@ -24,6 +24,7 @@ use xtask::engines::Engine;
 use xtask::image;
 use xtask::kept;
 use xtask::package;
+use xtask::performance;
 use xtask::server::SiteServer;
 use xtask::speed;
 use xtask::stage::Stages;
@@ -100,6 +101,12 @@ enum Task {
     /// command builds cargo-mutants if it is missing.
     #[command(verbatim_doc_comment)]
     Mutants(Mutants),
+    /// Runs the benchmarks, and writes their figures into docs/performance.md and the README
+    ///
+    /// It measures the core, servers, the disk, the simulator and the page, one after the other. This
+    /// takes about ten minutes after the builds, and needs an idle machine, etcd and Chromium.
+    #[command(verbatim_doc_comment)]
+    Performance,
     /// Measures the simulator, next to an earlier commit and in a browser
     Speed,
     /// Measures the page in a browser: a push, the first leader, the timeline, the recorder
@@ -296,6 +303,7 @@ fn run_task(task: Task) -> Result<ExitCode> {
         Task::Fuzz(task) => fuzz(&task),
         Task::KeptRuns => kept_runs(),
         Task::Mutants(task) => deep::mutants(&Workspace::find()?, &task.options).map(|()| ExitCode::SUCCESS),
+        Task::Performance => performance::measure(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Speed => speed::speed(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Bench => bench::bench(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Pictures => bench::pictures(&Workspace::find()?).map(|()| ExitCode::SUCCESS),

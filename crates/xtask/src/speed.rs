@@ -10,7 +10,7 @@ use crate::tools;
 use site::workspace::{Workspace, run};
 
 /// The earlier commit for the comparison.
-const BASELINE: &str = "e3649d1";
+pub(crate) const BASELINE: &str = "e3649d1";
 
 /// The run with all faults: its seed and number of nodes. The Worker's test `events_a_second` simulates the same run.
 const WITH_FAULTS: (&str, &str) = ("3", "5");

@@ -1,0 +1,283 @@
+//! Turns the results of the benchmarks into the tables of `docs/performance.md`, and the three figures of the README.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result};
+use serde_json::Value;
+
+use crate::speed::{BASELINE, Comparison};
+
+/// The results of one run.
+pub(super) struct Figures {
+    pub(super) machine: String,
+    /// The output of `ftq bench core --peers`.
+    pub(super) core: Value,
+    /// The output of `ftq bench servers`.
+    pub(super) servers: Value,
+    /// The figures of `ftq evaluate messages` for few pushes.
+    pub(super) load: BTreeMap<String, f64>,
+    /// The output of the example `scale`.
+    pub(super) scale: Value,
+    pub(super) page: BTreeMap<String, f64>,
+    /// The speed of the simulator.
+    pub(super) events_a_second: Comparison,
+}
+
+/// The work, our figure, the figure beside it, the aim, and the command.
+type Row = [String; 5];
+
+/// The figures of one cluster with one number of clients.
+struct Writes {
+    per_second: f64,
+    median_ms: f64,
+    p99_ms: f64,
+}
+
+/// Returns the tables.
+pub(super) fn all(figures: &Figures) -> Result<String> {
+    let mut text = format!("Measured in one run on {}.\n\n", figures.machine);
+    text += "| work | FTQueue | beside | aim | command |\n|---|---|---|---|---|\n";
+    for row in [core(figures)?, servers(figures)?, page(figures)?].concat() {
+        let [work, ours, beside, aim, command] = row;
+        text += &format!("| {work} | {ours} | {beside} | {aim} | `{command}` |\n");
+    }
+    text += "\nTen times the size, by `cargo run --release -p sim --example scale`:\n\n";
+    text += "| figure | usual size | ten times | ratio |\n|---|---:|---:|---:|\n";
+    for row in list(&figures.scale)? {
+        let [name, unit] = ["name", "unit"].map(|key| row[key].as_str().unwrap_or_default());
+        let (usual, tenfold) = (number(row, "usual")?, number(row, "tenfold")?);
+        let ratio = tenfold / usual;
+        text += &format!(
+            "| {name}, {unit} | {} | {} | {ratio:.1} |\n",
+            short(usual),
+            short(tenfold)
+        );
+    }
+    Ok(text)
+}
+
+/// Returns the list for the README.
+pub(super) fn headlines(figures: &Figures) -> Result<String> {
+    let [ours, etcd] = ours_and_etcd(figures, 1)?;
+    Ok(format!(
+        "- On a static host, a visitor loads {} kB until the cluster has a leader. After that, the page works offline.\n\
+         - Three servers answer {} writes a second from 256 clients, {:.1} times as many as etcd on the same machine.\n\
+         - The simulator runs and checks {} events a second, with five nodes under every fault.\n",
+        short(named(&figures.page, "first_download_kb")?),
+        short(ours.per_second),
+        ours.per_second / etcd.per_second,
+        short(figures.events_a_second.here),
+    ))
+}
+
+fn core(figures: &Figures) -> Result<Vec<Row>> {
+    const COMMAND: &str = "ftq bench core --peers";
+    let cells = list(&figures.core["cells"])?;
+    let of = |wanted: (&str, u64), key: &str, shown: fn(f64) -> String| {
+        let cells = cells.iter().filter(|cell| cell[wanted.0] == wanted.1);
+        let texts: Result<Vec<String>> = cells.map(|cell| number(cell, key).map(shown)).collect();
+        texts.map(|texts| texts.join(" / "))
+    };
+    let mut rows = Vec::new();
+    for nodes in [3, 5] {
+        let ratios = |key| of(("nodes", nodes), key, |ratio| format!("{ratio:.2}"));
+        rows.push(row([
+            &format!("core, {nodes} nodes, batches of 1 / 64 / 256"),
+            &format!("{} commits a second", of(("nodes", nodes), "ours_per_s", short)?),
+            &format!(
+                "{} × OmniPaxos; {} × raft-rs",
+                ratios("omnipaxos_ratio")?,
+                ratios("ratio")?
+            ),
+            "1 × OmniPaxos",
+            COMMAND,
+        ]));
+    }
+    let messages = |key| of(("batch", 1), key, |count| format!("{count:.0}"));
+    rows.push(row([
+        "messages for a single operation, 3 / 5 nodes",
+        &messages("ours_messages_per_op")?,
+        &format!("OmniPaxos {}", messages("omnipaxos_messages_per_op")?),
+        "6 / 12",
+        COMMAND,
+    ]));
+    let Comparison {
+        here, baseline, ratio, ..
+    } = figures.events_a_second;
+    rows.push(row([
+        "simulator, 5 nodes, all faults and checks, 100 operations a second",
+        &format!("{} events a second", short(here)),
+        &format!("{ratio:.2} × commit {BASELINE}, which has {}", short(baseline)),
+        "3 ×",
+        "cargo xtask speed",
+    ]));
+    Ok(rows)
+}
+
+fn servers(figures: &Figures) -> Result<Vec<Row>> {
+    const COMMAND: &str = "ftq bench servers";
+    let text = |writes: &Writes| {
+        let [count, median, p99] = [writes.per_second, writes.median_ms, writes.p99_ms].map(short);
+        format!("{count} writes a second, median {median} ms, p99 {p99} ms")
+    };
+    let cases = [
+        ("1 client", "1.5 × etcd, p99 below its"),
+        ("256 clients", "4 × etcd, p99 below a third of its"),
+    ];
+    let mut rows = Vec::new();
+    for (cell, (clients, aim)) in cases.into_iter().enumerate() {
+        let [ours, etcd] = ours_and_etcd(figures, cell)?;
+        let ratio = ours.per_second / etcd.per_second;
+        rows.push(row([
+            &format!("3 servers, SQLite, {clients}"),
+            &text(&ours),
+            &format!("{ratio:.2} × etcd, which has {}", text(&etcd)),
+            aim,
+            COMMAND,
+        ]));
+    }
+    let idle = |name| number(target(figures, name)?, "idle_bytes").map(|bytes| short(bytes / 1e6));
+    let (ours, etcd) = (idle("ftq, sqlite")?, idle("etcd")?);
+    rows.push(row([
+        "memory of an idle server",
+        &format!("{ours} MB"),
+        &format!("etcd {etcd} MB"),
+        "",
+        COMMAND,
+    ]));
+    let outages = list(&figures.servers["outage_ms"])?.iter();
+    let mut outages: Vec<u64> = outages.filter_map(Value::as_u64).collect();
+    outages.sort_unstable();
+    let longest = outages.last().context("no leader was killed")?;
+    rows.push(row([
+        "from the SIGKILL of a leader to the next answered write",
+        &format!(
+            "median {} ms, at most {longest} ms in {} kills",
+            outages[outages.len() / 2],
+            outages.len()
+        ),
+        "",
+        "",
+        COMMAND,
+    ]));
+    rows.push(row([
+        "written to disks for each push, 5 servers, 20 pushes a second",
+        &format!("{} kB", short(named(&figures.load, "disk_kb_per_push")?)),
+        "one page of 4 KiB on each node is 20.5 kB",
+        "20 kB",
+        "ftq evaluate messages",
+    ]));
+    Ok(rows)
+}
+
+fn page(figures: &Figures) -> Result<Vec<Row>> {
+    const COMMAND: &str = "cargo xtask bench";
+    let of = |key| named(&figures.page, key);
+    let (floor, push, recorded) = (of("push_floor_ms")?, of("push_ms")?, of("push_recorded_ms")?);
+    Ok(vec![
+        row([
+            "a push on the page, 5 nodes",
+            &format!("{} ms, recorded {} ms", short(push), short(recorded)),
+            &format!(
+                "{:.1} × and {:.1} × the floor of {} ms: one flush and two trips through a port",
+                push / floor,
+                recorded / floor,
+                short(floor)
+            ),
+            "1.5 ×, recorded 2 ×",
+            COMMAND,
+        ]),
+        row([
+            "many pushes in flight on the page, recorded",
+            &format!("{} a second", short(of("pushes_in_flight_per_s")?)),
+            "",
+            "25,000",
+            COMMAND,
+        ]),
+        row([
+            "the idle page, whole browser",
+            &format!("{:.0} % of a processor", 100.0 * of("idle_cores")?),
+            "",
+            "10 %",
+            COMMAND,
+        ]),
+        row([
+            "up to the first leader",
+            &format!(
+                "{} kB (brotli); {} ms beside the site, {} ms at 9 Mbit/s and 60 ms",
+                short(of("first_download_kb")?),
+                short(of("first_leader_ms")?),
+                short(of("first_leader_far_ms")?)
+            ),
+            "",
+            "200 kB, 600 ms",
+            COMMAND,
+        ]),
+    ])
+}
+
+fn row(cells: [&str; 5]) -> Row {
+    cells.map(str::to_owned)
+}
+
+fn ours_and_etcd(figures: &Figures, cell: usize) -> Result<[Writes; 2]> {
+    let writes = |name| -> Result<Writes> {
+        let cell = &target(figures, name)?["cells"][cell];
+        Ok(Writes {
+            per_second: number(cell, "writes_per_s")?,
+            median_ms: number(cell, "median_ms")?,
+            p99_ms: number(cell, "p99_ms")?,
+        })
+    };
+    Ok([writes("ftq, sqlite")?, writes("etcd")?])
+}
+
+fn target<'a>(figures: &'a Figures, name: &str) -> Result<&'a Value> {
+    let mut targets = list(&figures.servers["targets"])?.iter();
+    let found = targets.find(|target| target["target"] == name);
+    found.with_context(|| format!("`ftq bench servers` did not measure {name}"))
+}
+
+fn list(value: &Value) -> Result<&Vec<Value>> {
+    value.as_array().context("a benchmark printed no list of results")
+}
+
+fn number(object: &Value, key: &str) -> Result<f64> {
+    object[key]
+        .as_f64()
+        .with_context(|| format!("no benchmark printed {key}"))
+}
+
+fn named(numbers: &BTreeMap<String, f64>, key: &str) -> Result<f64> {
+    numbers
+        .get(key)
+        .copied()
+        .with_context(|| format!("no benchmark printed {key}"))
+}
+
+/// Writes a number with three significant digits, and commas between thousands.
+fn short(number: f64) -> String {
+    if number < 99.95 {
+        return format!("{number:.*}", if number < 9.995 { 2 } else { 1 });
+    }
+    let unit = 10_f64.powf((number.log10().floor() - 2.0).max(0.0));
+    let mut text = format!("{:.0}", (number / unit).round() * unit);
+    for place in (1..text.len()).rev().skip(2).step_by(3) {
+        text.insert(place, ',');
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_have_three_digits() {
+        let shown = [0.254, 9.996, 31.46, 99.96, 481.2, 3_396.0, 999_600.0, 1_259_321.0].map(short);
+        assert_eq!(
+            shown,
+            ["0.25", "10.0", "31.5", "100", "481", "3,400", "1,000,000", "1,260,000"]
+        );
+    }
+}
