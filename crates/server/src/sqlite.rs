@@ -341,9 +341,15 @@ pub(crate) fn copy(from: &DatabaseLocation, to: &Path) -> Result<(), String> {
         .map_err(|error| format!("{} cannot be copied to {}: {error}", from.path.display(), to.display()))
 }
 
-/// Reads everything from a file that [`copy`] wrote, as the bytes of a log file.
-pub(crate) fn read_copy(location: &DatabaseLocation) -> Result<Vec<u8>, StorageReadError> {
+/// Reads everything from a file that [`copy`] wrote, as the bytes of a log file. `bytes` is the length of the file.
+pub(crate) fn read_copy(location: &DatabaseLocation, bytes: u64) -> Result<Vec<u8>, StorageReadError> {
     let read = || -> Result<Vec<u8>, SqliteError> {
+        // SQLite notices missing pages, but takes the missing end of the last one for zeros.
+        if !bytes.is_multiple_of(tables::PAGE_BYTES as u64) {
+            return Err(SqliteError::Damaged(
+                "the copy is incomplete: the end of its database is missing".to_owned(),
+            ));
+        }
         // Nobody writes to a copy, so its list of free pages does not matter, and the checksums of the rows cover everything else.
         let connection = connect(location, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
         Tables::open(&connection)?.read_all(&connection)
@@ -441,7 +447,10 @@ fn is_damage(error: &rusqlite::Error) -> bool {
         error.sqlite_error_code(),
         Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase | ErrorCode::Unknown)
     );
+    // SQLite reads the pages of a long value past its cache, and then reports a file that is too short as an error of the disk (`accessPayload`).
+    let is_cut = error.sqlite_extended_error_code() == Some(ffi::SQLITE_IOERR_SHORT_READ);
     is_damaged
+        || is_cut
         || matches!(
             error,
             InvalidColumnType(..) | IntegralValueOutOfRange(..) | FromSqlConversionFailure(..)

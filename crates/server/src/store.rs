@@ -186,7 +186,11 @@ impl<'a> Store<'a> {
         let is_copy = has(COPY) || !(has(LOCK) || has(sqlite::PROMISED_FILE));
         let read = match storage {
             StorageKind::Log => Ok(self.files.read_logs(folder).map_err(unavailable)?),
-            _ if is_copy => sqlite::read_copy(&self.files.database_in(folder)).map(|file| [file, Vec::new()]),
+            _ if is_copy => {
+                let database = self.files.database_in(folder);
+                let bytes = self.files.0.length(&database.path).unwrap_or_default();
+                sqlite::read_copy(&database, bytes).map(|file| [file, Vec::new()])
+            }
             _ => self.files.storage_in(folder, storage).map_err(unavailable)?.read(),
         };
         let files = read.map_err(|error| match error {

@@ -254,6 +254,26 @@ fn a_flipped_bit_is_harmless_or_noticed() {
     assert!(noticed > 20, "{noticed}");
 }
 
+/// A script must be able to tell this from a disk that cannot be read.
+#[test]
+fn a_database_without_its_end_counts_as_damaged() {
+    let folder = tempfile::tempdir().unwrap();
+    let expected = killed(folder.path());
+    let whole = fs::read(folder.path().join(FILE)).unwrap();
+    for length in (512..whole.len()).step_by(512) {
+        let damaged = tempfile::tempdir().unwrap();
+        for file in ["node.db-wal", PROMISED] {
+            fs::copy(folder.path().join(file), damaged.path().join(file)).unwrap();
+        }
+        fs::write(damaged.path().join(FILE), &whole[..length]).unwrap();
+        match TestNode::boot(Files::REAL.storage_in(damaged.path(), StorageKind::Sqlite).unwrap()) {
+            Ok(found) => assert_eq!(found.state, expected, "{length} bytes"),
+            Err(StorageReadError::Refused(..)) => {}
+            Err(StorageReadError::Disk(error)) => panic!("{length} bytes: {error}"),
+        }
+    }
+}
+
 /// After a power failure, `promised` may have an early number. Later frames of the log then show that a damaged flush was acknowledged.
 #[test]
 fn a_flipped_bit_is_noticed_after_a_power_failure() {
