@@ -143,8 +143,8 @@ pub struct World<'a> {
     told_of: Option<ConfigurationKey>,
     /// When the world next looks for a leader.
     next_sample: Instant,
-    /// The instant by which the repaired cluster must have a leader, until it has one.
-    leader_due: Option<Instant>,
+    /// The deadline by which the repaired cluster must have a leader, until it has one.
+    leader_due: Option<leadership::LeaderDue>,
     leader_time: LeaderTime,
     pub(crate) conduct: Conduct,
     pub(crate) audit: HistoryChecker,

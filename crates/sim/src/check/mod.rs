@@ -69,7 +69,7 @@ pub enum Property {
     ItemsAccounted,
     /// Without faults, the cluster elects a leader, agrees and answers its clients.
     Converges,
-    /// Ten election timeouts after the last fault, the cluster has had a leader that a majority follows.
+    /// Ten election timeouts after the last fault, the cluster has had a leader that a majority follows. Split votes add time.
     ElectsInTime,
     /// A pre-vote changes no term, and a leader grants none (dissertation 9.6, 4.2.3).
     LeaderStays,

@@ -1,7 +1,7 @@
 //! Measures how long the cluster has a leader, and checks that it elects one soon after the last fault.
 
 use cluster::node::Node;
-use raft_core::{Duration, Features, Instant, NodeId, Role, STRETCH_TENTHS_MIN};
+use raft_core::{Duration, Features, Instant, NodeId, Role, STRETCH_TENTHS_MIN, Term};
 
 use super::{World, link_place, place};
 use crate::check::{Property, Violation, Voters};
@@ -12,6 +12,20 @@ const SAMPLE_US: u64 = 10_000;
 /// After the last fault, the cluster must have a leader within this many of the longest election timeouts. They count as
 /// the nodes have stretched them, because a single one can be as long as ten configured ones.
 const ELECTS_WITHIN: u64 = 10;
+/// Each split vote adds one timeout, at most this often. Random timeouts end split votes only by chance: on slow links, one run in a few thousand
+/// has ten in a row.
+const SPLIT_VOTES_MAX: u64 = 20;
+
+/// The deadline for a leader, after the last fault.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LeaderDue {
+    at: Instant,
+    /// The longest election timeout.
+    timeout: Duration,
+    split_votes: u64,
+    /// The term of the last split vote.
+    split_term: Term,
+}
 
 impl World<'_> {
     /// Returns how long the cluster has had a leader while there were faults. A branch does not measure this.
@@ -67,7 +81,9 @@ impl World<'_> {
                 led_us: span_us * u64::from(is_led),
             });
         }
-        let Some(due) = self.leader_due else { return Ok(()) };
+        let Some(due) = self.leader_deadline() else {
+            return Ok(());
+        };
         if self.followed_leader().is_some() || (until > due && self.why_stalled().is_some()) {
             self.leader_due = None;
         } else if until > due {
@@ -86,6 +102,23 @@ impl World<'_> {
         Ok(())
     }
 
+    /// Returns the instant by which the cluster must have a leader. First adds time if two candidates share a new term.
+    fn leader_deadline(&mut self) -> Option<Instant> {
+        let mut due = self.leader_due?;
+        let candidates = self.nodes().map(Node::view).filter(|view| view.role == Role::Candidate);
+        let mut terms: Vec<Term> = candidates.map(|view| view.term).collect();
+        terms.sort_unstable();
+        if let [.., other, term] = terms[..]
+            && other == term
+            && term > due.split_term
+            && due.split_votes < SPLIT_VOTES_MAX
+        {
+            (due.at, due.split_votes, due.split_term) = (due.at + due.timeout, due.split_votes + 1, term);
+            self.leader_due = Some(due);
+        }
+        Some(due.at)
+    }
+
     /// Sets the deadline for a leader. The faults are over when the flushes and the links that they delayed have caught
     /// up. A run without extensions has no deadline, so that old files keep their verdicts.
     pub(super) fn expect_leader(&mut self) {
@@ -99,6 +132,11 @@ impl World<'_> {
             .map(|node| node.view().stretch_tenths)
             .fold(STRETCH_TENTHS_MIN, u8::max);
         let timeout_us = settings.timing.election_max.0 * u64::from(tenths) / u64::from(STRETCH_TENTHS_MIN);
-        self.leader_due = (settings.features != Features::NONE).then(|| over + Duration(ELECTS_WITHIN * timeout_us));
+        self.leader_due = (settings.features != Features::NONE).then(|| LeaderDue {
+            at: over + Duration(ELECTS_WITHIN * timeout_us),
+            timeout: Duration(timeout_us),
+            split_votes: 0,
+            split_term: Term(0),
+        });
     }
 }

@@ -189,6 +189,14 @@ fn a_cluster_that_elects_nobody_after_the_faults_is_reported() {
     assert_eq!((violation.property, violation.at), (Property::ElectsInTime, at(6_000)));
 }
 
+/// Two nodes on slow links split their votes until ten election timeouts after the last fault have passed.
+#[test]
+fn split_votes_postpone_the_deadline_for_a_leader() {
+    let scenario = Scenario::drawn(1_286, ScenarioOptions::default());
+    assert_eq!(scenario.settings.nodes, 2, "find another seed with many split votes");
+    clean(&scenario);
+}
+
 #[test]
 fn a_world_grows_to_fifteen_nodes_and_loses_its_founders() {
     let scenario = calm(3, Features::default());
