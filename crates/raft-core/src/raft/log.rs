@@ -120,7 +120,7 @@ impl<C> Entry<C> {
 
 /// Returns a copy of entries.
 ///
-/// Nearly all entries are commands. A loop that knows this writes each straight to its place, several times as fast as `to_vec`.
+/// Nearly all entries are commands. A loop that knows this writes each straight to its place, which is faster than a loop for all kinds.
 #[inline]
 pub(super) fn copied<C: Clone>(entries: &[Entry<C>]) -> Vec<Entry<C>> {
     if !entries.iter().all(|entry| matches!(entry.payload, Payload::Command(_))) {

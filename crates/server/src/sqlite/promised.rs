@@ -1,6 +1,6 @@
 //! Stores the number of the last acknowledged flush in the file `promised`.
 //!
-//! No acknowledgement waits for a flush of this file. After a crash of the process, the system still has the last number. After a power failure, the
+//! Only one flush of the database in a few hundred flushes this file. After a crash of the process, the system still has the last number. After a power failure, the
 //! file may have an earlier one, and the frames of the write-ahead log prove the rest (`log_frames`).
 //!
 //! The file has two places for the number, in different blocks of the disk. The node writes to one until it flushes the file, and then to the other.

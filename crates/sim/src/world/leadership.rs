@@ -13,7 +13,7 @@ const SAMPLE_US: u64 = 10_000;
 /// the nodes have stretched them, because a single one can be as long as ten configured ones.
 const ELECTS_WITHIN: u64 = 10;
 /// Each split vote adds one timeout, at most this often. Random timeouts end split votes only by chance: on slow links, one run in a few thousand
-/// has ten in a row.
+/// has them for ten timeouts in a row.
 const SPLIT_VOTES_MAX: u64 = 20;
 
 /// The deadline for a leader, after the last fault.
