@@ -447,14 +447,17 @@ fn is_damage(error: &rusqlite::Error) -> bool {
         error.sqlite_error_code(),
         Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase | ErrorCode::Unknown)
     );
-    // SQLite reads the pages of a long value past its cache, and then reports a file that is too short as an error of the disk (`accessPayload`).
-    let is_cut = error.sqlite_extended_error_code() == Some(ffi::SQLITE_IOERR_SHORT_READ);
     is_damaged
-        || is_cut
         || matches!(
             error,
             InvalidColumnType(..) | IntegralValueOutOfRange(..) | FromSqlConversionFailure(..)
         )
+}
+
+/// Reports whether the database lacks its end. SQLite reads the pages of a long value past its cache, and then reports a file that is too short as
+/// an error of the disk (`accessPayload`).
+fn is_cut(error: &rusqlite::Error) -> bool {
+    error.sqlite_extended_error_code() == Some(ffi::SQLITE_IOERR_SHORT_READ)
 }
 
 impl SqliteError {
@@ -463,6 +466,10 @@ impl SqliteError {
         match self {
             SqliteError::Damaged(why) => StorageReadError::Refused(why, Remedy::Wipe),
             SqliteError::OtherVersion(why) => StorageReadError::Refused(why, Remedy::Restart),
+            SqliteError::Sqlite(error) if is_cut(&error) => StorageReadError::Refused(
+                format!("{}: the end of the file is missing", path.display()),
+                Remedy::Wipe,
+            ),
             SqliteError::Sqlite(error) if is_damage(&error) => {
                 StorageReadError::Refused(format!("{}: {error}", path.display()), Remedy::Wipe)
             }

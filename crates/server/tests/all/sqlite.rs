@@ -268,7 +268,7 @@ fn a_database_without_its_end_counts_as_damaged() {
         fs::write(damaged.path().join(FILE), &whole[..length]).unwrap();
         match TestNode::boot(Files::REAL.storage_in(damaged.path(), StorageKind::Sqlite).unwrap()) {
             Ok(found) => assert_eq!(found.state, expected, "{length} bytes"),
-            Err(StorageReadError::Refused(..)) => {}
+            Err(StorageReadError::Refused(why, _)) => assert!(!why.contains("disk I/O error"), "{length} bytes: {why}"),
             Err(StorageReadError::Disk(error)) => panic!("{length} bytes: {error}"),
         }
     }
