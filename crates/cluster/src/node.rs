@@ -6,6 +6,7 @@
 mod inputs;
 mod io;
 mod outputs;
+mod queue_limit;
 mod spare_frames;
 mod steps;
 
@@ -73,6 +74,9 @@ pub struct Node {
     paused: bool,
     /// Inputs that wait until the node is no longer paused.
     deferred: Vec<NodeInput>,
+    /// See [`NodeInput::KeepQueueLimit`]. It is saved after the rest, whose form is released.
+    #[serde(skip)]
+    keeps_queue_limit: bool,
     #[serde(skip)]
     report_builder: ReportBuilder,
     #[serde(skip)]
@@ -179,6 +183,7 @@ impl Node {
             requests: Requests::default(),
             paused: false,
             deferred: Vec::new(),
+            keeps_queue_limit: false,
             step_log: StepLog::default(),
             spare_frames: SpareFrames::default(),
             report_builder: ReportBuilder::after_boot(recovery.last_index),
@@ -250,6 +255,7 @@ impl Node {
                 self.raft.set_options(*options);
                 self.report_builder.mark_changed();
             }
+            NodeInput::KeepQueueLimit(keeps) => self.keeps_queue_limit = keeps,
             NodeInput::SetPaused(paused) => self.set_paused(paused, out),
             NodeInput::Synced { write, wall_us } if self.paused => {
                 self.deferred.push(NodeInput::Synced { write, wall_us })
@@ -370,6 +376,7 @@ impl Node {
     pub fn save(&self) -> Vec<u8> {
         let mut bytes = codec::encode(self);
         codec::append_as(PROTOCOL_VERSION, &self.raft.revision(), &mut bytes);
+        codec::append_as(PROTOCOL_VERSION, &self.keeps_queue_limit, &mut bytes);
         bytes
     }
 
@@ -381,12 +388,14 @@ impl Node {
     pub fn load(bytes: &[u8]) -> Result<Node, DecodeError> {
         let (mut node, rest): (Node, _) = codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, bytes)?;
         // The first revision did not save its name.
-        let revision = if rest.is_empty() {
-            Revision::First
+        let (revision, rest) = if rest.is_empty() {
+            (Revision::First, rest)
         } else {
-            codec::decode(rest)?
+            codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, rest)?
         };
         node.raft.set_revision(revision);
+        // A version that did not save this could not raise the limit, so its recordings must not raise it either.
+        node.keeps_queue_limit = rest.is_empty() || codec::decode(rest)?;
         node.writer.set_members(&node.members);
         if node.is_sound() {
             Ok(node)

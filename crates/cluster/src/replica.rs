@@ -7,8 +7,11 @@ use serde::{Deserialize, Serialize};
 use crate::codec;
 
 /// The version of the snapshot format.
-const SNAPSHOT_VERSION: u8 = 3;
-/// The version of a snapshot without keys, which nodes of earlier versions can read.
+const SNAPSHOT_VERSION: u8 = 4;
+/// The version of a snapshot whose limit of queues is not raised. A snapshot has the earliest version that fits, so that nodes of earlier
+/// versions can read it.
+const WITH_FIRST_LIMIT: u8 = 3;
+/// The version of a snapshot that also has no keys.
 const WITHOUT_KEYS: u8 = 2;
 
 /// The queues and client sessions of one node.
@@ -87,10 +90,12 @@ impl Machine for Replica {
     }
 
     fn snapshot(&self) -> Vec<u8> {
-        let version = if self.queues.key_count() == 0 {
-            WITHOUT_KEYS
-        } else {
+        let version = if self.queues.is_queue_limit_raised() {
             SNAPSHOT_VERSION
+        } else if self.queues.key_count() > 0 {
+            WITH_FIRST_LIMIT
+        } else {
+            WITHOUT_KEYS
         };
         if self.forgets_sessions {
             codec::encode_as(version, &self.queues.without_sessions())
@@ -102,7 +107,7 @@ impl Machine for Replica {
     fn restored(&self, snapshot: &[u8]) -> Option<Replica> {
         let version = *snapshot
             .first()
-            .filter(|version| [WITHOUT_KEYS, SNAPSHOT_VERSION].contains(version))?;
+            .filter(|version| (WITHOUT_KEYS..=SNAPSHOT_VERSION).contains(version))?;
         let queues = codec::decode_as(version, SNAPSHOT_BYTES_MAX, snapshot).ok()?;
         Some(Replica { queues, ..*self })
     }
@@ -117,6 +122,7 @@ impl Machine for Replica {
     /// Returns the largest size that postcard can need: 1 byte for a variant, 10 for a 64-bit number.
     fn wire_bytes(command: &Command) -> usize {
         match command {
+            Command::RaiseQueueLimit => 1,
             Command::OpenSession { .. } => 11,
             Command::OpenKeyedSession { .. } => 26,
             Command::Write {

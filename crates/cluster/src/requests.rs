@@ -19,10 +19,15 @@ pub(crate) struct Requests {
 impl Requests {
     /// Adds a request and returns its ticket.
     pub(crate) fn open(&mut self, request: RequestId, body: Request) -> Ticket {
-        self.opened += 1;
-        let ticket = Ticket(self.opened);
+        let ticket = self.next_ticket();
         self.open.insert(ticket, (request, body));
         ticket
+    }
+
+    /// Returns a new ticket. Unless it belongs to a request, its outcome gets no reply.
+    pub(crate) fn next_ticket(&mut self) -> Ticket {
+        self.opened += 1;
+        Ticket(self.opened)
     }
 
     /// Returns the reply to the request of a ticket, or `None` if this outcome is not final. A read is answered from the current `queues`.
@@ -97,6 +102,7 @@ impl From<Output> for Reply {
             Output::Answered(answer) => Reply::Answered(answer),
             Output::KeyReused => Reply::KeyReused,
             Output::TooManyKeys => Reply::Busy,
+            Output::QueueLimitRaised => Reply::Admin(Ok(())),
             Output::SessionExpired => Reply::SessionExpired,
             Output::OutOfSequence { next } => Reply::OutOfSequence { next },
         }

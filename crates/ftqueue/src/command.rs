@@ -168,6 +168,9 @@ pub enum Command {
         /// The time that has passed since the previous command of this kind, or less, in milliseconds. The log's time is the sum of these.
         elapsed_ms: u32,
     },
+    /// Raises the limit of queues from [`crate::FIRST_QUEUES_MAX`] to [`crate::QUEUES_MAX`], for good. No client sends it: the leader adds it
+    /// when it is needed.
+    RaiseQueueLimit,
 }
 
 /// The machine's answer to a [`Command`].
@@ -189,4 +192,6 @@ pub enum Output {
     KeyReused,
     /// The machine opened no session, because it has [`crate::KEYS_MAX`] keys and none of them may expire yet.
     TooManyKeys,
+    /// The limit of queues is [`crate::QUEUES_MAX`].
+    QueueLimitRaised,
 }

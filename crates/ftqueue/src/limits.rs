@@ -1,7 +1,10 @@
 //! The limits of the machine. They are constants, because all copies must give the same answers.
 
 /// Most queues.
-pub const QUEUES_MAX: usize = 1_000;
+pub const QUEUES_MAX: usize = 100_000;
+/// Most queues before [`crate::Command::RaiseQueueLimit`]. Earlier versions have only this limit, and their logs must give the same answers
+/// as they did.
+pub const FIRST_QUEUES_MAX: usize = 1_000;
 /// Most items in one queue.
 pub const QUEUE_ITEMS_MAX: usize = 100_000;
 /// Most items in all queues together.

@@ -11,8 +11,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::digest::{FifoHash, WordHash, hash_words};
 use crate::session::{Session, SessionKey, Sessions};
 use crate::{
-    Answer, Command, ITEMS_MAX, KEYS_MAX, LABEL_MAX, LABEL_MIN, Label, Output, QUEUE_ITEMS_MAX, QUEUES_MAX, QueueError,
-    QueueId, Read, SESSIONS_MAX, Sequence, SessionId, Write,
+    Answer, Command, FIRST_QUEUES_MAX, ITEMS_MAX, KEYS_MAX, LABEL_MAX, LABEL_MIN, Label, Output, QUEUE_ITEMS_MAX,
+    QUEUES_MAX, QueueError, QueueId, Read, SESSIONS_MAX, Sequence, SessionId, Write,
 };
 
 /// All queues and all sessions.
@@ -76,6 +76,10 @@ impl FtQueue {
                 let apply = || self.queues.write(write, &self.limits);
                 self.sessions.write(index, *session, *sequence, apply)
             }
+            Command::RaiseQueueLimit => {
+                self.limits.queues_max = QUEUES_MAX;
+                Output::QueueLimitRaised
+            }
         }
     }
 
@@ -113,6 +117,11 @@ impl FtQueue {
         })
     }
 
+    /// Reports whether the machine has applied [`Command::RaiseQueueLimit`].
+    pub fn is_queue_limit_raised(&self) -> bool {
+        self.limits.queues_max == QUEUES_MAX
+    }
+
     /// Returns the number of items in all queues.
     pub fn item_count(&self) -> usize {
         self.queues.items
@@ -142,7 +151,8 @@ impl FtQueue {
     /// Returns a hash of the whole state. It takes constant time. Machines with equal contents have equal digests, whatever happened
     /// before; machines with different contents almost certainly have different ones.
     pub fn digest(&self) -> u64 {
-        hash_words([self.queues.all.len() as u64, self.queues.digest, self.sessions.digest()])
+        let count_and_limit = self.queues.all.len() as u64 | u64::from(self.is_queue_limit_raised()) << 63;
+        hash_words([count_and_limit, self.queues.digest, self.sessions.digest()])
     }
 
     /// Returns the serialized form of the machine without its sessions, for runs without the rule `sessions_in_snapshot`.
@@ -268,7 +278,7 @@ impl Queue {
     /// that it ever had, and all queues together far more than [`ITEMS_MAX`] items need.
     fn release_spare_memory(&mut self) {
         /// A queue keeps the memory for this many items, so that a short one does not grow and shrink all the time.
-        const ITEMS_KEPT: usize = 256;
+        const ITEMS_KEPT: usize = 32;
         let capacity = self.items.capacity();
         if capacity > ITEMS_KEPT && self.items.len() < capacity / 4 {
             self.items.shrink_to(capacity / 2);
@@ -299,7 +309,7 @@ pub(crate) struct Limits {
 impl Default for Limits {
     fn default() -> Limits {
         Limits {
-            queues_max: QUEUES_MAX,
+            queues_max: FIRST_QUEUES_MAX,
             queue_items_max: QUEUE_ITEMS_MAX,
             items_max: ITEMS_MAX,
             sessions_max: SESSIONS_MAX,
@@ -307,6 +317,10 @@ impl Default for Limits {
         }
     }
 }
+
+/// Stands before the serialized queues if their limit is raised. No queue has this label. A field of its own would change the form of all
+/// machines, which snapshots and run files have stored.
+static RAISED_LIMIT: (Label, VecDeque<i64>) = (Label(LABEL_MIN - 1), VecDeque::new());
 
 /// The serialized form of a machine. It has only what cannot be derived.
 #[derive(Serialize)]
@@ -333,6 +347,10 @@ impl<'de> Deserialize<'de> for FtQueue {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<FtQueue, D::Error> {
         let Unchecked { queues, sessions } = Unchecked::deserialize(deserializer)?;
         let mut machine = FtQueue::default();
+        let mut queues = queues.into_iter().peekable();
+        if queues.next_if_eq(&RAISED_LIMIT).is_some() {
+            machine.limits.queues_max = QUEUES_MAX;
+        }
         for (label, items) in queues {
             let created = machine.queues.create(label, items, &machine.limits);
             created.map_err(D::Error::custom)?;
@@ -353,13 +371,12 @@ impl<'de> Deserialize<'de> for FtQueue {
 
 impl FtQueue {
     fn serialized(&self) -> SerializedMachine<'_> {
+        let mark = self
+            .is_queue_limit_raised()
+            .then_some((RAISED_LIMIT.0, &RAISED_LIMIT.1));
+        let queues = self.queues.all.iter().map(|queue| (queue.label, &queue.items));
         SerializedMachine {
-            queues: self
-                .queues
-                .all
-                .iter()
-                .map(|queue| (queue.label, &queue.items))
-                .collect(),
+            queues: mark.into_iter().chain(queues).collect(),
             sessions: self.sessions.iter().collect(),
         }
     }

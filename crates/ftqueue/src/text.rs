@@ -131,6 +131,7 @@ impl fmt::Display for Command {
         match self {
             Command::OpenSession { nonce } => write!(f, "open session (nonce {nonce})"),
             Command::OpenKeyedSession { nonce, key, .. } => write!(f, "open session (nonce {nonce}, key {key})"),
+            Command::RaiseQueueLimit => write!(f, "allow {QUEUES_MAX} queues"),
             Command::Write {
                 session,
                 sequence,
@@ -149,6 +150,7 @@ impl fmt::Display for Output {
             Output::SessionExpired => f.write_str("the session has expired"),
             Output::KeyReused => f.write_str("the key belongs to another write"),
             Output::TooManyKeys => f.write_str("there are too many keys"),
+            Output::QueueLimitRaised => f.write_str("ok"),
             Output::OutOfSequence { next } => write!(f, "out of sequence: the next write is {next}"),
         }
     }
@@ -189,7 +191,7 @@ mod tests {
         assert_eq!(answered(Err(QueueError::Empty)), "the queue is empty");
         assert_eq!(
             answered(Err(QueueError::Full)),
-            "full: the limits are 1000 queues, 100000 items in a queue and 1000000 items in all queues"
+            "full: the limits are 100000 queues, 100000 items in a queue and 1000000 items in all queues"
         );
     }
 

@@ -75,13 +75,15 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 6: the extensions of Raft with their actions, and nodes that are added during a run;
+/// - version 8: the raised limit of queues;
+/// - version 7: also the extension `quiet_commit`;
+/// - version 6: also the extensions of Raft with their actions, and nodes that are added during a run;
 /// - version 5: also changes of the rules, the list of rules that were off, and simulated faults of disks and clients;
 /// - version 4: also the revision of the core in the state of each node, and sessions with keys;
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 8;
+const VERSION: u8 = 9;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
 const WITHOUT_COMPARISON: u8 = 2;
@@ -604,8 +606,8 @@ mod tests {
         let mut bytes = file();
         bytes[4] = 1;
         assert_eq!(read(&bytes).err(), Some(RunFileError::Older { version: 1 }));
-        let newer = [&MAGIC[..], &[9, 6], b"c0ffee", b"who knows"].concat();
-        let (version, build) = (9, "c0ffee".to_owned());
+        let newer = [&MAGIC[..], &[VERSION + 1, 6], b"c0ffee", b"who knows"].concat();
+        let (version, build) = (VERSION + 1, "c0ffee".to_owned());
         assert_eq!(read(&newer).err(), Some(RunFileError::Newer { version, build }));
         // The same format with nodes of another build: the file is not called damaged.
         let (origin, at) = (Origin::State(vec![99, 1, 2]), Instant(0));

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use cluster::host::Status;
+use ftqueue::FIRST_QUEUES_MAX;
 use raft_core::{Change, LogIndex, NodeId, Options, Refusal, Standing};
 use tokio::sync::watch;
 
@@ -39,6 +40,8 @@ struct Inner {
     introduced: BTreeMap<NodeId, Member>,
     /// The peers that knew no extension when they were last connected.
     basic: BTreeSet<NodeId>,
+    /// The peers that could not raise the limit of queues when they were last connected.
+    with_first_limit: BTreeSet<NodeId>,
     /// The highest number that a member has ever had.
     highest_id: u8,
     is_removed: bool,
@@ -165,6 +168,14 @@ impl Directory {
 
     /// Records the version of a peer.
     pub(crate) fn set_version(&self, peer: NodeId, greeting: &Greeting) {
+        if greeting.can_raise_queue_limit() && self.inner().with_first_limit.remove(&peer) {
+            self.news.send_replace(());
+        } else if !greeting.can_raise_queue_limit() && self.inner().with_first_limit.insert(peer) {
+            tracing::info!(
+                "{peer} runs an earlier version: the limit of queues is {FIRST_QUEUES_MAX} until it is upgraded"
+            );
+            self.news.send_replace(());
+        }
         if greeting.has_extensions() && self.inner().basic.remove(&peer) {
             tracing::info!("{peer} was upgraded");
         } else if !greeting.has_extensions() && self.inner().basic.insert(peer) {
@@ -215,6 +226,12 @@ impl Directory {
             options.basic_peers.extend(inner.basic.get(&id));
         }
         options
+    }
+
+    /// Reports whether one of these members cannot raise the limit of queues.
+    pub(crate) fn has_first_limit(&self, mut members: impl Iterator<Item = NodeId>) -> bool {
+        let inner = self.inner();
+        members.any(|id| inner.with_first_limit.contains(&id))
     }
 
     /// Returns the members as the node knows them, if it has booted.

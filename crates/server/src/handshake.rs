@@ -22,8 +22,8 @@ use sha2::Sha256;
 pub const HANDSHAKE_BYTES_MAX: usize = 4 * 1024;
 
 /// The revision of the messages within [`PROTOCOL_VERSION`]. Revision 1 has added the extensions of Raft, and the members for clients. Revision 2 has
-/// added the extension `quiet_commit`, whose switch only a page receives.
-const REVISION: u8 = 2;
+/// added the extension `quiet_commit`, whose switch only a page receives. Revision 3 has added the entry that raises the limit of queues.
+const REVISION: u8 = 3;
 
 /// Why a page cannot observe a node. Their messages differ between revisions.
 pub(crate) const OTHER_REVISION: &str = "page and node have different versions: install the same ftq";
@@ -63,6 +63,11 @@ impl Greeting {
     /// Reports whether the other end knows the extensions of Raft.
     pub(crate) fn has_extensions(&self) -> bool {
         self.revision >= 1
+    }
+
+    /// Reports whether the other end can read [`ftqueue::Command::RaiseQueueLimit`].
+    pub(crate) fn can_raise_queue_limit(&self) -> bool {
+        self.revision >= 3
     }
 
     /// Checks that the other end can have a connection for this purpose.

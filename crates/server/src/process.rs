@@ -5,6 +5,7 @@
 //! the activity log and read the messages of a supervisor.
 
 mod admission;
+mod members;
 mod prepare;
 mod refusal;
 mod standing;
@@ -183,7 +184,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
     if empty_disk == EmptyDisk::New && view.is_rejoining && view.last_index() == LogIndex::ZERO {
         // An earlier start without --new has stored that the node waits.
         boot.options.features.rejoin_as_learner = false;
-        set_options(&mut pump, boot.options);
+        members::set_options(&mut pump, boot.options);
     }
     context.has_booted.store(true, Ordering::Relaxed);
     tracing::info!(%address, "{} runs", me.id);
@@ -219,15 +220,6 @@ fn connect_supervisor(inbox: SyncSender<Arrival>) -> Result<NodeStreamWriter, St
         std::process::exit(0);
     })?;
     Ok(stream)
-}
-
-/// Gives the node other options, as a recorded input.
-fn set_options(pump: &mut Pump<ProcessPlatform>, options: raft_core::Options) {
-    if options != *pump.node.options() {
-        let now = pump.clock.now(pump.platform.wall_ms());
-        pump.node
-            .handle_input(now, NodeInput::SetOptions(Box::new(options)), &mut pump.outbox);
-    }
 }
 
 /// Starts the thread that serves `listener` and connects to the peers.
@@ -375,7 +367,7 @@ impl Process<'_> {
         loop {
             if news.has_changed().unwrap_or(false) {
                 news.mark_unchanged();
-                self.follow_directory(&mut pump);
+                members::follow_directory(self.context, &mut pump);
             }
             let next = pump
                 .turn(waiting.drain(..), &post)
@@ -439,15 +431,6 @@ impl Process<'_> {
             }
             self.stream.borrow_mut().send_waiting();
         }
-    }
-
-    /// Connects to all members, and tells the node their priorities and versions.
-    fn follow_directory(&self, pump: &mut Pump<ProcessPlatform>) {
-        for peer in pump.node.view().configuration.ids().filter(|id| *id != self.context.me) {
-            pump.platform.peers.open(peer);
-        }
-        let options = self.context.directory.options(pump.node.options());
-        set_options(pump, options);
     }
 
     /// Adds the addresses to a change of the members that reaches a leader. Returns the reply if they do not fit.

@@ -9,13 +9,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread;
 
+use cluster::client::Failure;
 use cluster::codec;
+use ftqueue::{Answer, FIRST_QUEUES_MAX, Label, Operation, QueueError, QueueId, Write};
 use raft_core::{Feature, Message as Raft};
 use serde_json::Value;
 use tokio_tungstenite::tungstenite::{self, Message};
 
 use crate::members::{Node, under_load};
-use crate::servers::{Servers, WITHIN, eventually};
+use crate::servers::{PATIENCE, Servers, WITHIN, eventually};
 
 #[derive(Default)]
 struct Third {
@@ -60,7 +62,7 @@ fn relay(caller: TcpStream, address: &str, third: &Third) -> Option<()> {
 }
 
 #[test]
-fn a_mixed_cluster_serves_and_changes_its_members_after_the_upgrade() {
+fn a_mixed_cluster_serves_and_changes_its_members_and_its_limit_after_the_upgrade() {
     // Clients use the addresses of `servers`. The file of the nodes has those of the relays.
     let (mut servers, relays) = (Servers::new(3), Servers::new(3));
     let (host, relay_host) = (
@@ -108,6 +110,20 @@ fn a_mixed_cluster_serves_and_changes_its_members_after_the_upgrade() {
         // Only node 2 has the whole log, and it needs the vote of a node that cannot answer a pre-vote.
         nodes[2] = None;
         more(10);
+        let client = servers.client();
+        let create = |label| {
+            client
+                .submit(Operation::Write(Write::CreateQueue { label: Label(label) }), PATIENCE)
+                .result
+        };
+        // The load has one queue, too.
+        let labels = Vec::from_iter((1_001..).take(FIRST_QUEUES_MAX - 1));
+        thread::scope(|scope| {
+            for labels in labels.chunks(50) {
+                scope.spawn(|| labels.iter().for_each(|label| assert!(create(*label).is_ok())));
+            }
+        });
+        assert_eq!(create(1), Err(Failure::Queue(QueueError::Full)));
         nodes[0] = None;
         nodes[1] = None;
         (nodes[1], nodes[2]) = (start(&new, "2"), start(&old, "3"));
@@ -118,6 +134,8 @@ fn a_mixed_cluster_serves_and_changes_its_members_after_the_upgrade() {
         servers.make_leader(3);
         assert_eq!(servers.change("remove 2").members.len(), 2);
         more(10);
+        servers.make_leader(1);
+        assert_eq!(create(1), Ok(Answer::Qid(QueueId(FIRST_QUEUES_MAX as u64 + 1))));
     });
     assert_eq!(*third.unreadable.lock().unwrap(), Vec::<String>::new());
 }

@@ -127,7 +127,10 @@ impl Node {
             },
         );
         let input = match body.command() {
-            Some(command) => Input::Propose { ticket, command },
+            Some(command) => {
+                self.raise_queue_limit_for(&command, out);
+                Input::Propose { ticket, command }
+            }
             None => Input::Read { ticket },
         };
         self.step_core(input, out);

@@ -116,6 +116,8 @@ pub enum NodeInput {
     SetRules(Rules),
     /// A person or the host changed the features, the priorities, or the list of peers with an earlier version.
     SetOptions(Box<Options>),
+    /// Whether the node must not raise the limit of queues, because a member has a version that cannot read the entry for it.
+    KeepQueueLimit(bool),
 }
 
 /// What the host has to do after a step. Each step adds to the fields, so one outbox can serve many steps.

@@ -6,6 +6,7 @@ mod codec;
 mod disk;
 mod new_disk;
 mod noise;
+mod queue_limit;
 mod record;
 mod released;
 mod reports;

@@ -30,7 +30,7 @@ impl Model {
     fn apply(&mut self, index: u64, command: &Command) -> Output {
         let (id, sequence, write) = match command.clone() {
             Command::OpenSession { nonce } => return self.open(SessionId { index, nonce }),
-            Command::OpenKeyedSession { .. } => unreachable!("keys have tests of their own"),
+            Command::OpenKeyedSession { .. } | Command::RaiseQueueLimit => unreachable!("it has tests of its own"),
             Command::Write {
                 session,
                 sequence,
@@ -502,7 +502,7 @@ fn a_queue_that_gets_shorter_releases_its_memory() {
     for item in 0..50_000 {
         assert_eq!(machine.pop(qid), Ok(Answer::Item(item)));
         let items = machine.queues().next().unwrap().items;
-        assert!(items.capacity() <= 256.max(5 * items.len()), "{item}");
+        assert!(items.capacity() <= 32.max(5 * items.len()), "{item}");
     }
 }
 
@@ -510,6 +510,12 @@ fn a_queue_that_gets_shorter_releases_its_memory() {
 fn queues_and_items_are_limited_as_documented() {
     let mut machine = FtQueue::default();
     for label in 0..QUEUES_MAX {
+        if label == FIRST_QUEUES_MAX {
+            assert_eq!(machine.create(Label(label as i64)), Err(QueueError::Full));
+            let before = machine.digest();
+            assert_eq!(machine.apply(1, &Command::RaiseQueueLimit), Output::QueueLimitRaised);
+            assert_ne!(machine.digest(), before);
+        }
         assert_eq!(
             machine.create(Label(label as i64)),
             Ok(Answer::Qid(QueueId(label as u64 + 1)))
@@ -552,7 +558,12 @@ fn impossible_contents_are_not_deserialized() {
     let too_many: Vec<u64> = (0..=SESSIONS_MAX as u64).collect();
     assert!(read(&[(1, &[5, 6]), (0, &[])], &[1, 3]));
     assert!(!read(&[(1, &[]), (1, &[])], &[]), "one label twice");
-    assert!(!read(&[(-1, &[])], &[]), "a label out of range");
+    assert!(!read(&[(-2, &[])], &[]), "a label out of range");
+    assert!(read(&[(-1, &[]), (1, &[])], &[]), "the mark of the raised limit");
+    assert!(
+        !read(&[(1, &[]), (-1, &[])], &[]) && !read(&[(-1, &[5])], &[]),
+        "no mark"
+    );
     assert!(!read(&[(1, &vec![0; QUEUE_ITEMS_MAX + 1])], &[]), "a queue too full");
     assert!(
         !read(&[], &[3, 3]) && !read(&[], &[3, 1]),

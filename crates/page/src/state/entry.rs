@@ -18,6 +18,7 @@ pub fn short(entry: &Entry<Command>) -> String {
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. }) => {
             return "new client".to_owned();
         }
+        Payload::Command(Command::RaiseQueueLimit) => return "new limit".to_owned(),
         Payload::Command(Command::Write {
             write: Write::CreateQueue { label },
             ..

@@ -55,6 +55,7 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: Part) -> Ve
         Payload::Configuration(_) => "configuration",
         Payload::NoOp => "no-op",
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. }) => "session",
+        Payload::Command(Command::RaiseQueueLimit) => "queue",
         Payload::Command(Command::Write { write, .. }) => match write {
             Write::CreateQueue { .. } => "label",
             Write::Push { .. } | Write::PushAll { .. } => "push",

@@ -303,6 +303,7 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         } => UserAction::Admin(*request),
         NodeInput::Tick
         | NodeInput::SetOptions(_)
+        | NodeInput::KeepQueueLimit(_)
         | NodeInput::Arrive { .. }
         | NodeInput::Synced { .. }
         | NodeInput::Request { .. }

@@ -38,7 +38,7 @@ CREATE TABLE node (
 CREATE TABLE log (
   log_index INTEGER PRIMARY KEY,
   term      INTEGER NOT NULL,       -- the term of the leader that created the entry
-  kind      TEXT NOT NULL,          -- no-op, session, write or members
+  kind      TEXT NOT NULL,          -- no-op, session, write, members or limit
   command   TEXT,                   -- the command as JSON, for readers only
   bytes     BLOB NOT NULL,          -- the entry as nodes send it
   checksum  INTEGER NOT NULL        -- CRC-32 of index, term and bytes
@@ -522,6 +522,7 @@ fn for_people(payload: &Payload<Command>) -> (&'static str, Option<String>) {
             let kind = match command {
                 Command::OpenSession { .. } | Command::OpenKeyedSession { .. } => "session",
                 Command::Write { .. } => "write",
+                Command::RaiseQueueLimit => "limit",
             };
             (kind, serde_json::to_string(command).ok())
         }

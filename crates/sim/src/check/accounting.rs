@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use ftqueue::{
-    Answer, Command, FtQueue, ITEMS_MAX, LABEL_MAX, LABEL_MIN, Label, Operation, QUEUE_ITEMS_MAX, QUEUES_MAX,
-    QueueError, QueueId, Sequence, SessionId, Write,
+    Answer, Command, FIRST_QUEUES_MAX, FtQueue, ITEMS_MAX, LABEL_MAX, LABEL_MIN, Label, Operation, QUEUE_ITEMS_MAX,
+    QUEUES_MAX, QueueError, QueueId, Sequence, SessionId, Write,
 };
 use raft_core::LogIndex;
 
@@ -20,6 +20,7 @@ pub struct Accounts {
     sessions: Sessions,
     /// Number of items in all queues.
     item_count: usize,
+    is_queue_limit_raised: bool,
     /// The applied writes, each once, however often the log has it.
     pub(super) answers: ByWrite<Applied>,
     /// The log index at which each label got its queue.
@@ -60,12 +61,14 @@ impl Accounts {
             });
         }
         accounts.sessions = Sessions::found(machine);
+        accounts.is_queue_limit_raised = machine.is_queue_limit_raised();
         accounts
     }
 
     /// Applies a committed command.
     pub fn apply(&mut self, index: LogIndex, command: &Command) {
         match command.clone() {
+            Command::RaiseQueueLimit => self.is_queue_limit_raised = true,
             Command::OpenSession { nonce } => self.sessions.open(index, nonce),
             Command::OpenKeyedSession { nonce, key, elapsed_ms } => {
                 self.sessions.open_keyed(index, nonce, key, elapsed_ms)
@@ -95,7 +98,12 @@ impl Accounts {
                 if let Some(qid) = self.by_label.get(&label) {
                     return Err(QueueError::LabelTaken { qid: *qid });
                 }
-                if self.queues.len() == QUEUES_MAX {
+                let queues_max = if self.is_queue_limit_raised {
+                    QUEUES_MAX
+                } else {
+                    FIRST_QUEUES_MAX
+                };
+                if self.queues.len() == queues_max {
                     return Err(QueueError::Full);
                 }
                 self.queues.push(Queue {

@@ -40,8 +40,12 @@ pub(crate) fn command() -> impl Strategy<Value = Command> {
 }
 
 pub(crate) fn entry() -> impl Strategy<Value = Entry<Command>> {
-    let payload =
-        prop_oneof![1 => Just(Payload::NoOp), 1 => configuration(), 4 => command().prop_map(Payload::Command)];
+    let payload = prop_oneof![
+        2 => Just(Payload::NoOp),
+        2 => configuration(),
+        8 => command().prop_map(Payload::Command),
+        1 => Just(Payload::Command(Command::RaiseQueueLimit)),
+    ];
     (any::<u64>(), payload).prop_map(|(term, payload)| Entry {
         term: Term(term),
         payload,

@@ -1,0 +1,33 @@
+//! Tells a node what its process knows about the other members.
+
+use cluster::node::NodeInput;
+use cluster::pump::{Platform, Pump};
+use raft_core::Options;
+
+use crate::connections::ConnectionContext;
+use crate::platform::ProcessPlatform;
+
+/// Connects to all members, and tells the node their priorities and versions.
+pub(super) fn follow_directory(context: &ConnectionContext, pump: &mut Pump<ProcessPlatform>) {
+    for peer in pump.node.view().configuration.ids().filter(|id| *id != context.me) {
+        pump.platform.peers.open(peer);
+    }
+    set_options(pump, context.directory.options(pump.node.options()));
+    let keeps = context.directory.has_first_limit(pump.node.view().configuration.ids());
+    if keeps != pump.node.keeps_queue_limit() {
+        give(pump, NodeInput::KeepQueueLimit(keeps));
+    }
+}
+
+/// Gives the node other options.
+pub(super) fn set_options(pump: &mut Pump<ProcessPlatform>, options: Options) {
+    if options != *pump.node.options() {
+        give(pump, NodeInput::SetOptions(Box::new(options)));
+    }
+}
+
+/// Gives the node an input, which is recorded like any other.
+fn give(pump: &mut Pump<ProcessPlatform>, input: NodeInput) {
+    let now = pump.clock.now(pump.platform.wall_ms());
+    pump.node.handle_input(now, input, &mut pump.outbox);
+}
