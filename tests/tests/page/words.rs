@@ -147,26 +147,31 @@ fn the_timeline_follows_the_colours_of_the_system() {
         "?nodes=3",
         |page| {
             recorder_is_there(page);
-            look(page, now_us(page));
-            let brightness = || {
-                let brightness = page.eval(
+            page.click_named("Pause");
+            look(page, now_us(page) / 2);
+            // The mean of all pixels would not do: it also depends on how much of the picture lies before the playhead.
+            let theme_of_labels = || {
+                page.eval(
                     "const timeline = document.querySelector('.timeline-view canvas');
-                 const copy = document.createElement('canvas');
-                 [copy.width, copy.height] = [timeline.width, timeline.height];
-                 const context = copy.getContext('2d');
-                 context.drawImage(timeline, 0, 0);
-                 const { data } = context.getImageData(0, 0, copy.width, copy.height);
-                 let sum = 0, count = 0;
-                 for (let at = 0; at < data.length; at += 4) if (data[at + 3]) { sum += data[at]; count += 1; }
-                 return count && sum / count;",
-                );
-                brightness.as_f64().filter(|brightness| *brightness > 0.0)
+                     const copy = document.createElement('canvas');
+                     [copy.width, copy.height] = [timeline.width, timeline.height];
+                     const context = copy.getContext('2d');
+                     context.drawImage(timeline, 0, 0);
+                     const { data } = context.getImageData(0, 0, copy.width, copy.height);
+                     const count = (colour) => {
+                       let count = 0;
+                       for (let at = 0; at < data.length; at += 4)
+                         count += colour.every((value, channel) => Math.abs(data[at + channel] - value) < 3);
+                       return count;
+                     };
+                     // The two values of `--dim`.
+                     const [light, dark] = [[0x5b, 0x66, 0x72], [0x93, 0xa0, 0xae]].map(count);
+                     return light > 10 * dark + 20 ? 'light' : dark > 10 * light + 20 ? 'dark' : null;",
+                )
             };
-            let light = eventually(10.0, "a picture", brightness);
+            eventually(10.0, "a light picture", || (theme_of_labels() == "light").then_some(()));
             page.eval("window.turnDark()");
-            eventually(5.0, "a dark picture", || {
-                brightness().filter(|dark| (dark - light).abs() > 30.0)
-            });
+            eventually(10.0, "a dark picture", || (theme_of_labels() == "dark").then_some(()));
         },
     );
 }
