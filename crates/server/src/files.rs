@@ -79,9 +79,12 @@ impl Files<'_> {
     /// Returns the kinds of storage that have data in a folder.
     pub(crate) fn kinds_in(self, folder: &Path) -> Vec<StorageKind> {
         let has = |name: &str| self.has_bytes(&folder.join(name));
+        let has_log = LOG_FILES.into_iter().any(has);
+        // A promise without any data is left of a database that was emptied or deleted. That is damage, not a new node.
+        let has_database = has(sqlite::FILE) || (!has_log && has(sqlite::PROMISED_FILE));
         let kinds = [
-            has(sqlite::FILE).then_some(StorageKind::Sqlite),
-            LOG_FILES.into_iter().any(has).then_some(StorageKind::Log),
+            has_database.then_some(StorageKind::Sqlite),
+            has_log.then_some(StorageKind::Log),
         ];
         kinds.into_iter().flatten().collect()
     }

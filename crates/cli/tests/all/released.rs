@@ -326,3 +326,13 @@ fn contains(all: &Value, some: &Value) -> bool {
 fn list(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
+
+#[test]
+fn an_emptied_database_is_damage_and_is_not_converted() {
+    let servers = stored_cluster("sqlite");
+    fs::write(servers.config.folder_of(NodeId(1)).join("node.db"), "").unwrap();
+    let (code, printed) = servers.store(&["check"]);
+    assert!(code == 1 && printed.contains("was acknowledged"), "{code}: {printed}");
+    fs::remove_file(servers.config.folder_of(NodeId(1)).join("node.db")).unwrap();
+    assert_ne!(servers.store(&["convert", "--to", "log"]).0, 0);
+}
