@@ -172,7 +172,7 @@ impl Directory {
             self.news.send_replace(());
         } else if !greeting.can_raise_queue_limit() && self.inner().with_first_limit.insert(peer) {
             tracing::info!(
-                "{peer} runs an earlier version: the limit of queues is {FIRST_QUEUES_MAX} until it is upgraded"
+                "{peer} runs an earlier version: until it is upgraded, it cannot follow a cluster with more than {FIRST_QUEUES_MAX} queues"
             );
             self.news.send_replace(());
         }

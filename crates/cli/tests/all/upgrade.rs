@@ -12,8 +12,9 @@ use std::thread;
 use cluster::client::Failure;
 use cluster::codec;
 use ftqueue::{Answer, FIRST_QUEUES_MAX, Label, Operation, QueueError, QueueId, Write};
-use raft_core::{Feature, Message as Raft};
+use raft_core::{Feature, Message as Raft, NodeId};
 use serde_json::Value;
+use server::cluster_client::ClusterClient;
 use tokio_tungstenite::tungstenite::{self, Message};
 
 use crate::members::{Node, under_load};
@@ -59,6 +60,37 @@ fn relay(caller: TcpStream, address: &str, third: &Third) -> Option<()> {
         }
         node.send(message).ok()?;
     }
+}
+
+fn create(client: &ClusterClient, label: i64) -> Result<Answer, Failure> {
+    let write = Write::CreateQueue { label: Label(label) };
+    client.submit(Operation::Write(write), PATIENCE).result
+}
+
+/// Creates queues with labels above 1,000.
+fn create_many(client: &ClusterClient, count: usize) {
+    let labels = Vec::from_iter((1_001..).take(count));
+    thread::scope(|scope| {
+        for labels in labels.chunks(50) {
+            scope.spawn(|| labels.iter().for_each(|label| assert!(create(client, *label).is_ok())));
+        }
+    });
+}
+
+/// Otherwise an earlier release would call the entry damaged, and advise to delete the data.
+#[test]
+fn the_raised_limit_gives_old_tables_the_new_version() {
+    let mut servers = Servers::started(1);
+    create_many(&servers.client(), FIRST_QUEUES_MAX);
+    servers.kill_all();
+    let database = rusqlite::Connection::open(servers.config.folder_of(NodeId(1)).join("node.db")).unwrap();
+    database.pragma_update(None, "user_version", 2).unwrap();
+    let servers = servers.start_all();
+    assert!(create(&servers.client(), 1).is_ok());
+    assert_eq!(
+        database.pragma_query_value(None, "user_version", |row| row.get(0)),
+        Ok(3)
+    );
 }
 
 #[test]
@@ -111,19 +143,9 @@ fn a_mixed_cluster_serves_and_changes_its_members_and_its_limit_after_the_upgrad
         nodes[2] = None;
         more(10);
         let client = servers.client();
-        let create = |label| {
-            client
-                .submit(Operation::Write(Write::CreateQueue { label: Label(label) }), PATIENCE)
-                .result
-        };
         // The load has one queue, too.
-        let labels = Vec::from_iter((1_001..).take(FIRST_QUEUES_MAX - 1));
-        thread::scope(|scope| {
-            for labels in labels.chunks(50) {
-                scope.spawn(|| labels.iter().for_each(|label| assert!(create(*label).is_ok())));
-            }
-        });
-        assert_eq!(create(1), Err(Failure::Queue(QueueError::Full)));
+        create_many(&client, FIRST_QUEUES_MAX - 1);
+        assert_eq!(create(&client, 1), Err(Failure::Queue(QueueError::Full)));
         nodes[0] = None;
         nodes[1] = None;
         (nodes[1], nodes[2]) = (start(&new, "2"), start(&old, "3"));
@@ -135,7 +157,10 @@ fn a_mixed_cluster_serves_and_changes_its_members_and_its_limit_after_the_upgrad
         assert_eq!(servers.change("remove 2").members.len(), 2);
         more(10);
         servers.make_leader(1);
-        assert_eq!(create(1), Ok(Answer::Qid(QueueId(FIRST_QUEUES_MAX as u64 + 1))));
+        assert_eq!(
+            create(&client, 1),
+            Ok(Answer::Qid(QueueId(FIRST_QUEUES_MAX as u64 + 1)))
+        );
     });
     assert_eq!(*third.unreadable.lock().unwrap(), Vec::<String>::new());
 }

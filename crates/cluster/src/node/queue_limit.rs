@@ -3,7 +3,7 @@
 //! Earlier versions refuse the queue after [`FIRST_QUEUES_MAX`]. If a later version just created it, the two would answer the same log
 //! differently. So an entry raises the limit, and all nodes do it at the same index.
 
-use ftqueue::{Command, FIRST_QUEUES_MAX, Write};
+use ftqueue::{Command, FIRST_QUEUES_MAX, FtQueue, Label, QueueError, Read, Write};
 use raft_core::{Input, Payload, Role};
 
 use super::{Node, NodeOutbox};
@@ -14,40 +14,45 @@ impl Node {
         self.keeps_queue_limit
     }
 
-    /// Proposes to raise the limit, if `command` is the next to be proposed and could otherwise be refused.
+    /// Proposes to raise the limit, if `command` is the next to be proposed and could otherwise be refused for the limit.
     pub(super) fn raise_queue_limit_for(&mut self, command: &Command, out: &mut NodeOutbox) {
-        if creates_queue(command) && !self.keeps_queue_limit && self.is_leader_at_limit() {
+        if !self.keeps_queue_limit && self.needs_raised_limit(command) {
             let (ticket, command) = (self.requests.next_ticket(), Command::RaiseQueueLimit);
             self.step_core(Input::Propose { ticket, command }, out);
         }
     }
 
-    /// Reports whether the node is the leader, and its log can reach the first limit without raising it.
-    fn is_leader_at_limit(&self) -> bool {
-        let view = self.view();
-        let machine = view.machine.queues();
+    /// Reports whether the node is the leader, and its log followed by `command` can exceed the first limit without raising it.
+    fn needs_raised_limit(&self, command: &Command) -> bool {
+        let Some(label) = new_label(self.queues(), command) else {
+            return false;
+        };
+        let (view, machine) = (self.view(), self.queues());
         if view.role != Role::Leader || machine.is_queue_limit_raised() {
             return false;
         }
         let unapplied = view.last_index().0.saturating_sub(view.last_applied.0) as usize;
-        let mut queues = machine.queues().len();
+        let mut labels = vec![label];
         for entry in view.log.iter().rev().take(unapplied) {
             match &entry.payload {
                 Payload::Command(Command::RaiseQueueLimit) => return false,
-                Payload::Command(command) if creates_queue(command) => queues += 1,
+                Payload::Command(command) => labels.extend(new_label(machine, command)),
                 _ => {}
             }
         }
-        queues >= FIRST_QUEUES_MAX
+        labels.sort_unstable();
+        labels.dedup();
+        machine.queues().len() + labels.len() > FIRST_QUEUES_MAX
     }
 }
 
-fn creates_queue(command: &Command) -> bool {
-    matches!(
-        command,
+/// Returns the label of the queue that a command creates, if the machine would accept this label.
+fn new_label(machine: &FtQueue, command: &Command) -> Option<Label> {
+    match *command {
         Command::Write {
-            write: Write::CreateQueue { .. },
+            write: Write::CreateQueue { label },
             ..
-        }
-    )
+        } => (machine.read(&Read::GetQid { label }) == Err(QueueError::NoSuchLabel)).then_some(label),
+        _ => None,
+    }
 }

@@ -54,6 +54,8 @@ fn snapshot_version(world: &World, id: NodeId) -> u8 {
 fn the_limit_is_raised_once_and_no_earlier_than_necessary() {
     let mut world = World::running(3, 1);
     assert_eq!(create(&mut world, 1..=FIRST), created(FIRST));
+    let taken = QueueError::LabelTaken { qid: QueueId(5) };
+    assert_eq!(create(&mut world, 5..=5), Some(Reply::Answered(Err(taken))));
     assert_eq!((raises(&world, NodeId(1)), snapshot_version(&world, NodeId(1))), (0, 2));
     assert_eq!(create(&mut world, FIRST + 1..=FIRST + 50), created(FIRST + 50));
     assert_eq!(create(&mut world, FIRST + 51..=FIRST + 60), created(FIRST + 60));

@@ -368,6 +368,10 @@ impl Tables {
                 let mut insert = transaction.prepare_cached(columns)?;
                 for entry in append {
                     self.last = self.last.next();
+                    if entry.payload == Payload::Command(Command::RaiseQueueLimit) {
+                        // Otherwise an earlier version would call this entry damaged.
+                        transaction.execute_batch(&format!("PRAGMA user_version = {VERSION}"))?;
+                    }
                     let (kind, command) = for_people(&entry.payload);
                     let bytes = codec::encode(entry);
                     let checksum = entry_checksum(self.last, entry.term, &bytes);
