@@ -3,9 +3,9 @@
 //! `cargo run --release --package sim --example scale`. With `-- --json`, it prints an array of objects with the keys
 //! `name`, `unit`, `usual` and `tenfold`.
 //!
-//! A figure for one operation or event should stay the same, and any other should grow at most tenfold. A start depends
-//! on the log file, whose size goes up and down between two snapshots. If the queues of a simulated run grow all the
-//! time, its later snapshots, restarts and rollbacks handle more items.
+//! A figure for one operation or event should stay the same, and any other should grow at most tenfold. The size of the
+//! log file goes up and down between two snapshots, so a start is measured when it is largest. If the queues of a
+//! simulated run grow all the time, its later snapshots, restarts and rollbacks handle more items.
 //!
 //! Each case runs in a process of its own, so that its memory does not depend on earlier cases. Only Linux reports
 //! memory.
@@ -26,7 +26,7 @@ use std::time::Instant as Wall;
 use cluster::Epoch;
 use cluster::host::{Reply, Request, RequestId};
 use cluster::node::{Node, NodeConfig, NodeInput, NodeOutbox};
-use ftqueue::{ITEMS_MAX, Label, Output, QUEUES_MAX, QueueId, Sequence, SessionId, Write};
+use ftqueue::{ITEMS_MAX, Label, Output, QueueId, Sequence, SessionId, Write};
 use raft_core::{COMPACT_AFTER_ENTRIES, Config, Instant, Machine as _, NodeId, Options, Rules, Timing};
 use serde_json::json;
 use sim::{FaultKinds, Scenario, ScenarioOptions};
@@ -36,19 +36,23 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 /// A measured value: its name, its unit and the number.
 type Figure = (String, String, f64);
 
-/// What grows, and its tenfold size. A machine refuses more items and more queues than these.
+/// What grows, and its tenfold size. A machine refuses more items than these.
 const CASES: [(&str, usize); 5] = [
     ("items", ITEMS_MAX),
     ("sessions", 10_000),
-    ("queues", QUEUES_MAX),
-    ("seconds simulated", 3_600),
-    ("seconds simulated, queues grow", 3_600),
+    ("queues", 10_000),
+    ("seconds simulated", HOUR_S),
+    ("seconds simulated, queues grow", HOUR_S),
 ];
+
+const HOUR_S: usize = 3_600;
 
 /// The number of timed operations. Even the largest machine takes several snapshots meanwhile.
 const OPERATIONS: usize = 600_000;
 /// How often a short measurement is repeated; the fastest one counts.
 const TIMES: usize = 5;
+/// The name of the last log file that a snapshot has replaced.
+const REPLACED: &str = "replaced.log";
 /// The argument with which the example starts itself for one case.
 const ONE_CASE: &str = "--one-case";
 
@@ -117,8 +121,8 @@ fn measure(case: &str, size: usize) -> Result<Vec<Figure>> {
         "sessions" => (1_000, size, 10),
         "queues" => (10 * size, 10, size),
         // The clients of seed 4 pop about as many items as they push. Those of seed 3 push more.
-        "seconds simulated" => return simulation(4, u32::try_from(size)?),
-        _ => return simulation(3, u32::try_from(size)?),
+        "seconds simulated" => return simulation(4, size),
+        _ => return simulation(3, size),
     };
     let folder = std::env::temp_dir().join(format!("ftqueue-scale-{}", process::id()));
     fs::create_dir(&folder)?;
@@ -127,18 +131,20 @@ fn measure(case: &str, size: usize) -> Result<Vec<Figure>> {
     figures
 }
 
-/// Measures the simulator with five nodes and all faults.
-fn simulation(seed: u64, seconds: u32) -> Result<Vec<Figure>> {
+/// Measures the first seconds of an hour in the simulator, with five nodes and all faults. A shorter scenario would
+/// have other faults and clients, and so other events.
+fn simulation(seed: u64, seconds: usize) -> Result<Vec<Figure>> {
     let options = ScenarioOptions {
         nodes: Some(5),
-        seconds: Some(seconds),
+        seconds: Some(HOUR_S as u32),
         faults: Some(FaultKinds::all()),
         every_fault: true,
         rate: Some(100),
         ..ScenarioOptions::default()
     };
+    let (scenario, end) = (Scenario::drawn(seed, options), Instant(seconds as u64 * 1_000_000));
     let started = Wall::now();
-    let outcome = sim::run(&Scenario::drawn(seed, options), |_| true);
+    let outcome = sim::run(&scenario, |progress| progress.now < end);
     let event_ns = started.elapsed().as_secs_f64() * 1e9 / outcome.events as f64;
     if let Some(violation) = outcome.violation {
         return Err(violation.to_string().into());
@@ -149,7 +155,7 @@ fn simulation(seed: u64, seconds: u32) -> Result<Vec<Figure>> {
 
 /// Measures a cluster of one node that holds this much.
 fn node(folder: &Path, items: usize, sessions: usize, queues: usize) -> Result<Vec<Figure>> {
-    let mut host = Host::start(folder)?;
+    let mut host = Host::start(folder, [&[], &[]])?;
     let mut clients = Clients {
         sessions: Vec::new(),
         queues,
@@ -191,11 +197,14 @@ fn node(folder: &Path, items: usize, sessions: usize, queues: usize) -> Result<V
     }
     let apply_ns = started.elapsed().as_secs_f64() * 1e9 / OPERATIONS as f64;
 
-    host.file.flush()?;
-    let file_kb = host.file.get_ref().metadata()?.len() as f64 / 1e3;
+    let (size, replaced) = (host.node.queues().item_count(), folder.join(REPLACED));
+    let file_kb = replaced.metadata()?.len() as f64 / 1e3;
+    let spare = folder.join("restarted");
+    fs::create_dir(&spare)?;
     let start_ms = fastest_ms(|| {
-        let restarted = Host::start(folder)?;
-        if restarted.node.queues().digest() != host.node.queues().digest() {
+        let restarted = Host::start(&spare, [&fs::read(&replaced)?, &[]])?;
+        // The file can end between a pop and its push.
+        if size.abs_diff(restarted.node.queues().item_count()) > 1 {
             return Err("the node started with other queues than it had".into());
         }
         Ok(restarted)
@@ -205,8 +214,8 @@ fn node(folder: &Path, items: usize, sessions: usize, queues: usize) -> Result<V
         figure("one push or pop in a node, without a flush", "ns", operation_ns),
         figure("size of a snapshot", "kB", snapshot_kb),
         figure("taking a snapshot", "ms", snapshot_ms),
-        figure("size of the log file", "kB", file_kb),
-        figure("start from the log file", "ms", start_ms),
+        figure("largest log file", "kB", file_kb),
+        figure("start from this file", "ms", start_ms),
     ];
     Ok(figures.into_iter().chain(memory).collect())
 }
@@ -283,8 +292,9 @@ struct Host {
 }
 
 impl Host {
-    /// Boots a node from the log files in this folder. Returns when it leads and has applied its whole log.
-    fn start(folder: &Path) -> Result<Host> {
+    /// Boots a node from these log files, and lets it write to this folder. Returns when it leads and has applied its
+    /// whole log.
+    fn start(folder: &Path, files: [&[u8]; 2]) -> Result<Host> {
         let config = NodeConfig {
             raft: Config {
                 id: NodeId(1),
@@ -300,9 +310,8 @@ impl Host {
             options: Options::BASIC,
         };
         let paths = ["0.log", "1.log"].map(|name| folder.join(name));
-        let [first, second] = paths.each_ref().map(|path| fs::read(path).unwrap_or_default());
         let mut outbox = NodeOutbox::default();
-        let (node, _) = Node::boot(config, [&first, &second], Instant(0), &mut outbox)?;
+        let (node, _) = Node::boot(config, files, Instant(0), &mut outbox)?;
         let in_use = outbox.open_disk.as_ref().map_or(0, |open| open.file);
         let file = File::options().create(true).append(true).open(&paths[in_use])?;
         let mut host = Host {
@@ -336,7 +345,8 @@ impl Host {
             self.node.step(Instant(0), input, &mut self.outbox);
             if self.outbox.switch_disk {
                 self.file.flush()?;
-                fs::remove_file(&self.paths[self.in_use])?;
+                let path = &self.paths[self.in_use];
+                fs::rename(path, path.with_file_name(REPLACED))?;
                 self.in_use = 1 - self.in_use;
                 self.file = BufWriter::new(File::create(&self.paths[self.in_use])?);
             }

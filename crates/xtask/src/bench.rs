@@ -31,14 +31,14 @@ pub enum Endurance {
 pub fn bench(workspace: &Workspace) -> Result<()> {
     let engine = Engine::of_environment();
     let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
-    for tests in ["latency::", "bench::"] {
+    for tests in ["latency::", "bench::", "sizes::"] {
         measure(workspace, engine, &site, tests, &[])?;
     }
     Ok(())
 }
 
 /// Builds the site and appends the page's main figures to `file`: the first download, the first leader, the idle page,
-/// one push, and many pushes in flight.
+/// one push, many pushes in flight, and ten times the size.
 pub fn figures(workspace: &Workspace, file: &Path) -> Result<()> {
     let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
     // The tests run in another folder.
@@ -47,7 +47,7 @@ pub fn figures(workspace: &Workspace, file: &Path) -> Result<()> {
     weigh.arg("weigh").arg(&site).env(FIGURES_VARIABLE, &file);
     run(&mut weigh, "weighing the site")?;
     let variables = [(FIGURES_VARIABLE, file.display().to_string())];
-    for tests in ["bench::first_leader", "bench::idle", "latency::"] {
+    for tests in ["bench::first_leader", "bench::idle", "latency::", "sizes::"] {
         measure(workspace, Engine::Chromium, &site, tests, &variables)?;
     }
     Ok(())

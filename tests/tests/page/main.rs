@@ -42,6 +42,7 @@ mod room;
 mod rules;
 mod servers;
 mod site;
+mod sizes;
 mod steady;
 mod storage;
 mod tabs;

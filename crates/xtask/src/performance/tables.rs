@@ -41,19 +41,40 @@ pub(super) fn all(figures: &Figures) -> Result<String> {
         let [work, ours, beside, aim, command] = row;
         text += &format!("| {work} | {ours} | {beside} | {aim} | `{command}` |\n");
     }
-    text += "\nTen times the size, by `cargo run --release -p sim --example scale`:\n\n";
+    text += "\nTen times the size, by `cargo run --release -p sim --example scale`, and for the page by `cargo xtask bench`:\n\n";
     text += "| figure | usual size | ten times | ratio |\n|---|---:|---:|---:|\n";
-    for row in list(&figures.scale)? {
-        let [name, unit] = ["name", "unit"].map(|key| row[key].as_str().unwrap_or_default());
-        let (usual, tenfold) = (number(row, "usual")?, number(row, "tenfold")?);
+    for (name, usual, tenfold) in sizes(figures)? {
         let ratio = tenfold / usual;
-        text += &format!(
-            "| {name}, {unit} | {} | {} | {ratio:.1} |\n",
-            short(usual),
-            short(tenfold)
-        );
+        text += &format!("| {name} | {} | {} | {ratio:.1} |\n", short(usual), short(tenfold));
     }
     Ok(text)
+}
+
+/// Returns each figure at the usual size and at ten times that size.
+fn sizes(figures: &Figures) -> Result<Vec<(String, f64, f64)>> {
+    let mut rows = Vec::new();
+    for row in list(&figures.scale)? {
+        let [name, unit] = ["name", "unit"].map(|key| row[key].as_str().unwrap_or_default());
+        rows.push((
+            format!("{name}, {unit}"),
+            number(row, "usual")?,
+            number(row, "tenfold")?,
+        ));
+    }
+    for (case, counts) in [("items", "100,000 and 1,000,000"), ("queues", "1,000 and 10,000")] {
+        for (key, name) in [
+            ("operation", "processor time of the browser for one operation"),
+            ("look", "showing an earlier instant"),
+        ] {
+            let of = |size| named(&figures.page, &format!("{case}_{key}_ms_{size}"));
+            rows.push((
+                format!("{counts} {case} on the page: {name}, ms"),
+                of("usual")?,
+                of("tenfold")?,
+            ));
+        }
+    }
+    Ok(rows)
 }
 
 /// Returns the list for the README.
