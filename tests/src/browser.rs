@@ -196,6 +196,7 @@ fn capabilities(engine: Engine, manners: Manners) -> Capabilities {
                 "--disable-component-update",
                 "--disable-default-apps",
                 "--disable-extensions",
+                "--disable-features=PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup",
                 "--disable-field-trial-config",
                 "--disable-sync",
             ],

@@ -1,5 +1,6 @@
 //! The checks of `cargo xtask test` and `ci`, in their order.
 
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
@@ -14,6 +15,7 @@ use crate::endurance;
 use crate::engines::{ENGINE_VARIABLE, Engine};
 use crate::image;
 use crate::package;
+use crate::simulation;
 use crate::stage::{Stages, Tally, run_tests, with_times};
 use crate::static_program::Program;
 use crate::tools;
@@ -59,18 +61,6 @@ impl Group {
 
 /// The longest time for the tests in a Worker. The default of wasm-bindgen is 20 s, which is too short on a busy machine.
 const WORKER_TESTS_SECONDS_MAX: &str = "300";
-
-/// The table of runs that violate a guarantee because a rule is switched off.
-const ABLATIONS: &str = "docs/ablations.md";
-
-/// The seeds of every simulation.
-const FIXED_SEEDS: &str = "0..1000";
-/// The number of further seeds. They are new each time.
-const FRESH_SEEDS: u64 = 250;
-/// The length of the phase with faults, in seconds of virtual time.
-const RUN_SECONDS: &str = "60";
-/// The longest time for each of the two ranges of seeds.
-const FUZZ_MINUTES_MAX: &str = "5";
 
 /// The tests that run in Firefox: about storage, Workers, messages, canvas, service worker, clocks and focus.
 const IN_FIREFOX: &[&str] = &[
@@ -182,6 +172,12 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group], stages: &mut Stages) 
         if wants(Group::Lint) {
             lint(workspace, stages);
         }
+        // The next stages often wait for processes, or compile on one processor. The simulation uses the rest.
+        let is_beside = wants(Group::Simulation) && wants(Group::Native);
+        let beside = is_beside.then(|| {
+            let program = compiled_ftq(workspace);
+            scope.spawn(move || simulation::run_in_background(workspace, &program?))
+        });
         if wants(Group::Native) {
             stages.run("native tests", |tally| {
                 native_tests(workspace, python.as_deref(), tally)
@@ -190,9 +186,6 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group], stages: &mut Stages) 
         // This comes after the native tests, which fail far more often.
         if wants(Group::Lint) {
             lint_comments(workspace, stages);
-        }
-        if wants(Group::Simulation) {
-            stages.run("simulation", |_| simulate(workspace));
         }
         if wants(Group::Endurance) {
             stages.run("servers under faults", |_| endurance::servers(workspace, 1, None));
@@ -232,6 +225,16 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group], stages: &mut Stages) 
             stages.run("tests in a Worker", |tally| {
                 folders(&chromium)?;
                 worker_tests(workspace, &folders(&wasm_tools)?, tally)
+            });
+        }
+        if wants(Group::Simulation) {
+            stages.run("simulation", |_| match beside {
+                Some(beside) => {
+                    let outcome = beside.join().unwrap_or_else(|panic| resume_unwind(panic));
+                    simulation::print_log(workspace);
+                    outcome
+                }
+                None => simulation::run_in_foreground(workspace, &compiled_ftq(workspace)?),
             });
         }
         if wants(Group::Browser) {
@@ -312,45 +315,6 @@ fn native_tests(workspace: &Workspace, python: Option<&Path>, tally: &mut Tally)
         run_tests(&mut command, "cargo test", tally)?;
     }
     Ok(())
-}
-
-/// Simulates the fixed seeds and new ones, and then repeats the runs without a rule.
-fn simulate(workspace: &Workspace) -> Result<()> {
-    let program = compiled_ftq(workspace)?;
-    let seconds_now = std::time::SystemTime::now()
-        .duration_since(std::time::UNIX_EPOCH)
-        .map_or(0, |since| since.as_secs());
-    let fresh = format!("{}..{}", seconds_now * FRESH_SEEDS, (seconds_now + 1) * FRESH_SEEDS);
-    let failure = workspace.target.join("failure.ftq");
-    let ftq = |arguments: &[&str], what: &str| {
-        let mut command = Command::new(&program);
-        println!("ftq {}", arguments.join(" "));
-        run(command.args(arguments).current_dir(&workspace.root), what)
-    };
-    for seeds in [FIXED_SEEDS, &fresh] {
-        let failure = failure.to_string_lossy();
-        let mut arguments = vec![
-            "fuzz",
-            "--seeds",
-            seeds,
-            "--seconds",
-            RUN_SECONDS,
-            "--minutes",
-            FUZZ_MINUTES_MAX,
-            "--trace",
-            &failure,
-        ];
-        // A new seed can have so many faults that its cluster is mostly unavailable.
-        if seeds == FIXED_SEEDS {
-            arguments.push("--must-serve");
-        }
-        ftq(
-            &arguments,
-            "`ftq fuzz` (it says above what failed, and how to repeat it)",
-        )?;
-    }
-    // Without --known, `ftq ablations` would search for these runs again, which takes minutes.
-    ftq(&["ablations", "--known", ABLATIONS], "`ftq ablations`")
 }
 
 /// Builds the image and tests its containers.

@@ -14,6 +14,7 @@ pub mod package;
 mod packages;
 pub mod performance;
 pub mod server;
+mod simulation;
 pub mod speed;
 pub mod stage;
 pub mod static_program;
