@@ -28,21 +28,25 @@ impl Node {
             return false;
         };
         let (view, machine) = (self.view(), self.queues());
-        if view.role != Role::Leader || machine.is_queue_limit_raised() {
+        let unapplied = view.last_index().0.saturating_sub(view.last_applied.0) as usize;
+        let room = FIRST_QUEUES_MAX.saturating_sub(machine.queues().len());
+        if view.role != Role::Leader || machine.is_queue_limit_raised() || unapplied < room {
             return false;
         }
-        let unapplied = view.last_index().0.saturating_sub(view.last_applied.0) as usize;
+        // A set or a sort would add a kilobyte to what every visitor loads, and this runs only near the limit.
         let mut labels = vec![label];
         for entry in view.log.iter().rev().take(unapplied) {
             match &entry.payload {
                 Payload::Command(Command::RaiseQueueLimit) => return false,
-                Payload::Command(command) => labels.extend(new_label(machine, command)),
+                Payload::Command(command) => {
+                    if let Some(label) = new_label(machine, command).filter(|label| !labels.contains(label)) {
+                        labels.push(label);
+                    }
+                }
                 _ => {}
             }
         }
-        labels.sort_unstable();
-        labels.dedup();
-        machine.queues().len() + labels.len() > FIRST_QUEUES_MAX
+        labels.len() > room
     }
 }
 
