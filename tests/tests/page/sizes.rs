@@ -7,7 +7,6 @@ use serde_json::json;
 use tests::{Page, drive, eventually, figure};
 
 use crate::opening::recorder_is_there;
-use crate::processes::processor_seconds;
 use crate::time::{is_judged_safe, look, now_us};
 
 /// Creates the queues with the labels from 1 to `queues`, each with this many items.
@@ -46,8 +45,8 @@ fn more_queues_than_the_first_limit_are_shown_and_judged() {
     });
 }
 
-/// Measures the page at a usual size and at ten times that size: the processor time of the whole browser while a client
-/// works, and the time to show an earlier instant.
+/// Measures the page at a usual size and at ten times that size: the mean time of an operation while all panels follow
+/// it, and the time to show an earlier instant.
 #[test]
 #[ignore = "a measurement: cargo xtask bench"]
 fn ten_times() {
@@ -64,21 +63,23 @@ fn ten_times() {
             fill(page, queues, items);
             is_judged_safe(page);
             let began_us = now_us(page);
-            let seconds = processor_seconds(|| {
-                page.eval(&format!(
-                    "for (let done = 0; done < {OPERATIONS}; done++) {{
-                       await ftqueue.submit(done % 2 ? 'push 1 7' : 'pop 1');
-                       await new Promise(next => setTimeout(next, 20));
-                     }}"
-                ));
-            });
+            let waited_ms = page.eval(&format!(
+                "let waited = 0;
+                 for (let done = 0; done < {OPERATIONS}; done++) {{
+                   const began = performance.now();
+                   await ftqueue.submit(done % 2 ? 'push 1 7' : 'pop 1');
+                   waited += performance.now() - began;
+                   await new Promise(next => setTimeout(next, 20));
+                 }}
+                 return waited;"
+            ));
             let step_us = (now_us(page) - began_us) / u64::from(LOOKS);
             let started = Instant::now();
             for turn in (0..LOOKS).rev() {
                 look(page, began_us + u64::from(turn) * step_us);
             }
             let look_ms = started.elapsed().as_secs_f64() * 1e3 / f64::from(LOOKS);
-            let operation_ms = seconds * 1e3 / f64::from(OPERATIONS);
+            let operation_ms = waited_ms.as_f64().unwrap() / f64::from(OPERATIONS);
             figure(&format!("{case}_operation_ms_{size}"), operation_ms);
             figure(&format!("{case}_look_ms_{size}"), look_ms);
             println!(

@@ -63,7 +63,7 @@ fn sizes(figures: &Figures) -> Result<Vec<(String, f64, f64)>> {
     }
     for (case, counts) in [("items", "100,000 and 1,000,000"), ("queues", "1,000 and 10,000")] {
         for (key, name) in [
-            ("operation", "processor time of the browser for one operation"),
+            ("operation", "one push or pop, with all panels"),
             ("look", "showing an earlier instant"),
         ] {
             let of = |size| named(&figures.page, &format!("{case}_{key}_ms_{size}"));
