@@ -428,7 +428,7 @@ fn what_is_no_run_is_refused() {
             ("notes.txt", &b"hello, this is text"[..], "not a run of FTQueue"),
             ("half.ftqr", b"FTQR\x02\x00\x00\x00\x00\x00\x01\x02", "damaged"),
             ("older.ftqr", b"FTQR\x01\x00\x00\x00\x00\x01\x02", "an earlier version"),
-            ("newer.ftqr", b"FTQR\x09\x06c0ffee\x00", "build c0ffee"),
+            ("newer.ftqr", b"FTQR\xff\x06c0ffee\x00", "build c0ffee"),
             ("half.ftq", b"ftqrun\r\n\x02\x00\x00\x00\x00\x01", "cannot be opened"),
         ] {
             opens(page, name, bytes);
