@@ -197,14 +197,13 @@ fn node(folder: &Path, items: usize, sessions: usize, queues: usize) -> Result<V
     }
     let apply_ns = started.elapsed().as_secs_f64() * 1e9 / OPERATIONS as f64;
 
-    let (size, replaced) = (host.node.queues().item_count(), folder.join(REPLACED));
+    let replaced = folder.join(REPLACED);
     let file_kb = replaced.metadata()?.len() as f64 / 1e3;
     let spare = folder.join("restarted");
     fs::create_dir(&spare)?;
     let start_ms = fastest_ms(|| {
         let restarted = Host::start(&spare, [&fs::read(&replaced)?, &[]])?;
-        // The file can end between a pop and its push.
-        if size.abs_diff(restarted.node.queues().item_count()) > 1 {
+        if Some(restarted.node.queues().digest()) != host.replaced_digest {
             return Err("the node started with other queues than it had".into());
         }
         Ok(restarted)
@@ -289,6 +288,8 @@ struct Host {
     paths: [PathBuf; 2],
     in_use: usize,
     file: BufWriter<File>,
+    /// The digest of the queues at the end of the file [`REPLACED`].
+    replaced_digest: Option<u64>,
 }
 
 impl Host {
@@ -320,6 +321,7 @@ impl Host {
             paths,
             in_use,
             file: BufWriter::new(file),
+            replaced_digest: None,
         };
         host.step(NodeInput::FireTimer)?;
         Ok(host)
@@ -347,6 +349,7 @@ impl Host {
                 self.file.flush()?;
                 let path = &self.paths[self.in_use];
                 fs::rename(path, path.with_file_name(REPLACED))?;
+                self.replaced_digest = Some(self.node.queues().digest());
                 self.in_use = 1 - self.in_use;
                 self.file = BufWriter::new(File::create(&self.paths[self.in_use])?);
             }

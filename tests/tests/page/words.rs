@@ -171,7 +171,7 @@ fn the_timeline_follows_the_colours_of_the_system() {
             };
             eventually(10.0, "a light picture", || (theme_of_labels() == "light").then_some(()));
             page.eval("window.turnDark()");
-            eventually(10.0, "a dark picture", || (theme_of_labels() == "dark").then_some(()));
+            eventually(5.0, "a dark picture", || (theme_of_labels() == "dark").then_some(()));
         },
     );
 }
