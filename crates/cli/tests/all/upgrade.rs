@@ -18,7 +18,7 @@ use server::cluster_client::ClusterClient;
 use tokio_tungstenite::tungstenite::{self, Message};
 
 use crate::members::{Node, under_load};
-use crate::servers::{PATIENCE, Servers, WITHIN, eventually};
+use crate::servers::{PATIENCE, Servers, WITHIN, eventually, new_queue};
 
 #[derive(Default)]
 struct Third {
@@ -72,7 +72,11 @@ fn create_many(client: &ClusterClient, count: usize) {
     let labels = Vec::from_iter((1_001..).take(count));
     thread::scope(|scope| {
         for labels in labels.chunks(50) {
-            scope.spawn(|| labels.iter().for_each(|label| assert!(create(client, *label).is_ok())));
+            scope.spawn(move || {
+                for label in labels {
+                    new_queue(client, *label);
+                }
+            });
         }
     });
 }
