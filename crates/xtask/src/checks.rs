@@ -238,7 +238,7 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group], stages: &mut Stages) 
             });
         }
         if wants(Group::Browser) {
-            // This takes eleven minutes: 180 tests open the page, most of them with five nodes, and keep both processors busy.
+            // This takes eleven minutes: 200 tests open the page, most of them with five nodes, and keep both processors busy.
             stages.run("page in Chromium", |tally| {
                 page_tests(workspace, Engine::Chromium, &folders(&chromium)?, &[], tally)
             });
