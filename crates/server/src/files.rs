@@ -142,7 +142,8 @@ impl Files<'_> {
                 let (database, promised) = (self.database_in(folder), open(sqlite::PROMISED_FILE)?);
                 let log = database.log();
                 let old_log = self.has_bytes(&log).then(|| self.create(&log)).transpose()?;
-                Box::new(SqliteStorage::new(database, promised, old_log))
+                let is_empty = !self.has_bytes(&database.path);
+                Box::new(SqliteStorage::new(database, is_empty, promised, old_log))
             }
         };
         // The names of new files are durable only after a flush of the folder.

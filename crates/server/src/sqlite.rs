@@ -54,6 +54,8 @@ pub struct DatabaseLocation {
 /// The storage of one node in an SQLite database.
 pub struct SqliteStorage {
     location: DatabaseLocation,
+    /// Whether the file of the database was empty or missing, until the storage is read.
+    is_empty: bool,
     promised: FlushCounter,
     /// The write-ahead log that an earlier process has left, until the storage is read.
     old_log: Option<Box<dyn RawFile>>,
@@ -93,15 +95,17 @@ pub(crate) enum SqliteError {
 }
 
 impl SqliteStorage {
-    /// Returns the storage in this database. Reading creates the database if it is missing. `promised` is the file [`PROMISED_FILE`], and
+    /// Returns the storage in this database. If its file `is_empty` or missing, reading creates it. `promised` is the file [`PROMISED_FILE`], and
     /// `old_log` the write-ahead log of the database, if it has one.
     pub fn new(
         location: DatabaseLocation,
+        is_empty: bool,
         promised: Box<dyn RawFile>,
         old_log: Option<Box<dyn RawFile>>,
     ) -> SqliteStorage {
         SqliteStorage {
             location,
+            is_empty,
             promised: FlushCounter::new(promised),
             old_log,
             database: None,
@@ -128,6 +132,15 @@ impl SqliteStorage {
     fn open(&mut self) -> Result<[Vec<u8>; 2], SqliteError> {
         // This must see the log before SQLite changes it. But an error of the database says more, so it comes first.
         let promised = self.last_promised();
+        if self.is_empty && !matches!(promised, Ok(None | Some(0))) {
+            // SQLite would delete the write-ahead log (`pagerOpenWalIfPresent`), which the right file needs if somebody puts it back.
+            return Err(SqliteError::Damaged(format!(
+                "flush {} was acknowledged, but {} is empty or missing",
+                promised?.unwrap_or_default(),
+                self.location.path.display()
+            )));
+        }
+        self.is_empty = false;
         let (mut connection, is_exclusive) = connect_node(&self.location)?;
         let tables = Tables::open(&connection)?;
         let promised = promised?;

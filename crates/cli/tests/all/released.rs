@@ -327,12 +327,23 @@ fn list(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
+/// SQLite deletes the write-ahead log of an empty database. But the database may still be somewhere, and needs that log.
 #[test]
-fn an_emptied_database_is_damage_and_is_not_converted() {
+fn an_emptied_database_is_damage_and_keeps_its_write_ahead_log() {
     let servers = stored_cluster("sqlite");
-    fs::write(servers.config.folder_of(NodeId(1)).join("node.db"), "").unwrap();
+    let [database, log] = ["node.db", "node.db-wal"].map(|name| servers.config.folder_of(NodeId(1)).join(name));
+    let copies = servers.folder().join("copies");
+    fs::write(&log, "acknowledged flushes").unwrap();
+    fs::write(&database, "").unwrap();
     let (code, printed) = servers.store(&["check"]);
     assert!(code == 1 && printed.contains("was acknowledged"), "{code}: {printed}");
-    fs::remove_file(servers.config.folder_of(NodeId(1)).join("node.db")).unwrap();
+    let (code, printed) = servers.store(&["backup", "--to", copies.to_str().unwrap()]);
+    assert!(
+        code != 0 && printed.contains("is empty or missing"),
+        "{code}: {printed}"
+    );
+    fs::remove_file(&database).unwrap();
     assert_ne!(servers.store(&["convert", "--to", "log"]).0, 0);
+    assert_eq!(fs::read_to_string(log).unwrap(), "acknowledged flushes");
+    assert!(!database.exists());
 }

@@ -46,8 +46,13 @@ impl Store<'_> {
     }
 
     fn copy_database(self, from: &Path, to: &Path, node: NodeId) -> Result<(), String> {
+        let database = self.files.database_in(from);
+        if !self.files.has_bytes(&database.path) {
+            // SQLite would delete its write-ahead log.
+            return Err(format!("{} is empty or missing", database.path.display()));
+        }
         self.files.create(&to.join(COPY))?;
-        sqlite::copy(&self.files.database_in(from), &to.join(sqlite::FILE))?;
+        sqlite::copy(&database, &to.join(sqlite::FILE))?;
         self.files.flush(&to.join(sqlite::FILE))?;
         self.read_from(to, StorageKind::Sqlite, node, Owner::AnyMembers)?;
         Ok(())
