@@ -203,7 +203,7 @@ pub struct Resume {
 pub struct Recorded {
     /// The number of the member's boot.
     pub boot: u32,
-    /// The number of steps since that boot.
+    /// The number of steps since that boot, or since the page attached to the running node.
     pub steps: u64,
     /// The fingerprint of the complete state.
     pub fingerprint: u32,

@@ -362,7 +362,7 @@ impl Node {
     }
 
     /// Starts to record inputs, for [`Node::take_steps`]. If it starts right after the boot, the recording is a complete
-    /// [`crate::record::Incarnation`].
+    /// [`crate::record::Incarnation`]. For a new recorder, take the steps and call this again: [`Node::recorded`] then counts from there.
     pub fn record(&mut self) {
         self.step_log.start();
     }

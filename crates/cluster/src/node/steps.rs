@@ -33,7 +33,7 @@ impl Step {
 pub(super) struct StepLog {
     /// `None`: the node is not recorded.
     steps: Option<Vec<Step>>,
-    /// How many steps the host has taken.
+    /// How many steps the host has taken since the recording last started.
     taken: u64,
     /// Whether there was an input since the last flush.
     unflushed: bool,
@@ -42,6 +42,7 @@ pub(super) struct StepLog {
 impl StepLog {
     pub(super) fn start(&mut self) {
         self.steps.get_or_insert_default();
+        self.taken = 0;
     }
 
     #[inline]
@@ -59,7 +60,7 @@ impl StepLog {
         }
     }
 
-    /// Returns how many steps were recorded in all.
+    /// Returns how many steps were recorded since the recording last started.
     pub(super) fn count(&self) -> u64 {
         self.taken + self.steps.as_ref().map_or(0, Vec::len) as u64
     }
