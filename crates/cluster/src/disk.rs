@@ -90,6 +90,12 @@ pub struct MemoryLog {
     bytes: Vec<u8>,
 }
 
+impl From<Vec<u8>> for MemoryLog {
+    fn from(bytes: Vec<u8>) -> MemoryLog {
+        MemoryLog { bytes }
+    }
+}
+
 impl RawFile for MemoryLog {
     fn write_at(&mut self, at: u64, bytes: &[u8]) -> Result<f64, Refusal> {
         let at = at as usize;

@@ -160,11 +160,16 @@ impl Files<'_> {
 
     /// Reads both log files without changing the folder. A missing file counts as empty.
     pub(crate) fn read_logs(self, folder: &Path) -> Result<[Vec<u8>; 2], String> {
-        let [first, second] = LOG_FILES.map(|name| match self.0.read(&folder.join(name)) {
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
-            read => read.map_err(failed(&folder.join(name))),
-        });
+        let [first, second] = LOG_FILES.map(|name| self.read_or_empty(&folder.join(name)));
         Ok([first?, second?])
+    }
+
+    /// Reads a file without changing the folder. A missing file counts as empty.
+    pub(crate) fn read_or_empty(self, path: &Path) -> Result<Vec<u8>, String> {
+        match self.0.read(path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+            read => read.map_err(failed(path)),
+        }
     }
 
     pub(crate) fn exists(self, path: &Path) -> bool {

@@ -6,6 +6,7 @@
 //! frames of the write-ahead log.
 
 mod checkpoints;
+mod copies;
 mod log_frames;
 mod promised;
 mod tables;
@@ -25,6 +26,7 @@ use raft_core::LogIndex;
 use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior, ffi};
 
 use self::checkpoints::Checkpoints;
+pub(crate) use self::copies::{copy, read_copy};
 use self::promised::FlushCounter;
 use self::tables::{Change, Tables};
 
@@ -326,7 +328,7 @@ fn connect_node(location: &DatabaseLocation) -> Result<(Connection, bool), rusql
 }
 
 /// Opens a database.
-pub(crate) fn connect(location: &DatabaseLocation, flags: OpenFlags) -> Result<Connection, rusqlite::Error> {
+fn connect(location: &DatabaseLocation, flags: OpenFlags) -> Result<Connection, rusqlite::Error> {
     let flags = flags | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = match &location.vfs {
         Some(vfs) => Connection::open_with_flags_and_vfs(&location.path, flags, vfs.as_str())?,
@@ -338,36 +340,6 @@ pub(crate) fn connect(location: &DatabaseLocation, flags: OpenFlags) -> Result<C
         connection.pragma_update(None, "locking_mode", "EXCLUSIVE")?;
     }
     Ok(connection)
-}
-
-/// Copies a database, also while its node writes to it. The caller must flush the copy.
-pub(crate) fn copy(from: &DatabaseLocation, to: &Path) -> Result<(), String> {
-    // SQLite takes a relative path that starts with `file:` for a URI.
-    let to = std::path::absolute(to).map_err(|error| format!("{}: {error}", to.display()))?;
-    let copied = connect(from, OpenFlags::SQLITE_OPEN_READ_WRITE).and_then(|connection| {
-        // A node that starts locks its database for a moment.
-        connection.busy_timeout(Duration::from_secs(5))?;
-        connection.execute("VACUUM INTO ?1", [to.display().to_string()])
-    });
-    copied
-        .map(drop)
-        .map_err(|error| format!("{} cannot be copied to {}: {error}", from.path.display(), to.display()))
-}
-
-/// Reads everything from a file that [`copy`] wrote, as the bytes of a log file. `bytes` is the length of the file.
-pub(crate) fn read_copy(location: &DatabaseLocation, bytes: u64) -> Result<Vec<u8>, StorageReadError> {
-    let read = || -> Result<Vec<u8>, SqliteError> {
-        // SQLite notices missing pages, but takes the missing end of the last one for zeros.
-        if !bytes.is_multiple_of(tables::PAGE_BYTES as u64) {
-            return Err(SqliteError::Damaged(
-                "the copy is incomplete: the end of its database is missing".to_owned(),
-            ));
-        }
-        // Nobody writes to a copy, so its list of free pages does not matter, and the checksums of the rows cover everything else.
-        let connection = connect(location, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
-        Tables::open(&connection)?.read_all(&connection)
-    };
-    read().map_err(|error| error.of_read(&location.path))
 }
 
 /// Returns the names of a database's files, in the order in which they must be deleted. SQLite would use a remaining `-wal` file for the next database.

@@ -98,7 +98,7 @@ pub(super) struct Tables {
 impl Tables {
     /// Opens the tables, and creates them in a new database.
     pub(super) fn open(connection: &Connection) -> Result<Tables, SqliteError> {
-        let version: i64 = connection.query_row("PRAGMA user_version", [], |row| row.get(0))?;
+        let version = version_of(connection)?;
         match version {
             0 => {
                 connection.pragma_update(None, "page_size", PAGE_BYTES as i64)?;
@@ -127,6 +127,14 @@ impl Tables {
     /// Returns the number of transactions so far.
     pub(super) fn flushes(&self) -> u64 {
         self.flushes
+    }
+
+    /// Returns the number of transactions in a database, without creating the tables.
+    pub(super) fn flushes_in(connection: &Connection) -> Result<u64, SqliteError> {
+        match version_of(connection)? {
+            0 => Ok(0),
+            _ => Ok(Tables::open(connection)?.flushes),
+        }
     }
 
     fn read_node(connection: &Connection) -> Result<Tables, SqliteError> {
@@ -429,6 +437,11 @@ impl Tables {
         self.applied = last;
         Ok(())
     }
+}
+
+/// Returns the version of the tables, or 0 if there are none.
+fn version_of(connection: &Connection) -> Result<i64, rusqlite::Error> {
+    connection.query_row("PRAGMA user_version", [], |row| row.get(0))
 }
 
 fn has_entry(transaction: &Transaction<'_>, index: LogIndex, term: Term) -> Result<bool, rusqlite::Error> {

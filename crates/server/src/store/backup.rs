@@ -52,7 +52,10 @@ impl Store<'_> {
             return Err(format!("{} is empty or missing", database.path.display()));
         }
         self.files.create(&to.join(COPY))?;
-        sqlite::copy(&database, &to.join(sqlite::FILE))?;
+        // A running node only adds flushes, so these are read before the copy.
+        let promised = self.files.read_or_empty(&from.join(sqlite::PROMISED_FILE))?;
+        let log = self.files.read_or_empty(&database.log())?;
+        sqlite::copy(&database, &self.files.database_in(to), promised, log)?;
         self.files.flush(&to.join(sqlite::FILE))?;
         self.read_from(to, StorageKind::Sqlite, node, Owner::AnyMembers)?;
         Ok(())

@@ -11,10 +11,11 @@ use rand::{RngExt as _, SeedableRng as _};
 use server::config::StorageKind;
 use server::files::Files;
 use server::sqlite::FILE;
+use server::store::{ReadError, Store};
 
 use crate::faulty_disk::FaultyDisk;
-use crate::node::{Change, State, TestNode};
-use crate::storages::SmallDisk;
+use crate::node::{Change, IDENTITY, State, TestNode};
+use crate::storages::{SmallDisk, config_in};
 
 const PROMISED: &str = "promised";
 
@@ -306,6 +307,51 @@ fn a_flipped_bit_is_noticed_after_a_power_failure() {
                 let is_refused = matches!(boot(damaged.path()), Err(StorageReadError::Refused(..)));
                 assert!(is_refused, "pages of {page_bytes}, byte {at}, {start} start");
             }
+        }
+    }
+}
+
+/// The backup must also leave the proof of the loss in place.
+#[test]
+fn a_database_that_has_lost_flushes_is_not_copied() {
+    const LOG: &str = "node.db-wal";
+    let running = tempfile::tempdir().unwrap();
+    let read = |name| fs::read(running.path().join(name)).unwrap();
+    let mut node = TestNode::boot(Files::REAL.storage_in(running.path(), StorageKind::Sqlite).unwrap()).unwrap();
+    let [(early, _), (_, second), _, _, (promised, whole)] = std::array::from_fn(|_| {
+        node.write(Change::Append(2));
+        assert!(node.flush());
+        (read(PROMISED), read(LOG))
+    });
+    let mut flipped = whole.clone();
+    flipped[second.len() + 99] ^= 4;
+    for (case, promised, log, is_whole) in [
+        ("a killed process", &promised, &whole[..], true),
+        ("an emptied log", &promised, &[], false),
+        ("a cut log", &promised, &second, false),
+        ("a flipped bit after a power failure", &early, &flipped, false),
+    ] {
+        let cluster = tempfile::tempdir().unwrap();
+        let (config, copies) = (config_in(cluster.path()), config_in(&cluster.path().join("copies")));
+        let (store, folder) = (Store::of(&config), config.folder_of(IDENTITY.node));
+        fs::create_dir(&folder).unwrap();
+        for (name, bytes) in [(FILE, &read(FILE)[..]), (PROMISED, promised), (LOG, log)] {
+            fs::write(folder.join(name), bytes).unwrap();
+        }
+        let copied = store.backup(IDENTITY.node, &copies.folder);
+        if is_whole {
+            copied.unwrap();
+            assert_eq!(State::from(Store::of(&copies).read(IDENTITY.node).unwrap()), node.state);
+            continue;
+        }
+        assert!(copied.is_err_and(|why| why.contains("was acknowledged")), "{case}");
+        assert!(!copies.folder_of(IDENTITY.node).exists(), "{case}");
+        let checked = store.read(IDENTITY.node).map(drop);
+        assert!(matches!(checked, Err(ReadError::Damaged(_))), "{case}: {checked:?}");
+        // The error advises this, as the last resort.
+        fs::remove_file(folder.join(PROMISED)).unwrap();
+        if !log.is_empty() {
+            store.backup(IDENTITY.node, &copies.folder).expect(case);
         }
     }
 }
