@@ -69,6 +69,8 @@ pub enum Revision {
     /// The behaviour of release e68f273.
     First,
     /// A follower that has acknowledged all entries of a snapshot receives only its first part, until it confirms that it needs the rest.
-    #[default]
     OnePartFirst,
+    /// A node with a large machine takes its next snapshot sooner if the entries are large.
+    #[default]
+    SnapshotsBySize,
 }

@@ -75,7 +75,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 8: the raised limit of queues;
+/// - version 9: the revision of the core that takes snapshots by size;
+/// - version 8: also the raised limit of queues;
 /// - version 7: also the extension `quiet_commit`;
 /// - version 6: also the extensions of Raft with their actions, and nodes that are added during a run;
 /// - version 5: also changes of the rules, the list of rules that were off, and simulated faults of disks and clients;
@@ -83,7 +84,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 9;
+const VERSION: u8 = 10;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
 const WITHOUT_COMPARISON: u8 = 2;

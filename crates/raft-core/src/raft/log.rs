@@ -10,6 +10,9 @@ pub(super) struct Log<C> {
     base: LogIndex,
     base_term: Term,
     entries: Vec<Entry<C>>,
+    /// A number of entries from the first one on, and their [`Entry::wire_bytes`]. It saves [`Log::bytes_until`] from adding them again.
+    #[serde(skip)]
+    counted: (usize, u64),
 }
 
 impl<C> Log<C> {
@@ -18,6 +21,7 @@ impl<C> Log<C> {
             base,
             base_term,
             entries,
+            counted: (0, 0),
         }
     }
 
@@ -70,6 +74,17 @@ impl<C> Log<C> {
         (self.term_at(last) == Some(term)).then_some(last)
     }
 
+    /// Returns the approximate size of all entries up to `last`, in bytes.
+    pub(super) fn bytes_until<M: Machine<Command = C>>(&mut self, last: LogIndex) -> u64 {
+        let end = self.offset(last.next());
+        let (start, mut bytes) = if self.counted.0 <= end { self.counted } else { (0, 0) };
+        for entry in self.entries.iter().take(end).skip(start) {
+            bytes = bytes.saturating_add(entry.wire_bytes::<M>() as u64);
+        }
+        self.counted = (end, bytes);
+        bytes
+    }
+
     pub(super) fn push(&mut self, entry: Entry<C>) {
         self.entries.push(entry);
     }
@@ -80,16 +95,19 @@ impl<C> Log<C> {
 
     /// Removes and returns the entries from `from` on.
     pub(super) fn split_off(&mut self, from: LogIndex) -> Vec<Entry<C>> {
+        self.counted = (0, 0);
         self.entries.split_off(self.offset(from))
     }
 
     /// Drops the entries from `from` on.
     pub(super) fn truncate(&mut self, from: LogIndex) {
+        self.counted = (0, 0);
         self.entries.truncate(self.offset(from));
     }
 
     /// Drops the entries up to `base`, which a snapshot now replaces.
     pub(super) fn compact(&mut self, base: LogIndex, base_term: Term) {
+        self.counted = (0, 0);
         self.entries.drain(..self.offset(base.next()));
         (self.base, self.base_term) = (base, base_term);
     }

@@ -83,8 +83,25 @@ impl<M: Machine> Raft<M> {
         /// The approximate size of an entry. A node takes snapshots of a large machine less often, so that it does not write more bytes
         /// for snapshots than for its log.
         const BYTES_PER_ENTRY: u64 = 32;
-        let last_bytes = self.snapshot.as_ref().map_or(0, |snapshot| snapshot.data.len() as u64);
-        self.config.compact_after.max(last_bytes / BYTES_PER_ENTRY).max(1)
+        self.config
+            .compact_after
+            .max(self.snapshot_bytes() / BYTES_PER_ENTRY)
+            .max(1)
+    }
+
+    fn snapshot_bytes(&self) -> u64 {
+        self.snapshot.as_ref().map_or(0, |snapshot| snapshot.data.len() as u64)
+    }
+
+    /// Reports whether enough entries have been applied for a snapshot. Large entries are enough sooner than [`Raft::snapshot_interval`] says.
+    fn is_snapshot_due(&mut self) -> bool {
+        /// The applied entries may have this many times the bytes of the snapshot.
+        const LOG_TO_SNAPSHOT_MAX: u64 = 4;
+        let entries = self.last_applied.0 - self.log.base().0;
+        entries >= self.snapshot_interval()
+            || (self.revision >= Revision::SnapshotsBySize
+                && entries >= self.config.compact_after.max(1)
+                && self.log.bytes_until::<M>(self.last_applied) >= LOG_TO_SNAPSHOT_MAX * self.snapshot_bytes())
     }
 
     /// Reports whether followers that receive an older snapshot still need entries that the next snapshot would replace.
@@ -104,7 +121,7 @@ impl<M: Machine> Raft<M> {
     #[cold]
     pub(super) fn take_snapshot(&mut self, out: &mut Out<M>) {
         let index = self.last_applied;
-        if self.next_snapshot.is_some() || index.0 - self.log.base().0 < self.snapshot_interval() {
+        if self.next_snapshot.is_some() || !self.is_snapshot_due() {
             return;
         }
         let Some(term) = self.log.term_at(index) else { return };

@@ -8,6 +8,7 @@ mod properties;
 mod released;
 mod rule_table;
 mod slow_disks;
+mod snapshot_size;
 mod stored;
 mod support;
 mod total;
