@@ -134,8 +134,8 @@ pub(crate) fn front_routes(config: &Arc<ClusterConfig>, access: Access, tls: Opt
 }
 
 fn routes_of(api: Arc<Api>) -> Router {
-    let description = Description::openapi();
-    let description = move || async move { axum::Json(description) };
+    // The router would keep several copies of the document, and few servers are ever asked for it.
+    let description = || async { axum::Json(Description::openapi()) };
     Router::new()
         .route("/v1/queues", post(create))
         .route("/v1/labels/{label}", get(find))

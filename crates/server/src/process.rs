@@ -58,8 +58,8 @@ use crate::platform::{Arrival, ProcessPlatform, WallClock, arrivals};
 use crate::supervision::{self, Kind, NodeStreamWriter, StreamLevel};
 use crate::tls::Identity;
 
-/// The number of messages that wait for the next turn. Further frames are dropped.
-const ARRIVALS_MAX: usize = 65_536;
+/// The number of messages that wait for the next turn. Further frames are dropped. Each place takes memory from the start.
+const ARRIVALS_MAX: usize = 16_384;
 
 /// The options of `ftq node`.
 #[derive(Clone, Debug)]

@@ -315,8 +315,8 @@ fn connect_node(location: &DatabaseLocation) -> Result<(Connection, bool), rusql
         }
         connection.pragma_update(None, "synchronous", "FULL")?;
         connection.pragma_update(None, "wal_autocheckpoint", 0)?;
-        // In KiB. With the default, the rows between two snapshots do not fit, and are read again when they are deleted.
-        connection.pragma_update(None, "cache_size", -4_096)?;
+        // In pages. The node keeps its log in its own memory, so a larger cache makes it no faster.
+        connection.pragma_update(None, "cache_size", 512)?;
         // SQLite opens the write-ahead log for the first read.
         connection.query_row("SELECT count(*) FROM sqlite_schema", [], |_| Ok(()))?;
         Ok((connection, is_exclusive))
