@@ -427,8 +427,8 @@ pub(crate) enum Measured {
     /// Measures three server processes of FTQueue, next to three of etcd
     ///
     /// Both flush a write on two disks before they answer it. The command measures writes a second, their
-    /// latency, and the memory of idle processes. Then it kills the leader again and again, and measures
-    /// how long FTQueue does not answer.
+    /// latency, and the memory of idle processes. For FTQueue, it also measures the memory and the start
+    /// with a million items, and how long the cluster does not answer after its leader is killed.
     Servers(BenchServers),
 }
 

@@ -4,6 +4,7 @@
 //! affects both. Each client has one connection to the leader, and one write in progress.
 
 mod etcd;
+mod full;
 mod load;
 mod ours;
 
@@ -17,6 +18,7 @@ use server::config::StorageKind;
 use tempfile::TempDir;
 
 use self::etcd::Etcd;
+use self::full::Full;
 use self::load::Writes;
 use self::ours::Ours;
 use crate::args::BenchServers;
@@ -84,6 +86,11 @@ pub(crate) fn bench(args: &BenchServers) -> Result<Exit, String> {
         // An incomplete measurement is worthless.
         rows.clear();
     }
+    let mut full = Vec::new();
+    for items in full::ITEMS.into_iter().filter(|_| !signals.received()) {
+        line.update(|| format!("starting with {items} items"));
+        full.push(full::measure(&args.dir, items)?);
+    }
     let outages = ours::outages(args, &signals, |kill| {
         line.update(|| format!("killing the leader, {kill} of {}", args.kills))
     })?;
@@ -93,12 +100,13 @@ pub(crate) fn bench(args: &BenchServers) -> Result<Exit, String> {
     if args.json {
         out::print_json(json!({
             "targets": rows.iter().map(Row::to_json).collect::<Vec<_>>(),
+            "full": full,
             "outage_ms": outages,
             "binary_bytes": size,
             "interrupted": signals.received(),
         }))?;
     } else {
-        out::print(&text_of(&rows, &outages, size))?;
+        out::print(&text_of(&rows, &full, &outages, size))?;
     }
     Ok(signals.exit_code().map_or(Exit::Clean, Exit::Interrupted))
 }
@@ -180,13 +188,17 @@ fn median(numbers: &[u64]) -> Option<u64> {
     numbers.get(numbers.len() / 2).copied()
 }
 
-fn text_of(rows: &[Row], outages: &[u64], binary: u64) -> String {
+fn megabytes(bytes: Option<u64>) -> String {
+    bytes.map_or("?".to_owned(), |bytes| format!("{:.1}", bytes as f64 / 1e6))
+}
+
+fn text_of(rows: &[Row], full: &[Full], outages: &[u64], binary: u64) -> String {
     let mut text = format!(
         "{:<14}{:>9}{:>12}{:>12}{:>12}{:>14}\n",
         "3 nodes", "clients", "writes/s", "median ms", "p99 ms", "idle, MB each"
     );
     for row in rows {
-        let idle = median(&row.idle_bytes).map_or("?".to_owned(), |bytes| format!("{:.1}", bytes as f64 / 1e6));
+        let idle = megabytes(median(&row.idle_bytes));
         for (cell, clients) in row.cells.iter().zip(CLIENTS) {
             text += &format!(
                 "{:<14}{clients:>9}{:>12.0}{:>12.2}{:>12.2}{idle:>14}\n",
@@ -197,10 +209,21 @@ fn text_of(rows: &[Row], outages: &[u64], binary: u64) -> String {
             );
         }
     }
+    text.push('\n');
+    for Full {
+        items,
+        node_bytes,
+        start_ms,
+    } in full
+    {
+        let memory = megabytes(*node_bytes);
+        text +=
+            &format!("With {items} items: {memory} MB a node, and {start_ms} ms from the start to the first answer\n");
+    }
     if let Some(middle) = median(outages) {
         let most = outages.iter().max().copied().unwrap_or_default();
         text += &format!(
-            "\nFrom killing the leader to the next answered write: median {middle} ms, at most {most} ms, in {}\n",
+            "From killing the leader to the next answered write: median {middle} ms, at most {most} ms, in {}\n",
             out::counted(outages.len() as u64, "kill")
         );
     }

@@ -64,11 +64,35 @@ impl Ours {
             qid: self.queue,
             item: 42,
         };
-        let done = self.client.submit(Operation::Write(write), START_MAX);
+        self.submit(Operation::Write(write))
+    }
+
+    /// Submits an operation, and waits for the answer.
+    ///
+    /// # Errors
+    /// The operation was refused, or not answered in time.
+    pub(super) fn submit(&self, operation: Operation) -> Result<OperationResult, String> {
+        let done = self.client.submit(operation, START_MAX);
         match done.result {
             Ok(_) => Ok(done),
-            Err(failure) => Err(format!("a push failed: {failure:?}")),
+            Err(failure) => Err(format!("an operation failed: {failure:?}")),
         }
+    }
+
+    /// Kills all nodes.
+    pub(super) fn kill_all(&mut self) {
+        for id in self.config.members() {
+            self.supervisor.kill(id);
+        }
+    }
+
+    /// Starts all nodes again.
+    ///
+    /// # Errors
+    /// A process cannot be started.
+    pub(super) fn start_all(&mut self) -> Result<(), String> {
+        let members = self.config.members();
+        members.into_iter().try_for_each(|id| self.supervisor.start(id))
     }
 }
 
