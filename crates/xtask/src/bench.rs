@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
+use crate::checks::FTQ_VARIABLE;
 use crate::engines::{ENGINE_VARIABLE, Engine};
+use crate::speed;
 use site::compile::{Profile, release_tool};
 use site::layout::Audience;
 use site::workspace::{Workspace, run};
@@ -31,22 +33,27 @@ pub enum Endurance {
 pub fn bench(workspace: &Workspace) -> Result<()> {
     let engine = Engine::of_environment();
     let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
+    let ftq = [(
+        FTQ_VARIABLE,
+        speed::compile_this_commit(workspace)?.display().to_string(),
+    )];
     for tests in ["latency::", "bench::", "sizes::"] {
-        measure(workspace, engine, &site, tests, &[])?;
+        measure(workspace, engine, &site, tests, &ftq)?;
     }
     Ok(())
 }
 
 /// Builds the site and appends the page's main figures to `file`: the first download, the first leader, the idle page,
-/// one push, many pushes in flight, and ten times the size.
-pub fn figures(workspace: &Workspace, file: &Path) -> Result<()> {
+/// one push, many pushes in flight, and ten times the size. `ftq` runs the servers for that.
+pub fn figures(workspace: &Workspace, ftq: &Path, file: &Path) -> Result<()> {
     let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
     // The tests run in another folder.
     let file = std::path::absolute(file)?;
     let mut weigh = release_tool(workspace)?;
     weigh.arg("weigh").arg(&site).env(FIGURES_VARIABLE, &file);
     run(&mut weigh, "weighing the site")?;
-    let variables = [(FIGURES_VARIABLE, file.display().to_string())];
+    let variables = [(FIGURES_VARIABLE, &*file), (FTQ_VARIABLE, ftq)];
+    let variables = variables.map(|(name, path)| (name, path.display().to_string()));
     for tests in ["bench::first_leader", "bench::idle", "latency::", "sizes::"] {
         measure(workspace, Engine::Chromium, &site, tests, &variables)?;
     }

@@ -114,7 +114,7 @@ const NATIVE_TEST_THREADS: &str = "--test-threads=4";
 const PAGE_TEST_THREADS: &str = "--test-threads=4";
 
 /// Names the program `ftq` for tests of the page with server processes.
-const FTQ_VARIABLE: &str = "FTQUEUE_FTQ";
+pub(crate) const FTQ_VARIABLE: &str = "FTQUEUE_FTQ";
 
 /// Names an installed `ftq`.
 const INSTALLED_VARIABLE: &str = "FTQUEUE_INSTALLED";

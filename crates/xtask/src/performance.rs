@@ -48,7 +48,7 @@ pub fn measure(workspace: &Workspace) -> Result<()> {
         scale: json_of(&mut workspace.cargo(&scale.split(' ').collect::<Vec<_>>()))?,
         page: {
             let file = folder.join("page.txt");
-            bench::figures(workspace, &file)?;
+            bench::figures(workspace, &simulator.ftq, &file)?;
             numbers(read(&file)?.lines().filter_map(|line| line.split_once(' ')))
         },
         events_a_second: simulator.with_faults,

@@ -167,7 +167,7 @@ fn simulate(ftq: &Path, (seed, nodes): (&str, &str), faults: &str) -> Result<Sim
 }
 
 /// Compiles the `ftq` of this commit, and returns its path.
-fn compile_this_commit(workspace: &Workspace) -> Result<PathBuf> {
+pub(crate) fn compile_this_commit(workspace: &Workspace) -> Result<PathBuf> {
     compile(workspace, workspace.root.clone(), workspace.target.clone())
 }
 

@@ -14,7 +14,7 @@ use crate::time::is_judged_safe;
 
 /// A cluster of processes with its page. Each test starts its own when its turn comes: clusters that start at the same
 /// time could choose the same ports.
-struct Servers {
+pub(crate) struct Servers {
     /// The process that serves the page. `ftq cluster` also starts the nodes.
     page: Child,
     /// Nodes that the test has started itself.
@@ -48,7 +48,7 @@ fn serve(command: &mut Command) -> (Child, String) {
 
 impl Servers {
     /// Starts a cluster with `ftq cluster`.
-    fn start(name: &str, nodes: u8) -> Servers {
+    pub(crate) fn start(name: &str, nodes: u8) -> Servers {
         let folder = std::env::temp_dir().join(format!("ftqueue-{name}-{}", std::process::id()));
         let nodes = nodes.to_string();
         let (page, address) = serve(
@@ -99,6 +99,13 @@ impl Servers {
         self.folder.join("cluster.toml")
     }
 
+    /// Returns the address of the first node, for HTTP.
+    pub(crate) fn first_node(&self) -> String {
+        let text = std::fs::read_to_string(self.file()).expect("the cluster runs");
+        let port = text.lines().find_map(|line| line.strip_prefix("port = "));
+        format!("http://127.0.0.1:{}", port.expect("it lists its nodes"))
+    }
+
     /// Starts a node as soon as its previous process has released its folder.
     fn node(&self, id: u8) -> Child {
         let lock = File::open(self.folder.join(format!("node-{id}/lock"))).expect("it has run");
@@ -123,7 +130,7 @@ impl Drop for Servers {
     }
 }
 
-fn attached(page: &Page, servers: &Servers) {
+pub(crate) fn attached(page: &Page, servers: &Servers) {
     page.load(&servers.address);
     page.wait();
     page.leader_within(30.0);
@@ -157,6 +164,12 @@ fn a_click_kills_a_process_and_what_was_acknowledged_is_there() {
         page.restart(next);
         assert_eq!(page.value_of("get_qid 7"), qid);
         assert_eq!(page.pop_all(qid), [1, 2, 3, 4, 5, 6]);
+        // The recorder of this page counts the steps of a node from the moment when it attached.
+        recorder_is_there(page);
+        for node in 1..=5 {
+            let states = page.eval(&format!("return await ftqueue.reconstruct({node})"));
+            assert_eq!(states["said"], states["again"], "node {node}: {states}");
+        }
         // The recorded run has the same verdict, although pages came and went.
         page.load("about:blank");
         servers.is_kept_and_safe();

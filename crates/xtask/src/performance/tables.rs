@@ -41,7 +41,7 @@ pub(super) fn all(figures: &Figures) -> Result<String> {
         let [work, ours, beside, aim, command] = row;
         text += &format!("| {work} | {ours} | {beside} | {aim} | `{command}` |\n");
     }
-    text += "\nTen times the size, by `cargo run --release -p sim --example scale`, and for the page by `cargo xtask bench`:\n\n";
+    text += "\nTen times the size, by `cargo run --release -p sim --example scale`, for servers by `ftq bench servers`, and for the page by `cargo xtask bench`:\n\n";
     text += "| figure | usual size | ten times | ratio |\n|---|---:|---:|---:|\n";
     for (name, usual, tenfold) in sizes(figures)? {
         let ratio = tenfold / usual;
@@ -61,17 +61,31 @@ fn sizes(figures: &Figures) -> Result<Vec<(String, f64, f64)>> {
             number(row, "tenfold")?,
         ));
     }
-    for (case, counts) in [("items", "100,000 and 1,000,000"), ("queues", "1,000 and 10,000")] {
+    let full = &figures.servers["full"];
+    for (key, name, unit) in [
+        ("node_bytes", "memory of the largest, MB", 1e6),
+        (
+            "start_ms",
+            "from the start to the first answer, with the election, ms",
+            1.0,
+        ),
+    ] {
+        let name = format!("100,000 and 1,000,000 items on 3 servers: {name}");
+        rows.push((name, number(&full[0], key)? / unit, number(&full[1], key)? / unit));
+    }
+    for (case, counts) in [
+        ("items", "100,000 and 1,000,000 items"),
+        ("sessions", "1,000 and 10,000 sessions"),
+        ("queues", "1,000 and 10,000 queues"),
+        ("time", "360 and 3,600 seconds"),
+    ] {
         for (key, name) in [
-            ("operation", "one push or pop, with all panels"),
-            ("look", "showing an earlier instant"),
+            ("operation", "processor time for one push or pop, ms"),
+            ("look", "showing an earlier instant, ms"),
+            ("memory", "memory, MB"),
         ] {
-            let of = |size| named(&figures.page, &format!("{case}_{key}_ms_{size}"));
-            rows.push((
-                format!("{counts} {case} on the page: {name}, ms"),
-                of("usual")?,
-                of("tenfold")?,
-            ));
+            let of = |size| named(&figures.page, &format!("{case}_{key}_{size}"));
+            rows.push((format!("{counts} on the page: {name}"), of("usual")?, of("tenfold")?));
         }
     }
     Ok(rows)
