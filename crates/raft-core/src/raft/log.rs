@@ -1,5 +1,7 @@
 //! The part of the log that a node has in memory: the entries after its snapshot.
 
+use std::fmt;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{Entry, LogIndex, Machine, Payload, Term};
@@ -10,9 +12,21 @@ pub(super) struct Log<C> {
     base: LogIndex,
     base_term: Term,
     entries: Vec<Entry<C>>,
-    /// A number of entries from the first one on, and their [`Entry::wire_bytes`]. It saves [`Log::bytes_until`] from adding them again.
     #[serde(skip)]
-    counted: (usize, u64),
+    counted: Counted,
+}
+
+/// The first entries of a log, which [`Log::bytes_until`] need not add again. This is not part of a node's state.
+#[derive(Default)]
+struct Counted {
+    entries: usize,
+    bytes: u64,
+}
+
+impl fmt::Debug for Counted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Counted")
+    }
 }
 
 impl<C> Log<C> {
@@ -21,7 +35,7 @@ impl<C> Log<C> {
             base,
             base_term,
             entries,
-            counted: (0, 0),
+            counted: Counted::default(),
         }
     }
 
@@ -77,12 +91,14 @@ impl<C> Log<C> {
     /// Returns the approximate size of all entries up to `last`, in bytes.
     pub(super) fn bytes_until<M: Machine<Command = C>>(&mut self, last: LogIndex) -> u64 {
         let end = self.offset(last.next());
-        let (start, mut bytes) = if self.counted.0 <= end { self.counted } else { (0, 0) };
-        for entry in self.entries.iter().take(end).skip(start) {
-            bytes = bytes.saturating_add(entry.wire_bytes::<M>() as u64);
+        if self.counted.entries > end {
+            self.counted = Counted::default();
         }
-        self.counted = (end, bytes);
-        bytes
+        for entry in &self.entries[self.counted.entries..end] {
+            self.counted.bytes = self.counted.bytes.saturating_add(entry.wire_bytes::<M>() as u64);
+        }
+        self.counted.entries = end;
+        self.counted.bytes
     }
 
     pub(super) fn push(&mut self, entry: Entry<C>) {
@@ -95,19 +111,19 @@ impl<C> Log<C> {
 
     /// Removes and returns the entries from `from` on.
     pub(super) fn split_off(&mut self, from: LogIndex) -> Vec<Entry<C>> {
-        self.counted = (0, 0);
+        self.counted = Counted::default();
         self.entries.split_off(self.offset(from))
     }
 
     /// Drops the entries from `from` on.
     pub(super) fn truncate(&mut self, from: LogIndex) {
-        self.counted = (0, 0);
+        self.counted = Counted::default();
         self.entries.truncate(self.offset(from));
     }
 
     /// Drops the entries up to `base`, which a snapshot now replaces.
     pub(super) fn compact(&mut self, base: LogIndex, base_term: Term) {
-        self.counted = (0, 0);
+        self.counted = Counted::default();
         self.entries.drain(..self.offset(base.next()));
         (self.base, self.base_term) = (base, base_term);
     }
