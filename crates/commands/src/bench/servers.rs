@@ -72,11 +72,13 @@ pub(crate) fn bench(args: &BenchServers) -> Result<Exit, String> {
         Ok(()) => targets.push(Target::Etcd),
         Err(why) => out::warn(&format!("etcd is not measured: {why}")),
     }
+    // Ctrl-C also ends the nodes. The errors that follow from this must not hide what is already measured.
+    let unless_interrupted = |result: Result<(), String>| if signals.received() { Ok(()) } else { result };
     let mut rows: Vec<Row> = targets.into_iter().map(Row::of).collect();
     'all: for turn in 1..=TURNS {
         for row in &mut rows {
             line.update(|| format!("{}, turn {turn} of {TURNS}", row.name()));
-            row.turn(args, &signals)?;
+            unless_interrupted(row.turn(args, &signals))?;
             if signals.received() {
                 break 'all;
             }
@@ -89,11 +91,13 @@ pub(crate) fn bench(args: &BenchServers) -> Result<Exit, String> {
     let mut full = Vec::new();
     for items in full::ITEMS.into_iter().filter(|_| !signals.received()) {
         line.update(|| format!("starting with {items} items"));
-        full.push(full::measure(&args.dir, items)?);
+        unless_interrupted(full::measure(&args.dir, items, &signals).map(|measured| full.push(measured)))?;
     }
-    let outages = ours::outages(args, &signals, |kill| {
-        line.update(|| format!("killing the leader, {kill} of {}", args.kills))
-    })?;
+    let mut outages = Vec::new();
+    unless_interrupted(ours::outages(args, &signals, |outage_ms| {
+        outages.push(outage_ms);
+        line.update(|| format!("killing the leader, {} of {}", outages.len(), args.kills));
+    }))?;
     line.clear();
     let binary = |path| fs::metadata(path).map(|file| file.len()).unwrap_or_default();
     let size = binary(std::env::current_exe().map_err(|error| error.to_string())?);
@@ -139,7 +143,7 @@ impl Row {
     fn turn(&mut self, args: &BenchServers, signals: &Signals) -> Result<(), String> {
         let folder = TempDir::new_in(&args.dir).map_err(|error| format!("{}: {error}", args.dir.display()))?;
         let cluster: Box<dyn Cluster> = match self.target {
-            Target::Ours(storage) => Box::new(Ours::start(folder.path(), storage)?),
+            Target::Ours(storage) => Box::new(Ours::start(folder.path(), storage, signals)?),
             Target::Etcd => Box::new(Etcd::start(&args.etcd, folder.path())?),
         };
         thread::sleep(IDLE);

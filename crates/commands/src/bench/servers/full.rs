@@ -11,6 +11,7 @@ use tempfile::TempDir;
 use super::ours::Ours;
 use super::{Cluster as _, median};
 use crate::memory::resident_bytes;
+use crate::signals::Signals;
 
 /// The measured numbers of items.
 pub(super) const ITEMS: [usize; 2] = [ITEMS_MAX / 10, ITEMS_MAX];
@@ -32,10 +33,10 @@ pub(super) struct Full {
 /// Fills a new cluster in a folder below `dir`, with pushes of the largest size, and measures it.
 ///
 /// # Errors
-/// The cluster cannot be started, does not answer, or has lost items.
-pub(super) fn measure(dir: &Path, items: usize) -> Result<Full, String> {
+/// The cluster cannot be started, does not answer, or has lost items, or a signal has arrived.
+pub(super) fn measure(dir: &Path, items: usize, signals: &Signals) -> Result<Full, String> {
     let folder = TempDir::new_in(dir).map_err(|error| format!("{}: {error}", dir.display()))?;
-    let mut cluster = Ours::start(folder.path(), StorageKind::Sqlite)?;
+    let mut cluster = Ours::start(folder.path(), StorageKind::Sqlite, signals)?;
     // The cluster starts with the first queue.
     for label in 2..=QUEUES as i64 {
         cluster.submit(Operation::Write(Write::CreateQueue { label: Label(label) }))?;

@@ -32,6 +32,8 @@ pub(super) struct Ours {
     client: ClusterClient,
     queue: QueueId,
     leader: NodeId,
+    /// Ctrl-C also ends the nodes, so no operation waits for them after a signal.
+    signals: Signals,
 }
 
 impl Ours {
@@ -39,13 +41,14 @@ impl Ours {
     ///
     /// # Errors
     /// A process cannot be started, or there is no leader in time.
-    pub(super) fn start(folder: &Path, storage: StorageKind) -> Result<Ours, String> {
+    pub(super) fn start(folder: &Path, storage: StorageKind, signals: &Signals) -> Result<Ours, String> {
         let (config, mut supervisor) = servers::new_cluster(folder, NODES, storage)?;
         for id in config.members() {
             supervisor.start(id)?;
         }
         let client = ClusterClient::open(&config, Box::new(|_| {}))?;
-        let made = client.submit(Operation::Write(Write::CreateQueue { label: Label(1) }), START_MAX);
+        let create = Operation::Write(Write::CreateQueue { label: Label(1) });
+        let made = client.submit_while(create, START_MAX, || !signals.received());
         match (made.result, made.leaders.last()) {
             (Ok(Answer::Qid(queue)), Some(leader)) => Ok(Ours {
                 supervisor,
@@ -53,6 +56,7 @@ impl Ours {
                 client,
                 queue,
                 leader: *leader,
+                signals: signals.clone(),
             }),
             (result, _) => Err(format!("no queue can be created: {result:?}")),
         }
@@ -72,7 +76,9 @@ impl Ours {
     /// # Errors
     /// The operation was refused, or not answered in time.
     pub(super) fn submit(&self, operation: Operation) -> Result<OperationResult, String> {
-        let done = self.client.submit(operation, START_MAX);
+        let done = self
+            .client
+            .submit_while(operation, START_MAX, || !self.signals.received());
         match done.result {
             Ok(_) => Ok(done),
             Err(failure) => Err(format!("an operation failed: {failure:?}")),
@@ -111,34 +117,27 @@ impl Cluster for Ours {
     }
 }
 
-/// Kills the leader again and again. Returns the time until the next write was answered, for each kill in milliseconds. Calls `progress` with the number
-/// of each kill.
+/// Kills the leader again and again. After each kill, calls `answered` with the time until the next write was answered, in milliseconds.
 ///
 /// # Errors
 /// The cluster cannot be started, or no longer answers.
-pub(super) fn outages(
-    args: &BenchServers,
-    signals: &Signals,
-    mut progress: impl FnMut(u16),
-) -> Result<Vec<u64>, String> {
+pub(super) fn outages(args: &BenchServers, signals: &Signals, mut answered: impl FnMut(u64)) -> Result<(), String> {
     if args.kills == 0 || signals.received() {
-        return Ok(Vec::new());
+        return Ok(());
     }
     let folder = TempDir::new_in(&args.dir).map_err(|error| error.to_string())?;
-    let mut cluster = Ours::start(folder.path(), StorageKind::Sqlite)?;
-    let mut outages = Vec::new();
-    for kill in 1..=args.kills {
+    let mut cluster = Ours::start(folder.path(), StorageKind::Sqlite, signals)?;
+    for _ in 0..args.kills {
         if signals.received() {
             break;
         }
-        progress(kill);
         thread::sleep(PAUSE);
         let leader = *cluster.push()?.leaders.last().ok_or("there is no leader")?;
         let since = Instant::now();
         cluster.supervisor.kill(leader);
         cluster.push()?;
-        outages.push(since.elapsed().as_millis() as u64);
+        answered(since.elapsed().as_millis() as u64);
         cluster.supervisor.start(leader)?;
     }
-    Ok(outages)
+    Ok(())
 }
