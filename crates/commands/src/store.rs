@@ -212,7 +212,13 @@ pub(crate) fn store(args: &Store) -> Result<Exit, String> {
             // One damaged node must not prevent the copies of the others.
             let mut failures = Vec::new();
             for node in nodes {
-                match store::Store::of(&config).backup(node, to) {
+                let store = store::Store::of(&config);
+                if store.lacks_promised(node) {
+                    out::warn(&format!(
+                        "the file `promised` of {node} is empty or missing, so its copy may lack acknowledged writes"
+                    ));
+                }
+                match store.backup(node, to) {
                     Ok(copy) => out::print(&format!("{node}: {}\n", copy.display()))?,
                     // Copies from another time must not be mixed into an earlier backup.
                     Err(why) if to.join(format!("node-{}", node.0)).exists() => return Err(why),

@@ -279,6 +279,11 @@ impl Database {
 }
 
 impl DatabaseLocation {
+    /// Returns the path in a form that SQLite cannot take for a URI, as it would a relative path that starts with `file:`.
+    fn name_for_sqlite(&self) -> PathBuf {
+        Path::new(".").join(&self.path)
+    }
+
     /// Returns the path of the write-ahead log.
     pub(crate) fn log(&self) -> PathBuf {
         let mut path = self.path.clone().into_os_string();
@@ -331,8 +336,8 @@ fn connect_node(location: &DatabaseLocation) -> Result<(Connection, bool), rusql
 fn connect(location: &DatabaseLocation, flags: OpenFlags) -> Result<Connection, rusqlite::Error> {
     let flags = flags | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = match &location.vfs {
-        Some(vfs) => Connection::open_with_flags_and_vfs(&location.path, flags, vfs.as_str())?,
-        None => Connection::open_with_flags(&location.path, flags)?,
+        Some(vfs) => Connection::open_with_flags_and_vfs(location.name_for_sqlite(), flags, vfs.as_str())?,
+        None => Connection::open_with_flags(location.name_for_sqlite(), flags)?,
     };
     connection.busy_timeout(BUSY)?;
     if location.vfs.is_some() {

@@ -156,6 +156,16 @@ fn a_node_that_was_not_restored_takes_no_part() {
 }
 
 #[test]
+fn a_backup_says_when_it_cannot_know_that_it_is_complete() {
+    let servers = stored_cluster("sqlite");
+    fs::write(servers.config.folder_of(NodeId(2)).join("promised"), "").unwrap();
+    let copies = servers.folder().join("copies");
+    let (code, printed) = servers.store(&["backup", "--to", copies.to_str().unwrap()]);
+    assert!(code == 0 && printed.contains("`promised` of Node 2"), "{printed}");
+    assert_eq!(printed.matches("may lack").count(), 1, "{printed}");
+}
+
+#[test]
 fn a_damaged_node_does_not_prevent_the_backup_of_the_others() {
     let servers = stored_cluster("log");
     fs::write(servers.config.folder_of(NodeId(1)).join("first.wal"), [7; 999]).unwrap();

@@ -1,6 +1,5 @@
 //! Copies the database of a node, and reads such a copy.
 
-use std::path::Path;
 use std::time::Duration;
 
 use cluster::disk::MemoryLog;
@@ -10,7 +9,7 @@ use rusqlite::config::DbConfig;
 
 use super::promised::FlushCounter;
 use super::tables::{PAGE_BYTES, Tables};
-use super::{DatabaseLocation, PROMISED_FILE, SqliteError, connect, log_frames};
+use super::{DatabaseLocation, PROMISED_FILE, SqliteError, connect, is_cut, is_damage, log_frames};
 
 /// Copies a database, also while its node writes to it. The caller must flush the copy.
 ///
@@ -31,6 +30,9 @@ pub(crate) fn copy(
     let failed = |error: SqliteError| match error {
         SqliteError::Damaged(why) | SqliteError::OtherVersion(why) => why,
         SqliteError::File(error) => error.to_string(),
+        SqliteError::Sqlite(error) if is_cut(&error) || is_damage(&error) => {
+            format!("{} or its write-ahead log is damaged: {error}", from.path.display())
+        }
         SqliteError::Sqlite(error) => {
             let [from, to] = [from, to].map(|location| location.path.display());
             format!("{from} cannot be copied to {to}: {error}")
@@ -51,19 +53,17 @@ pub(crate) fn copy(
 
 /// Writes the copy, and returns the number of its last flush.
 fn write_copy(from: &DatabaseLocation, to: &DatabaseLocation, has_log: bool) -> Result<u64, SqliteError> {
-    // SQLite takes a relative path that starts with `file:` for a URI. An absolute path stays as it is.
-    let path = Path::new(".").join(&to.path);
     let connection = connect(from, OpenFlags::SQLITE_OPEN_READ_WRITE)?;
     // Otherwise SQLite deletes a damaged log when it closes the database, and with it the proof that flushes are missing.
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, has_log)?;
     // A node that starts locks its database for a moment.
     connection.busy_timeout(Duration::from_secs(5))?;
-    connection.execute("VACUUM INTO ?1", [path.display().to_string()])?;
-    let copy = connect(
-        &DatabaseLocation { path, ..to.clone() },
-        OpenFlags::SQLITE_OPEN_READ_ONLY,
-    )?;
-    Tables::flushes_in(&copy)
+    connection.execute("VACUUM INTO ?1", [to.name_for_sqlite().display().to_string()])?;
+    let copy = connect(to, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
+    if !Tables::exist(&copy)? {
+        return Ok(0);
+    }
+    Ok(Tables::open(&copy)?.flushes())
 }
 
 /// Reads everything from a file that [`copy`] wrote, as the bytes of a log file. `bytes` is the length of the file.
@@ -77,6 +77,9 @@ pub(crate) fn read_copy(location: &DatabaseLocation, bytes: u64) -> Result<Vec<u
         }
         // Nobody writes to a copy, so its list of free pages does not matter, and the checksums of the rows cover everything else.
         let connection = connect(location, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
+        if !Tables::exist(&connection)? {
+            return Err(SqliteError::Damaged("its database has no tables".to_owned()));
+        }
         Tables::open(&connection)?.read_all(&connection)
     };
     read().map_err(|error| error.of_read(&location.path))

@@ -129,12 +129,9 @@ impl Tables {
         self.flushes
     }
 
-    /// Returns the number of transactions in a database, without creating the tables.
-    pub(super) fn flushes_in(connection: &Connection) -> Result<u64, SqliteError> {
-        match version_of(connection)? {
-            0 => Ok(0),
-            _ => Ok(Tables::open(connection)?.flushes),
-        }
+    /// Reports whether a database has the tables.
+    pub(super) fn exist(connection: &Connection) -> Result<bool, rusqlite::Error> {
+        Ok(version_of(connection)? != 0)
     }
 
     fn read_node(connection: &Connection) -> Result<Tables, SqliteError> {

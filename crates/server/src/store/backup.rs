@@ -45,6 +45,13 @@ impl Store<'_> {
         }))
     }
 
+    /// Reports whether a node has a database, but lacks the file that says how much it has acknowledged. Its copy may then be incomplete.
+    pub fn lacks_promised(self, node: NodeId) -> bool {
+        let file = |name| self.config.folder_of(node).join(name);
+        let is_database = self.files.has_bytes(&file(sqlite::FILE)) && !self.files.exists(&file(COPY));
+        is_database && !self.files.has_bytes(&file(sqlite::PROMISED_FILE))
+    }
+
     fn copy_database(self, from: &Path, to: &Path, node: NodeId) -> Result<(), String> {
         let database = self.files.database_in(from);
         if !self.files.has_bytes(&database.path) {

@@ -346,13 +346,18 @@ fn a_database_that_has_lost_flushes_is_not_copied() {
         }
         assert!(copied.is_err_and(|why| why.contains("was acknowledged")), "{case}");
         assert!(!copies.folder_of(IDENTITY.node).exists(), "{case}");
+        if log.is_empty() {
+            // The database of a young node has even its tables only in the log.
+            fs::remove_file(folder.join(PROMISED)).unwrap();
+            let copied = store.backup(IDENTITY.node, &copies.folder);
+            assert!(copied.is_err_and(|why| why.contains("has no tables")));
+            fs::write(folder.join(PROMISED), promised).unwrap();
+        }
         let checked = store.read(IDENTITY.node).map(drop);
         assert!(matches!(checked, Err(ReadError::Damaged(_))), "{case}: {checked:?}");
         // The error advises this, as the last resort.
         fs::remove_file(folder.join(PROMISED)).unwrap();
-        if !log.is_empty() {
-            store.backup(IDENTITY.node, &copies.folder).expect(case);
-        }
+        store.backup(IDENTITY.node, &copies.folder).expect(case);
     }
 }
 
