@@ -2,7 +2,7 @@
 
 use ftqueue::Operation;
 use netem::Fate;
-use raft_core::{Event, Instant, LogIndex, NodeId, Term};
+use raft_core::{Event, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 use super::{AdminRequest, Reply, RequestId};
@@ -31,6 +31,23 @@ impl Fact {
                         | Event::PersistCompleted { .. }
                         | Event::PersistStale { .. }
                         | Event::WriteOutlastedTimeout { .. }
+                        | Event::ElectionTimedOut { .. }
+                        | Event::BecamePreCandidate { .. }
+                        | Event::BecameCandidate { .. }
+                        | Event::VoteRefused { .. }
+                        | Event::Truncated { .. }
+                        | Event::SnapshotInstalled { .. }
+                        | Event::ReadConfirmed { .. }
+                        | Event::Leadership(
+                            LeadershipEvent::PreVoteAnswered { .. }
+                                | LeadershipEvent::TransferStarted { .. }
+                                | LeadershipEvent::TransferFailed(_)
+                        )
+                        | Event::Membership(
+                            MembershipEvent::ConfigurationAdopted { .. }
+                                | MembershipEvent::ChangeRefused(_)
+                                | MembershipEvent::RejoinStarted
+                        )
                 )
         )
     }

@@ -25,6 +25,7 @@ pub mod rules;
 pub mod selection;
 pub mod settings;
 pub mod step_form;
+pub mod story;
 pub mod task_features;
 pub mod verdict;
 pub mod why;

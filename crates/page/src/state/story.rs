@@ -1,0 +1,258 @@
+//! Tells what follows from each action of a person, in at most six sentences, for a reader who does not know Raft.
+//!
+//! An action begins an [`Episode`]. Its sentences are added as they come true, and never change. Each is a typed
+//! [`Claim`], so tests can hold it against the true state of a simulated cluster. There are two kinds:
+//!
+//! - A sentence about an event of a node has the instant of this event (`events`, `calls`).
+//! - A sentence about the state has the instant at which the reports showed this state (`ending`).
+//!
+//! An episode does not follow a script for its deed. It tells whatever matters until the cluster has settled, has no
+//! majority, or takes too long. So a new deed can close it at any time: calls and changes of the members that are still
+//! open pass to the next episode. Details give way when the six sentences would not suffice for the outcome (`scene`).
+//!
+//! The first sentence that uses a word of Raft explains it in brackets (`wording`).
+
+mod calls;
+mod claim;
+mod deed;
+mod ending;
+mod events;
+mod headline;
+mod ledger;
+mod news;
+mod scene;
+mod suggestion;
+mod survey;
+mod wording;
+
+use cluster::client::Failure;
+use cluster::host::Fact;
+use ftqueue::Answer;
+use raft_core::{Duration, Instant, NodeId, Term, Timing};
+
+use super::cluster::Cluster;
+use calls::Calls;
+pub use claim::{Claim, Detour, Objection, Shortage, Statement, Words};
+pub use deed::Deed;
+use deed::Gesture;
+pub use headline::{Headline, headline};
+use ledger::Ledger;
+use news::News;
+use scene::{Request, Scene, Telling};
+pub use suggestion::Suggestion;
+use suggestion::Tried;
+
+/// The most sentences of an episode.
+pub const SENTENCES_MAX: usize = 6;
+/// Older episodes than these are dropped.
+const EPISODES_MAX: usize = 200;
+
+/// The episodes of the live cluster.
+///
+/// Call [`Story::begin`] before each deed, [`Story::observe`] for each fact of a report and [`Story::answered`] for each
+/// result. Then call [`Story::update`], and show [`Story::episodes`] if it reports a change.
+#[derive(Debug, Default)]
+pub struct Story {
+    episodes: Vec<Episode>,
+    /// The number of the last episode.
+    count: u32,
+    /// What the last episode waits for, while it is open.
+    scene: Option<Scene>,
+    /// The words that were explained.
+    known: Words,
+    news: News,
+    calls: Calls,
+    /// The change of the members or of the leader that has not ended.
+    request: Option<Request>,
+    ledger: Ledger,
+    tried: Tried,
+    /// The timers at the last update.
+    timing: Timing,
+    /// Whether a deed has changed the episodes since the last update.
+    has_changed: bool,
+}
+
+/// An action of a person with its consequence, or something that happened without one.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Episode {
+    /// Its number, from 1. No number is used twice.
+    pub number: u32,
+    /// A few words for the timeline, such as `Node 3 crashes`.
+    pub title: String,
+    /// What the person did, such as `You crashed the leader`. Empty if no person caused the episode.
+    pub heading: String,
+    /// The instant of the deed, or of the first timeout of an election.
+    pub began: Instant,
+    /// `None` while the consequence goes on.
+    pub ended: Option<Instant>,
+    /// At most [`SENTENCES_MAX`]. An episode that the next deed closed at once can have none.
+    pub sentences: Vec<Sentence>,
+}
+
+/// A claim with the instant at which it is true.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Sentence {
+    /// The instant.
+    pub at: Instant,
+    /// The term that the sentence is about.
+    pub term: Term,
+    /// What it says.
+    pub claim: Claim,
+}
+
+impl Story {
+    /// Begins the episode of a deed, and returns its number. Call this just before the deed is carried out.
+    ///
+    /// Deeds of one kind with the same `at` and no update between them are one gesture, and share an episode.
+    pub fn begin(&mut self, at: Instant, deed: Deed, cluster: &Cluster) -> u32 {
+        self.has_changed = true;
+        let continues = |scene: &Scene| scene.began == at && !scene.is_opened && scene.gesture.takes(&deed);
+        if !self.scene.as_ref().is_some_and(continues) {
+            self.advance(at, cluster, true);
+            self.news.forget_entries();
+            self.add_episode(String::new(), at, None);
+            self.scene = Some(Scene::new(at, Gesture::of(&deed), cluster));
+        }
+        match &deed {
+            Deed::Call(operation) => self.calls.add(self.count, operation.clone(), cluster),
+            Deed::Admin(request) => self.request = Some(Request::new(request.clone(), cluster)),
+            _ => {}
+        }
+        if let (Some(scene), Some(episode)) = (&mut self.scene, self.episodes.last_mut()) {
+            scene.gesture.add(&deed, cluster);
+            let leader = scene.leader.map(|(id, _)| id);
+            (episode.title, episode.heading) = scene.gesture.names(leader);
+            self.tried.note(&scene.gesture, leader);
+        }
+        self.count
+    }
+
+    /// Notes a fact of a node. Call this before the cluster stores the report.
+    pub fn observe(&mut self, node: NodeId, at: Instant, fact: &Fact) {
+        self.news.add(node, at, fact, self.scene.is_some());
+    }
+
+    /// Notes the final result of the call that began this episode.
+    pub fn answered(&mut self, episode: u32, at: Instant, result: &Result<Answer, Failure>) {
+        self.calls.answer(episode, at, *result);
+    }
+
+    /// Adds the sentences that have come true, and ends the open episode with its consequence. Reports whether the
+    /// episodes have changed.
+    pub fn update(&mut self, now: Instant, cluster: &Cluster, timing: &Timing) -> bool {
+        self.timing = *timing;
+        let extent = |story: &Story| {
+            let sentences = story.episodes.last().map(|episode| episode.sentences.len());
+            (story.count, sentences, story.is_open())
+        };
+        let before = extent(self);
+        self.advance(now, cluster, false);
+        std::mem::take(&mut self.has_changed) || extent(self) != before
+    }
+
+    /// Reports whether the consequence of a person's action still goes on.
+    pub fn is_open(&self) -> bool {
+        self.scene.is_some()
+    }
+
+    /// Returns the last episodes, the oldest first.
+    pub fn episodes(&self) -> &[Episode] {
+        &self.episodes
+    }
+
+    /// Returns the one thing to try next. Returns `None` while an episode is open, nodes start, or an election is due.
+    pub fn suggestion(&self, cluster: &Cluster) -> Option<Suggestion> {
+        self.tried.next(cluster).filter(|_| !self.is_open())
+    }
+
+    /// Drops everything after `at`, because the cluster was rolled back to this instant.
+    pub fn roll_back(&mut self, at: Instant) {
+        self.episodes.retain_mut(|episode| {
+            episode.sentences.retain(|sentence| sentence.at <= at);
+            episode.ended = Some(episode.ended.map_or(at, |ended| ended.min(at)));
+            episode.began <= at && !(episode.heading.is_empty() && episode.sentences.is_empty())
+        });
+        let sentences = self.episodes.iter().flat_map(|episode| &episode.sentences);
+        self.known = sentences.fold(Words::default(), |known, told| known.with(told.claim.explains));
+        self.ledger.roll_back(at);
+        (self.scene, self.request) = (None, None);
+        (self.news, self.calls) = Default::default();
+        self.has_changed = true;
+    }
+
+    /// Tells what has come true. With `is_cut_short`, a new deed follows, so the open episode ends in any case.
+    fn advance(&mut self, now: Instant, cluster: &Cluster, is_cut_short: bool) {
+        self.ledger.note(now, cluster);
+        let (Some(scene), Some(episode)) = (&mut self.scene, self.episodes.last_mut()) else {
+            return self.tell_unprompted(now, cluster, is_cut_short);
+        };
+        let mut telling = Telling {
+            now,
+            cluster,
+            timing: self.timing,
+            scene,
+            episode,
+            known: &mut self.known,
+            news: &mut self.news,
+            calls: &mut self.calls,
+            request: &mut self.request,
+            ledger: &mut self.ledger,
+            drafts: Vec::new(),
+        };
+        if telling.advance(is_cut_short) {
+            let last = episode.sentences.iter().map(|sentence| sentence.at).max();
+            episode.ended = Some(now.max(last.unwrap_or(episode.began)));
+            self.tried.note_outcome(cluster);
+            self.scene = None;
+        }
+    }
+
+    /// Tells elections and late answers while no episode is open.
+    fn tell_unprompted(&mut self, now: Instant, cluster: &Cluster, is_cut_short: bool) {
+        let wait = if is_cut_short {
+            Duration(0)
+        } else {
+            self.timing.election_min
+        };
+        while let Some(won) = self.news.take_election(now, wait, &self.timing) {
+            let statement = Statement::Elected {
+                leader: won.leader,
+                term: won.term,
+                is_alone: won.is_alone,
+            };
+            self.add_episode(format!("{} is elected", won.leader), won.began, Some(won.ended));
+            self.add_sentence(won.at, won.term, statement);
+        }
+        if self.request.as_ref().is_some_and(|open| open.is_fulfilled(cluster)) {
+            self.request = None;
+        }
+        if self.calls.are_answered(None)
+            && let Some(statement) = self.calls.take_answers(None, cluster)
+        {
+            self.add_episode("late answer".to_owned(), now, Some(now));
+            self.add_sentence(now, cluster.term(), statement);
+        }
+    }
+
+    fn add_episode(&mut self, title: String, began: Instant, ended: Option<Instant>) {
+        if self.episodes.len() >= EPISODES_MAX {
+            self.episodes.remove(0);
+        }
+        self.count += 1;
+        self.episodes.push(Episode {
+            number: self.count,
+            title,
+            heading: String::new(),
+            began,
+            ended,
+            sentences: Vec::new(),
+        });
+    }
+
+    fn add_sentence(&mut self, at: Instant, term: Term, statement: Statement) {
+        if let Some(episode) = self.episodes.last_mut() {
+            let claim = Claim::new(statement, &mut self.known);
+            episode.sentences.push(Sentence { at, term, claim });
+        }
+    }
+}

@@ -1,0 +1,253 @@
+//! Decides when the open episode is over, and says what it means.
+
+use cluster::host::ITEMS_SHOWN_MAX;
+use ftqueue::Operation;
+use raft_core::{Duration, LogIndex, Role};
+
+use super::claim::Statement;
+use super::deed::Deed;
+use super::ledger::Audit;
+use super::scene::{Rank, Telling};
+use super::survey::{follows, has_unseen, is_reached, is_starting, shortage, steady_leader, team};
+use super::wording::ITEMS_NAMED_MAX;
+use crate::state::cluster::Node;
+use crate::state::members::goals;
+
+/// An episode gives up when it has told nothing for so many of the longest election timeouts.
+const PATIENCE_TIMEOUTS: u64 = 3;
+/// How much longer it waits for a node that starts. The browser needs this time, whatever the timers are.
+const BOOT_PATIENCE: Duration = Duration::from_millis(5_000);
+
+impl<'a> Telling<'a> {
+    /// Tells the last sentences if the episode is over, and reports whether it is.
+    pub(super) fn end(&mut self) -> bool {
+        let cluster = self.cluster;
+        let last = self.episode.sentences.iter().map(|sentence| sentence.at).max();
+        let silence = self.now.since(last.unwrap_or(self.scene.began));
+        let patience = self.timing.election_max.0 * PATIENCE_TIMEOUTS;
+        if cluster.nodes().any(is_starting) && silence.0 < patience + BOOT_PATIENCE.0 {
+            return false;
+        }
+        let gives_up = silence.0 >= patience;
+        if let Some(shortage) = shortage(cluster) {
+            // A leader that has not stepped down yet still takes a call, which is worth seeing.
+            let is_call = matches!(self.scene.gesture.first, Deed::Call(_));
+            if is_call && cluster.leader().is_some() && self.now < self.scene.began + self.timing.heartbeat {
+                return false;
+            }
+            self.end_unsettled(Statement::NoMajority(shortage));
+            return true;
+        }
+        match steady_leader(cluster) {
+            Some(leader) => self.end_with_leader(leader, gives_up),
+            None if gives_up => {
+                self.end_unsettled(if has_unseen(cluster) {
+                    Statement::Unseen
+                } else {
+                    Statement::NoLeaderYet
+                });
+                true
+            }
+            None => false,
+        }
+    }
+
+    /// Ends without a leader that works. `why` is the last sentence, unless the episode's own call waits.
+    fn end_unsettled(&mut self, why: Statement) {
+        self.tell_own_answer(Rank::Answer);
+        self.tell_earlier_answers();
+        let is_call = matches!(self.scene.gesture.first, Deed::Call(_));
+        let waiting = self.calls.waiting().filter(|_| self.has_room(Rank::Answer));
+        let Some(operation) = waiting.map(|call| call.operation.clone()) else {
+            return self.tell(Rank::Last, why);
+        };
+        let waits = Statement::Waits { operation };
+        let (first, last) = if is_call { (why, waits) } else { (waits, why) };
+        self.tell(Rank::Answer, first);
+        self.tell(Rank::Last, last);
+    }
+
+    fn end_with_leader(&mut self, leader: &'a Node, gives_up: bool) -> bool {
+        let (cluster, number) = (self.cluster, self.episode.number);
+        let commit = leader
+            .status
+            .as_ref()
+            .map_or(LogIndex::ZERO, |status| status.commit_index);
+        let is_fulfilled = self
+            .request
+            .as_ref()
+            .is_none_or(|request| request.is_fulfilled(cluster));
+        let are_answered = self.calls.are_answered(Some(number));
+        if are_answered {
+            self.tell_earlier_answers();
+        }
+        let is_call_over = self.is_call_over(leader);
+        let is_over = is_fulfilled && are_answered && is_call_over;
+        // Under load the commit index never rests, so the nodes must only reach the one at which all was done.
+        let fixed = self.scene.goal.filter(|(term, _)| *term == leader.term());
+        let goal = fixed.map_or(commit, |(_, goal)| goal);
+        self.scene.goal = is_over.then_some((leader.term(), goal));
+        let is_member = |node: &Node| {
+            leader
+                .status
+                .as_ref()
+                .is_some_and(|own| own.configuration.member(node.id).is_some())
+        };
+        let needs_apply = self.calls.of(number).is_some_and(|call| call.applied_by.is_some());
+        let is_level = |node: &Node| {
+            let has_queues = applied(node) >= goal || (!needs_apply && node.queues == leader.queues);
+            follows(leader, node) && node.last_index() >= goal && has_queues
+        };
+        let reached = || {
+            cluster
+                .nodes()
+                .filter(|node| is_member(node) && is_reached(cluster, leader, node))
+        };
+        let lagging = reached().find(|node| !is_level(node));
+        let is_settled = is_over && lagging.is_none() && is_member(leader) && self.now >= self.scene.held_until;
+        if !is_settled && !gives_up {
+            return false;
+        }
+
+        self.tell_earlier_answers();
+        let was_behind = |node: &&Node| self.scene.behind.contains(&node.id) && node.id != leader.id && is_level(node);
+        let nodes: Vec<_> = reached().filter(was_behind).map(|node| node.id).collect();
+        if !nodes.is_empty() {
+            self.tell(Rank::Detail, Statement::CaughtUp { nodes, index: goal });
+        }
+        let is_deposed =
+            |node: &&Node| node.role() == Some(Role::Leader) && !node.paused && node.term() < leader.term();
+        if let Some(old) = cluster.nodes().find(is_deposed).filter(|_| self.needs_election()) {
+            self.tell(Rank::Detail, Statement::StillBelieves { node: old.id });
+        }
+        let meaning = self.meaning(leader, lagging);
+        self.tell(Rank::Last, meaning);
+        true
+    }
+
+    /// Reports whether the episode's own call has a result, and the leader's report about it has arrived.
+    fn is_call_over(&mut self, leader: &Node) -> bool {
+        let is_confirmed = self.told(&|told| matches!(told, Statement::Confirmed { .. })) > 0;
+        let Some(call) = self.calls.of(self.episode.number) else {
+            return true;
+        };
+        let Some((at, _)) = call.result else { return false };
+        if call.applied_by.is_none() {
+            call.applied_by = call.equal(leader).last().map(|(index, _)| index);
+        }
+        let is_reported = call.applied_by.is_some_and(|index| applied(leader) >= index);
+        is_reported || is_confirmed || self.now >= at + self.timing.heartbeat
+    }
+
+    /// Returns the last sentence of an episode that ends with a steady leader.
+    fn meaning(&mut self, leader: &Node, lagging: Option<&Node>) -> Statement {
+        let audit = self.ledger.audit(self.now, leader);
+        if let Audit::Lacks(index) = audit {
+            self.tell_own_answer(Rank::Answer);
+            return Statement::Lost {
+                leader: leader.id,
+                index,
+            };
+        }
+        if let Some(outcome) = self.call_outcome().or_else(|| self.request_outcome(leader)) {
+            return outcome;
+        }
+        if let Some(operation) = self.calls.waiting().map(|call| call.operation.clone()) {
+            self.tell(Rank::Answer, Statement::Waits { operation });
+        }
+        if let Some(node) = lagging {
+            return Statement::Lags {
+                node: node.id,
+                leader: leader.id,
+            };
+        }
+        let team = team(self.cluster, leader);
+        let goes_on = Statement::GoesOn {
+            leader: leader.id,
+            count: team.count,
+            all: team.all,
+        };
+        let Some(kept) = self.items_kept(leader).filter(|_| audit == Audit::Whole) else {
+            return goes_on;
+        };
+        let explains = |told: &Statement| matches!(told, Statement::Wins { .. } | Statement::CaughtUp { .. });
+        if self.told(&explains) == 0 {
+            self.tell(Rank::Detail, goes_on);
+        }
+        kept
+    }
+
+    /// Returns what has become of the episode's own call, if it has one.
+    fn call_outcome(&mut self) -> Option<Statement> {
+        let (cluster, number) = (self.cluster, self.episode.number);
+        let call = self.calls.of(number)?;
+        let Some(answered) = call.answer(cluster) else {
+            return Some(Statement::Waits {
+                operation: call.operation.clone(),
+            });
+        };
+        let has_applied = |node: &&Node| {
+            node.is_up() && call.applied_by.is_some_and(|index| applied(node) >= index) && node.term() == cluster.term()
+        };
+        let nodes: Vec<_> = cluster.nodes().filter(has_applied).map(|node| node.id).collect();
+        let outcome = match (&call.operation, call.result) {
+            (Operation::Write(write), Some((_, Ok(answer)))) if !nodes.is_empty() => Statement::Done {
+                write: write.clone(),
+                answer,
+                nodes,
+            },
+            _ => answered,
+        };
+        self.calls.forget(number);
+        Some(outcome)
+    }
+
+    /// Returns what has become of a change of the members, and forgets the request.
+    fn request_outcome(&mut self, leader: &Node) -> Option<Statement> {
+        let request = self.request.take()?;
+        let is_own = matches!(self.scene.gesture.first, Deed::Admin(_));
+        let outcome = if request.is_fulfilled(self.cluster) {
+            let &(node, standing) = goals(&request.body).first()?;
+            let voters = leader.status.as_ref()?.configuration.voters().count();
+            Statement::Members { node, standing, voters }
+        } else {
+            Statement::Unfinished
+        };
+        if is_own {
+            return Some(outcome);
+        }
+        self.tell(Rank::Turn, outcome);
+        None
+    }
+
+    /// Returns where the items of the first queue with items are, if a majority has them as the leader does.
+    fn items_kept(&self, leader: &Node) -> Option<Statement> {
+        let queue = leader.queues.queues.iter().find(|queue| queue.size > 0)?;
+        // A summary has only the first items of a long queue.
+        let is_whole = queue.size <= ITEMS_SHOWN_MAX as u64;
+        let has = |node: &Node| {
+            node.is_up() && node.queues.queues.contains(queue) && (is_whole || applied(node) == applied(leader))
+        };
+        self.cluster
+            .tally_for(leader, &has)
+            .is_enough()
+            .then(|| Statement::NothingLost {
+                leader: leader.id,
+                qid: queue.qid,
+                size: queue.size,
+                items: queue.items.iter().copied().take(ITEMS_NAMED_MAX).collect(),
+                nodes: self
+                    .cluster
+                    .members_only()
+                    .filter(|node| has(node))
+                    .map(|node| node.id)
+                    .collect(),
+            })
+    }
+}
+
+fn applied(node: &Node) -> LogIndex {
+    node.status
+        .as_ref()
+        .map_or(LogIndex::ZERO, |status| status.last_applied)
+}

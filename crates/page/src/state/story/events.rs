@@ -1,0 +1,268 @@
+//! Chooses the events of nodes that the open episode tells.
+
+use cluster::host::AdminRequest;
+use ftqueue::Operation;
+use raft_core::{
+    Configuration, Event, FollowReason, Instant, LeadershipEvent, MembershipEvent, NodeId, Role, Standing, Term,
+    VoteRefusal,
+};
+
+use super::claim::{Objection, Statement};
+use super::deed::Deed;
+use super::scene::{Rank, Telling};
+use super::survey::{reaches_majority, works};
+use crate::state::cluster::Node;
+use crate::state::members::goals;
+use crate::state::quorum::Tally;
+
+impl Telling<'_> {
+    /// Drafts sentences for the events since the last update.
+    pub(super) fn draft_events(&mut self) {
+        let events = self.news.take_events();
+        for (place, (at, id, event)) in events.iter().enumerate() {
+            let Some(node) = self.cluster.node(*id) else { continue };
+            let earlier = events[..place].iter().rev().take_while(|(then, ..)| then == at);
+            let timed_out = earlier
+                .filter(|(_, other, _)| other == id)
+                .any(|(.., event)| matches!(event, Event::ElectionTimedOut { .. }));
+            if *at >= self.scene.began {
+                self.draft_election(*at, node, event, timed_out);
+                self.draft_return(*at, node, event);
+                self.draft_request(*at, node, event);
+            }
+            self.follow_role(*id, event);
+        }
+    }
+
+    fn follow_role(&mut self, id: NodeId, event: &Event) {
+        let (leads, tries) = match event {
+            Event::BecameLeader { .. } => (true, false),
+            Event::BecamePreCandidate { .. } => (false, true),
+            Event::BecameCandidate { .. } | Event::BecameFollower { .. } => (false, false),
+            _ => return,
+        };
+        for (nodes, belongs) in [(&mut self.scene.leading, leads), (&mut self.scene.trying, tries)] {
+            nodes.retain(|other| *other != id);
+            nodes.extend(belongs.then_some(id));
+        }
+    }
+
+    /// `timed_out` says whether the node's timer has run out at this instant.
+    fn draft_election(&mut self, at: Instant, node: &Node, event: &Event, timed_out: bool) {
+        let id = node.id;
+        match *event {
+            Event::BecamePreCandidate { term } if timed_out => self.draft_timeout(at, node, term, false),
+            Event::BecameCandidate { term } => {
+                if timed_out && self.told(&|told| matches!(told, Statement::TimesOut { .. })) == 0 {
+                    self.draft_timeout(at, node, term, true);
+                } else if reaches_majority(self.cluster, node) {
+                    let after_trial = !timed_out && self.scene.trying.contains(&id);
+                    self.draft(
+                        at,
+                        term,
+                        Rank::Detail,
+                        2,
+                        Statement::Stands {
+                            node: id,
+                            term,
+                            after_trial,
+                        },
+                    );
+                }
+            }
+            Event::VoteRefused { candidate, reason, .. }
+            | Event::Leadership(LeadershipEvent::PreVoteAnswered {
+                candidate,
+                refusal: Some(reason),
+            }) => {
+                let why = match reason {
+                    VoteRefusal::HearsLeader { leader } if leader != id => Objection::HearsLeader,
+                    VoteRefusal::LogBehind {
+                        our_last_term,
+                        our_last_index,
+                        their_last_term,
+                        their_last_index,
+                    } if (our_last_term, our_last_index) > (their_last_term, their_last_index) => Objection::NewerLog,
+                    _ => return,
+                };
+                let asks = |told: &Statement| matches!(told, Statement::TimesOut { node, .. } if *node == candidate);
+                if self.told(&asks) > 0 && self.told(&|told| matches!(told, Statement::Wins { .. })) == 0 {
+                    self.draft(
+                        at,
+                        node.term(),
+                        Rank::Detail,
+                        1,
+                        Statement::Refuses {
+                            voter: id,
+                            candidate,
+                            why,
+                        },
+                    );
+                }
+            }
+            Event::BecameLeader { term, ref votes } => {
+                let votes = counted_votes(node, term, votes);
+                self.draft(
+                    at,
+                    term,
+                    Rank::Turn,
+                    2,
+                    Statement::Wins {
+                        leader: id,
+                        term,
+                        votes,
+                    },
+                );
+            }
+            Event::BecameFollower { term, reason, .. } if self.scene.leading.contains(&id) => {
+                let hands_over = |told: &Statement| matches!(told, Statement::HandsOver { from, .. } if *from == id);
+                let newer = match reason {
+                    FollowReason::NewerTerm { .. } if self.told(&hands_over) == 0 => Some(term),
+                    FollowReason::NoMajority { .. } => None,
+                    _ => return,
+                };
+                self.draft(at, term, Rank::Detail, 1, Statement::StepsDown { node: id, newer });
+            }
+            Event::Leadership(LeadershipEvent::TransferStarted { to, .. }) => {
+                self.draft(at, node.term(), Rank::Detail, 1, Statement::HandsOver { from: id, to });
+            }
+            Event::ReadConfirmed { .. } if matches!(self.scene.gesture.first, Deed::Call(Operation::Read(_))) => {
+                self.draft(at, node.term(), Rank::Detail, 1, Statement::Confirmed { leader: id });
+            }
+            _ => {}
+        }
+    }
+
+    fn draft_timeout(&mut self, at: Instant, node: &Node, term: Term, starts_term: bool) {
+        // A node whose report is late has a deadline that has passed.
+        let still_waits = |other: &Node| {
+            let waits = other.status.as_ref().is_some_and(|status| {
+                status.role == Role::Leader || (status.role == Role::Follower && status.deadline > at)
+            });
+            other.id == node.id || !works(other) || waits
+        };
+        let is_stirred = self.scene.stirred.contains(&node.id);
+        let is_first = !std::mem::replace(&mut self.scene.has_timeout, true)
+            && !is_stirred
+            && self.cluster.nodes().filter(|other| works(other)).count() > 1
+            && self.cluster.nodes().all(still_waits);
+        if is_stirred && self.told(&|told| matches!(told, Statement::TimesOut { .. })) == 0 {
+            let is_heard = self
+                .cluster
+                .nodes()
+                .any(|peer| peer.id != node.id && !self.cluster.is_cut(node.id, peer.id));
+            self.scene.held_until = if is_heard { at + self.timing.heartbeat } else { at };
+        }
+        // The timer of a node that was cut off earlier runs out again and again.
+        if is_stirred || (reaches_majority(self.cluster, node) && (starts_term || self.needs_election())) {
+            let statement = Statement::TimesOut {
+                node: node.id,
+                is_first,
+                term: starts_term.then_some(term),
+            };
+            self.draft(at, term, Rank::Detail, 1, statement);
+        }
+    }
+
+    /// Drafts how a node comes back and catches up.
+    fn draft_return(&mut self, at: Instant, node: &Node, event: &Event) {
+        let id = node.id;
+        let is_started = self.scene.gesture.first == Deed::Start(id) && self.scene.gesture.nodes.len() == 1;
+        let statement = match *event {
+            Event::BecameFollower {
+                reason: FollowReason::Booted,
+                ..
+            } => {
+                let Some(found) = &node.recovery else { return };
+                self.scene.behind.retain(|other| *other != id);
+                self.scene
+                    .behind
+                    .extend((found.last_index < self.cluster.commit_index()).then_some(id));
+                if !is_started {
+                    return;
+                }
+                Statement::Back {
+                    node: id,
+                    has_log: found.last_index.0 > 0,
+                }
+            }
+            Event::Membership(MembershipEvent::RejoinStarted) if is_started => Statement::Rejoins { node: id },
+            Event::BecameFollower {
+                leader: Some(leader),
+                term,
+                ..
+            } if self.scene.away.contains(&id)
+                && self.scene.leader == Some((leader, term))
+                && !matches!(self.scene.gesture.first, Deed::Call(_) | Deed::Admin(_)) =>
+            {
+                Statement::Follows { node: id, leader }
+            }
+            Event::Truncated {
+                our_term, leader_term, ..
+            } if our_term != leader_term => Statement::Drops { node: id },
+            Event::SnapshotInstalled { .. } => Statement::GetsSnapshot { node: id },
+            _ => return,
+        };
+        self.draft(at, node.term(), Rank::Detail, 1, statement);
+    }
+
+    /// Drafts the steps of the change that a person has asked for.
+    fn draft_request(&mut self, at: Instant, node: &Node, event: &Event) {
+        let Some(request) = self.request.as_ref().map(|request| &request.body) else {
+            return;
+        };
+        let is_transfer = matches!(request, AdminRequest::TransferLeadership(_));
+        let has_failed = match event {
+            Event::Leadership(LeadershipEvent::TransferFailed(_)) => is_transfer,
+            Event::Membership(MembershipEvent::ChangeRefused(_)) => !is_transfer,
+            _ => false,
+        };
+        if has_failed {
+            *self.request = None;
+            self.draft(
+                at,
+                node.term(),
+                Rank::Turn,
+                1,
+                Statement::Declines {
+                    node: node.id,
+                    is_transfer,
+                },
+            );
+        } else if let Event::Membership(MembershipEvent::ConfigurationAdopted {
+            configuration,
+            went_back: false,
+            ..
+        }) = event
+            && self.scene.leading.contains(&node.id)
+            && let Some(&(named, _)) = goals(request).first()
+            && let Some(statement) = change_step(node.id, named, configuration)
+        {
+            self.draft(at, node.term(), Rank::Detail, 1, statement);
+        }
+    }
+}
+
+/// Returns what a new configuration of the leader means for the node that a change names.
+fn change_step(leader: NodeId, node: NodeId, configuration: &Configuration) -> Option<Statement> {
+    match (configuration.standing(node), configuration.goal(node)) {
+        _ if configuration.is_joint => Some(Statement::BothMajorities {
+            leader,
+            old: configuration.voters().count(),
+            new: configuration.next_voters().count(),
+        }),
+        (Standing::Learner, Standing::Voter) => Some(Statement::Learns { leader, node }),
+        (Standing::Voter, Standing::Learner | Standing::Outside) => Some(Statement::PlansLeave { leader, node }),
+        _ => None,
+    }
+}
+
+/// Returns the votes for a leader and the number of voters, if it still has the configuration of its election.
+fn counted_votes(leader: &Node, term: Term, votes: &[NodeId]) -> Option<(usize, usize)> {
+    let status = leader.status.as_ref().filter(|status| status.term == term)?;
+    let is_older = leader
+        .entry(status.configuration_index)
+        .is_none_or(|entry| entry.term < term);
+    let tally = Tally::of(&status.configuration, &|id| votes.contains(&id));
+    (is_older && !status.configuration.is_joint && tally.is_enough()).then_some((tally.count, tally.all))
+}
