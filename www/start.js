@@ -1,4 +1,4 @@
-// The first code of the page. It sets the theme and the sizes of the panels before the first frame, and then starts the
+// The first code of the page. It sets the theme, the layout and the sizes of the panels before the first frame, and then starts the
 // page.
 //
 // If the page cannot start, this file says why, without help from the code that did not start. The document itself
@@ -37,9 +37,11 @@ try {
 } catch { /* As above. */ }
 
 let storedLanguage;
+let storedLayout;
 try {
   const stored = (key) => localStorage.getItem(`${siteName(firstFolder)}-${key}`);
   storedLanguage = stored("lang");
+  storedLayout = stored("view");
   const theme = new URLSearchParams(location.search).get("theme") || stored("theme");
   if (theme === "dark" || theme === "light") document.documentElement.dataset.theme = theme;
   // The sizes that a person has chosen: see `views/splitter.rs`.
@@ -49,8 +51,14 @@ try {
   }
 } catch { /* Without storage, the page uses the system's theme and the original sizes. */ }
 
+// The layout: see `control/layout.rs`. A shared run and a single panel are meant for the workbench.
+const query = new URLSearchParams(location.search);
+const isForWorkbench = query.has("embed") || /^#(%20)*(run|open)(=|%3D)/.test(location.hash);
+document.documentElement.dataset.view = [query.get("view"), isForWorkbench && "workbench", storedLayout, "simple"]
+  .find((name) => name === "simple" || name === "workbench");
+
 // The first wish that the site can meet decides the language: see `control/language.rs`.
-document.documentElement.lang = [new URLSearchParams(location.search).get("lang"), storedLanguage, ...navigator.languages, "en"]
+document.documentElement.lang = [query.get("lang"), storedLanguage, ...navigator.languages, "en"]
   .map((tag) => tag?.toLowerCase().split("-")[0])
   .find((code) => `,${document.documentElement.dataset.languages}`.includes(`,${code}=`));
 

@@ -5,11 +5,13 @@
 
 mod browser;
 mod browsers;
+mod layout;
 mod page;
 mod server;
 mod site;
 mod slow_line;
 
+pub use layout::as_first_visitor;
 pub use page::{Node, Outcome, Page, Queue, Status, Tab};
 pub use site::Site;
 pub use slow_line::Pace;

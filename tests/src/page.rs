@@ -10,6 +10,7 @@ use xtask::engines::Engine;
 
 use crate::browser::{Driver, Manners};
 use crate::eventually;
+use crate::layout;
 use crate::site::Site;
 
 /// A page with its cluster. Every method waits until its effect is there, and panics if it does not appear.
@@ -156,16 +157,14 @@ impl Page {
 
     /// Opens the page with this query and waits until it can be used.
     pub fn go(&self, query: &str) {
-        self.runtime
-            .block_on(self.browser.goto(format!("{}{query}", self.address)))
-            .expect("the page is served");
+        self.load(&format!("{}{query}", self.address));
         self.wait_until_open();
     }
 
     /// Opens any address, without waiting for a cluster.
     pub fn load(&self, address: &str) {
         self.runtime
-            .block_on(self.browser.goto(address))
+            .block_on(self.browser.goto(layout::address(address)))
             .expect("the address is served");
     }
 
@@ -488,9 +487,7 @@ impl Page {
         self.runtime
             .block_on(self.browser.switch_to_window(second))
             .expect("the driver can switch tabs");
-        self.runtime
-            .block_on(self.browser.goto(address))
-            .expect("the page is served");
+        self.load(address);
         act();
         self.runtime
             .block_on(self.browser.close_window())
@@ -538,7 +535,7 @@ impl Page {
             "const opened = open({:?});
              while (!opened.ftqueue || !opened.document.querySelector('[data-node]')) await new Promise((next) => setTimeout(next, 50));
              {script}",
-            format!("{}{query}", self.address),
+            layout::address(&format!("{}{query}", self.address)),
         ));
         let first = self.tab();
         self.command("Page.bringToFront", serde_json::json!({}));
@@ -598,6 +595,15 @@ impl Page {
         self.resize(380, 800);
         let touch = serde_json::json!({ "enabled": true, "maxTouchPoints": 2 });
         self.command("Emulation.setTouchEmulationEnabled", touch);
+    }
+
+    /// Tells the page that a person prefers reduced motion.
+    pub fn reduce_motion(&self) {
+        let features = serde_json::json!([{ "name": "prefers-reduced-motion", "value": "reduce" }]);
+        self.command(
+            "Emulation.setEmulatedMedia",
+            serde_json::json!({ "features": features }),
+        );
     }
 
     /// Touches the middle of an element with a finger, when it is visible and nothing covers it.

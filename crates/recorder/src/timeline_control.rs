@@ -155,6 +155,8 @@ impl TimelineControl {
         match request {
             ViewRequest::Key(key) => return self.key(&key, record, now),
             ViewRequest::Stay => self.scene.viewport.stay(),
+            ViewRequest::Keep(Some(at)) => self.scene.viewport.keep(at, now),
+            ViewRequest::Keep(None) => self.scene.viewport.release(now),
             ViewRequest::Axis(mode) => self.scene.mode = mode,
             ViewRequest::Client(client) => self.scene.client = client,
             ViewRequest::Heartbeats(each) => self.scene.heartbeats = each,

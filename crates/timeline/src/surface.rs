@@ -56,7 +56,7 @@ impl Palette {
 }
 
 impl Default for Palette {
-    /// Returns the light theme. Colour-blind people can distinguish its hues, too.
+    /// Returns the light theme.
     fn default() -> Palette {
         Palette {
             panel: "#ffffff".into(),
@@ -68,7 +68,7 @@ impl Default for Palette {
             ok: "#0a7d4f".into(),
             warn: "#8a5200".into(),
             bad: "#c41e3a".into(),
-            terms: ["#0072b2", "#8f5500", "#00795b", "#9a3f83", "#6a5acd"].map(String::from),
+            terms: ["#596b00", "#0b7285", "#6741d9", "#ad2189", "#1a56c4"].map(String::from),
         }
     }
 }

@@ -8,6 +8,8 @@ pub const SPAN_US_MIN: f64 = 200.0;
 pub const SPAN_US_MAX: f64 = 86_400_000_000.0;
 /// The share of the picture after the present, so that messages in flight can be seen arriving.
 const AHEAD: f64 = 0.04;
+/// The share of the picture before an instant that is kept in view.
+const BEFORE_KEPT: f64 = 0.15;
 
 /// A stretch of time, and the width in which it is drawn.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -16,6 +18,8 @@ pub struct Viewport {
     span_us: f64,
     width_px: f64,
     follows: bool,
+    /// An instant that must stay in view while it follows the present.
+    kept: Option<Instant>,
 }
 
 /// A line of the axis.
@@ -35,6 +39,7 @@ impl Viewport {
             span_us: 1_000_000.0,
             width_px: 1.0,
             follows: true,
+            kept: None,
         }
     }
 
@@ -87,12 +92,33 @@ impl Viewport {
     pub fn come(&mut self, now: Instant) {
         if self.follows {
             self.start_us = now.0 as f64 - self.span_us * (1.0 - AHEAD);
+            let latest_us = self
+                .kept
+                .map_or(f64::MAX, |kept| kept.0 as f64 - self.span_us * BEFORE_KEPT);
+            if self.start_us > latest_us {
+                (self.start_us, self.follows) = (latest_us, false);
+            }
         }
+    }
+
+    /// Follows the present until this instant is near the left end, and then stays there.
+    pub fn keep(&mut self, at: Instant, now: Instant) {
+        (self.kept, self.follows) = (Some(at), true);
+        self.come(now);
+    }
+
+    /// Follows the present again, if only [`Viewport::keep`] has stopped that.
+    pub fn release(&mut self, now: Instant) {
+        let is_held = |kept: Instant| (self.x(kept) / self.width_px - BEFORE_KEPT).abs() < 1e-3;
+        if self.follows || self.kept.is_some_and(is_held) {
+            self.follow(now);
+        }
+        self.kept = None;
     }
 
     /// Follows the present again.
     pub fn follow(&mut self, now: Instant) {
-        self.follows = true;
+        (self.kept, self.follows) = (None, true);
         self.come(now);
     }
 
@@ -180,7 +206,7 @@ impl Viewport {
         let latest = (now.0 as f64 - self.span_us * (1.0 - AHEAD)).max(-self.span_us * 0.5);
         if self.start_us >= latest {
             self.start_us = latest;
-            self.follows = true;
+            (self.kept, self.follows) = (None, true);
         }
         self.start_us = self.start_us.max((-self.span_us * 0.5).min(latest));
     }
@@ -235,6 +261,22 @@ mod tests {
             viewport.come(Instant(us));
             assert_eq!(viewport.x(Instant(us)).round(), 960.0);
         }
+    }
+
+    #[test]
+    fn a_kept_instant_does_not_scroll_out_of_view() {
+        let (mut viewport, crash, later) = (Viewport::new(), Instant(5_000_000), Instant(60_000_000));
+        viewport.keep(crash, crash);
+        viewport.come(Instant(5_300_000));
+        assert!(viewport.follows() && viewport.end() > Instant(5_300_000));
+        viewport.come(later);
+        assert!(!viewport.follows() && viewport.start() < crash && viewport.end() > Instant(5_800_000));
+        let mut panned = viewport;
+        panned.pan(-0.5, later);
+        panned.release(later);
+        assert!(!panned.follows());
+        viewport.release(later);
+        assert!(viewport.follows() && viewport.end() > later);
     }
 
     #[test]

@@ -92,6 +92,8 @@ const IN_FIREFOX: &[&str] = &[
     "site::a_worker_that_dies_by_itself_is_shown_and_restarts",
     "site::two_tabs_have_a_cluster_each",
     "site::without_private_files_the_logs_are_in_memory_and_the_page_says_so",
+    "slow_motion::a_first_visit_by_keyboard",
+    "slow_motion::a_first_visit_by_mouse",
     "storage::a_damaged_log_is_refused_with_the_place_and_can_be_wiped",
     "storage::a_flush_that_fails_stops_one_node_until_it_is_restarted",
     "storage::over_plain_http_logs_are_in_memory_and_one_crash_loses_nothing",
@@ -131,9 +133,9 @@ const PYTHON_VARIABLE: &str = "FTQUEUE_PYTHON";
 
 /// Names the script axe-core, which checks the accessibility of the page.
 const AXE_VARIABLE: &str = "FTQUEUE_AXE";
-/// Names the file for the screenshot in the README.
+/// Names the file for the screenshot of the workbench in `docs/page.md`.
 const SCREENSHOT_VARIABLE: &str = "FTQUEUE_SCREENSHOT";
-const README_SCREENSHOT: &str = "docs/screenshot.png";
+const DOCS_SCREENSHOT: &str = "docs/screenshot.png";
 
 /// Runs these groups. Later groups run even if an earlier one fails.
 pub fn run_groups(workspace: &Workspace, groups: &[Group], stages: &mut Stages) {
@@ -268,13 +270,13 @@ fn folders(provided: &Provided) -> Result<Vec<PathBuf>> {
     provided.clone().map_err(anyhow::Error::msg)
 }
 
-/// Copies the latest screenshot of the tests to the place where the README shows it.
+/// Copies the latest screenshot of the tests to the place where `docs/page.md` shows it.
 pub fn keep_screenshot(workspace: &Workspace) -> Result<()> {
     let picture = screenshot(workspace);
-    let shown = workspace.root.join(README_SCREENSHOT);
+    let shown = workspace.root.join(DOCS_SCREENSHOT);
     std::fs::create_dir_all(shown.parent().unwrap_or(&workspace.root))?;
     std::fs::copy(&picture, &shown).with_context(|| format!("{} was not made by the tests", picture.display()))?;
-    println!("{README_SCREENSHOT} is the tests' latest picture");
+    println!("{DOCS_SCREENSHOT} is the tests' latest picture");
     Ok(())
 }
 

@@ -75,7 +75,7 @@ fn results_follow_what_comes_unless_older_ones_are_read() {
 }
 
 #[test]
-fn picture_for_the_readme() {
+fn picture_for_the_docs() {
     let Some(picture) = std::env::var_os("FTQUEUE_SCREENSHOT").map(PathBuf::from) else {
         return;
     };

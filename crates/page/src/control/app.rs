@@ -6,10 +6,12 @@
 //! - [`frames`]: the loop that draws the page
 //! - [`lessons`]: the gallery, lessons, and playing the past
 //! - [`members`]: changes of the members and of the leader
+//! - [`narration`]: the story of the live run
 //! - [`operations`]: from a command to its answer
 //! - [`node_messages`]: messages from the nodes
 //! - [`recording`]: messages to and from the recorder
 //! - [`rollback`]: rollbacks of the real cluster
+//! - [`slow_motion`]: slow motion and replays
 //! - [`storage`]: the files of the cluster, and the space for them
 //! - [`time`]: virtual time
 
@@ -17,11 +19,13 @@ mod acts;
 mod frames;
 mod lessons;
 mod members;
+mod narration;
 mod node_messages;
 mod operations;
 mod own_lessons;
 mod recording;
 mod rollback;
+mod slow_motion;
 mod storage;
 mod time;
 
@@ -39,6 +43,7 @@ use super::browser::{self, Alarm, wall_ms};
 use super::clients::Clients;
 use super::cluster_slot::ClusterSlot;
 use super::fleet::{Fleet, FromWorker};
+use super::layout::Layout;
 use super::recorder::RecorderLink;
 use super::{builds, previous_page};
 use crate::state::cluster::Cluster;
@@ -48,8 +53,11 @@ use crate::state::results::{ResultLine, Results};
 use crate::state::selection::{Selection, SideTab};
 use crate::state::settings::Settings;
 use frames::Frames;
+use narration::Narration;
+pub(crate) use operations::Caller;
 pub(crate) use recording::{copy_link, link, run_in};
 use rollback::RollbackState;
+use slow_motion::Motion;
 use storage::StorageWatch;
 pub(crate) use storage::{ask_a_person, delete_doomed};
 pub(crate) use time::STEP;
@@ -81,6 +89,9 @@ pub(crate) struct App {
     pub(crate) signals: Signals,
     /// The canvas of the timeline, until the recorder takes it.
     pub(crate) timeline: RefCell<Option<OffscreenCanvas>>,
+    /// The story of the live run.
+    pub(crate) narration: Narration,
+    motion: Motion,
     rollback: RollbackState,
     changes: members::Changes,
     timers: Timers,
@@ -96,6 +107,12 @@ pub(crate) struct Signals {
     pub(crate) changes: RwSignal<u64>,
     /// Increases when the recorder reports something about the runs.
     pub(crate) panel: RwSignal<u64>,
+    /// Increases when the story changes.
+    pub(crate) story: RwSignal<u64>,
+    /// The layout that is shown.
+    pub(crate) layout: RwSignal<Layout>,
+    /// Whether a person's actions are shown in slow motion.
+    pub(crate) slow_motion: RwSignal<bool>,
     /// The settings.
     pub(crate) settings: RwSignal<Settings>,
     /// How the last change in the settings dialog had to be corrected, if it had to be.
@@ -169,6 +186,9 @@ impl App {
                 version: RwSignal::new(0),
                 changes: RwSignal::new(0),
                 panel: RwSignal::new(0),
+                story: RwSignal::new(0),
+                layout: RwSignal::new(Layout::of_document()),
+                slow_motion: RwSignal::new(Layout::of_document().has_slow_motion()),
                 settings: RwSignal::new(settings),
                 corrected: RwSignal::new(None),
                 stopped: RwSignal::new(false),
@@ -181,6 +201,8 @@ impl App {
                 link_to_copy: RwSignal::new(String::new()),
             },
             timeline: RefCell::default(),
+            narration: Narration::default(),
+            motion: Motion::default(),
             rollback: RollbackState::default(),
             changes: members::Changes::default(),
             timers: Timers::default(),

@@ -288,6 +288,12 @@ pub(crate) fn download(name: &str, file: &JsValue) -> Result<(), JsValue> {
     Ok(())
 }
 
+/// Reports whether a person has asked the system for less motion.
+pub(crate) fn prefers_reduced_motion() -> bool {
+    let query = window().match_media("(prefers-reduced-motion: reduce)");
+    query.ok().flatten().is_some_and(|query| query.matches())
+}
+
 /// Reports whether the main pointer is a finger.
 pub(crate) fn is_touch() -> bool {
     window()

@@ -12,6 +12,7 @@ pub(crate) mod fleet;
 pub(crate) mod futures;
 pub(crate) mod history;
 pub(crate) mod language;
+pub(crate) mod layout;
 pub(crate) mod learning;
 pub(crate) mod load;
 pub(crate) mod previous_page;

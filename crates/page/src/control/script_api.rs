@@ -15,7 +15,7 @@ use trace::protocol::{LIVE, Question};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, future_to_promise};
 
-use super::app::{App, app};
+use super::app::{App, Caller, app};
 use super::browser::{self, wall_ms};
 use super::deferred::{Deferred, rejected};
 use crate::state::cluster::{Cluster, Node, RunState};
@@ -92,6 +92,10 @@ pub(crate) fn install() {
         ("reconstruct", reconstruct),
     ];
     for (name, call) in calls {
+        let call = move |argument| {
+            app().run_freely();
+            call(argument)
+        };
         put(
             &api,
             name,
@@ -297,7 +301,7 @@ fn submit(text: JsValue) -> Promise {
     let deferred = Rc::new(Cell::new(Some(deferred)));
     SUBMITTED.with_borrow_mut(|submitted| submitted.push_back((wall_ms(), Rc::clone(&deferred))));
     watch_submitted();
-    app.enter(&text, move |mut returned| {
+    app.enter(&text, Caller::Script, move |mut returned| {
         if let Some(why) = in_branch.filter(|_| returned.ok) {
             (returned.ok, returned.text) = (false, why);
         }

@@ -46,6 +46,12 @@ pub(crate) fn address_says(name: &str, value: &str) -> bool {
         .any(|(known, text)| known == name && text == value)
 }
 
+/// Reports whether the address contains this field.
+pub(crate) fn address_has(name: &str) -> bool {
+    let address = browser::window().location().search().unwrap_or_default();
+    fields(&address).iter().any(|(known, _)| known == name)
+}
+
 /// Returns the fields of an address: names and values.
 fn fields(query: &str) -> Vec<(String, String)> {
     let text = |field: &Array, place| field.get(place).as_string().unwrap_or_default();

@@ -2,20 +2,27 @@
 
 pub mod availability;
 pub mod behind;
+pub mod captions;
 pub mod cluster;
 pub mod commands;
+pub mod copies;
 pub mod election;
 pub mod entry;
 pub mod flights;
+pub mod folded_axis;
 pub mod futures;
 pub mod glossary;
 pub mod hints;
 pub mod keys;
+pub mod lanes;
 pub mod lasso;
 pub mod latencies;
 pub mod lateness;
 pub mod legend;
 pub mod members;
+pub mod message_words;
+pub mod needs;
+pub mod pace;
 pub mod panel;
 pub mod paper;
 pub mod progress;

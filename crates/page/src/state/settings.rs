@@ -175,6 +175,7 @@ const CHOICES: [Choice; 2] = [
 const OTHERS: &[(&str, &[&str])] = &[
     ("record", &["no"]),
     ("theme", &["light", "dark", "auto"]),
+    ("view", &["simple", "workbench"]),
     ("lang", &[]),
     ("cluster", &[]),
     ("learn", &[]),

@@ -1,5 +1,7 @@
 //! Helpers for canvases: sharp pixels, and the colours of the style sheet.
 
+use std::cell::RefCell;
+
 use raft_core::Term;
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlElement, MediaQueryList};
@@ -43,10 +45,25 @@ impl Palette {
         }
     }
 
-    /// Returns the colour of a term. Neighbouring terms differ.
+    /// Returns the colour of a term. Neighbouring terms differ. Before the first term, everything is grey.
     pub(crate) fn term(&self, term: Term) -> &str {
+        if term == Term(0) {
+            return &self.dim;
+        }
         &self.terms[(term.0 % 5) as usize]
     }
+}
+
+/// Calls `paint` with the colours of the current theme. They are read again only when the theme has changed.
+pub(crate) fn with_palette(paint: impl FnOnce(&Palette)) {
+    thread_local! {
+        static PALETTE: RefCell<Option<(String, Palette)>> = const { RefCell::new(None) };
+    }
+    let theme = theme();
+    PALETTE.with_borrow_mut(|known| {
+        known.take_if(|(of, _)| *of != theme);
+        paint(&known.get_or_insert_with(|| (theme, Palette::read())).1);
+    });
 }
 
 /// Returns a colour of the style sheet, computed for the current theme.
@@ -99,6 +116,9 @@ pub(crate) fn follow_system_colours() {
 
 /// Returns the name of a term's colour in the style sheet.
 pub(crate) fn term_variable(term: Term) -> String {
+    if term == Term(0) {
+        return "var(--dim)".to_owned();
+    }
     format!("var(--t{})", term.0 % 5)
 }
 
@@ -119,6 +139,12 @@ pub(crate) fn ready(canvas: &HtmlCanvasElement) -> Option<(CanvasRenderingContex
     let _ = context.set_transform(scale, 0.0, 0.0, scale, 0.0, 0.0);
     context.clear_rect(0.0, 0.0, width, height);
     Some((context, width, height))
+}
+
+/// Returns how many times larger a picture of the workbench is drawn, whose smallest letters have so many pixels. The
+/// simple layout has none below 14.
+pub(crate) fn magnification(letters_px: f64) -> f64 {
+    if app().is_simple() { 14.0 / letters_px } else { 1.0 }
 }
 
 /// Draws a straight line.

@@ -13,9 +13,10 @@ use leptos::prelude::*;
 
 use super::keys;
 use super::load::Load;
+use super::queue_box::{PushPop, QueueBox};
 use super::run_calls::RunCalls;
 use super::widgets::{self, act, flag, text};
-use crate::control::app::{App, app};
+use crate::control::app::{App, Caller, app};
 use crate::control::browser::{self, wall_ms};
 use crate::control::site_storage::Store;
 use crate::state::commands;
@@ -142,21 +143,25 @@ pub(crate) fn Console() -> impl IntoView {
     });
     view! {
         <Load />
+        <QueueBox />
         <Results at_end />
         <RunCalls />
         <UnderWay />
         <div class="op-buttons" role="group" aria-label="Operations">
             {Operation::HELP.iter().map(|help| view! {
-                <button title=format!("{} — {}", help.usage, help.help) on:click=act(move || put(example(help)))>{help.name}</button>
+                <button title=format!("{} — {}", help.usage, help.help)
+                    // The simple layout shows these buttons only while the focus is in the console, and Safari gives a button none.
+                    on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default()) on:click=act(move || put(example(help)))>{help.name}</button>
             }).collect_view()}
         </div>
         <div class="cmd">
-            <input node_ref=input aria-label="Command" placeholder="push 1 42" autocomplete="off" autocapitalize="off"
+            <PushPop />
+            <input node_ref=input aria-label="Command" placeholder=text(|app| if app.is_simple() { "or type" } else { "push 1 42" }.to_owned()) autocomplete="off" autocapitalize="off"
                 spellcheck="false" aria-describedby="command-hint"
                 on:input=widgets::on(move |event| line.set(event_target_value(&event))) on:keydown=widgets::on(on_key)
                 on:paste=widgets::on(paste) />
             {shown}
-            <button on:click=act(run)>"Run"</button>
+            <button class="run" on:click=act(run)>"Run"</button>
         </div>
         <p class="hint" id="command-hint">{hint}</p>
         <Completions line focus />
@@ -166,7 +171,7 @@ pub(crate) fn Console() -> impl IntoView {
 /// Runs commands one after the other: each starts when the one before it has its result.
 fn run_all(commands: Vec<String>) {
     if let [command] = &commands[..] {
-        return app().enter(command, |_| {});
+        return app().enter(command, Caller::Person, |_| {});
     }
     NEXT.with_borrow_mut(|next| next.extend(commands));
     if !ARE_RUNNING.replace(true) {
@@ -185,7 +190,7 @@ fn run_next() {
     ARE_RUNNING.set(next.is_some());
     if let Some(command) = next {
         // A refused command has its result at once. As a task of its own, the next one does not end on its stack.
-        app().enter(&command, |_| {
+        app().enter(&command, Caller::Person, |_| {
             browser::after(0, run_next);
         });
     }

@@ -37,6 +37,7 @@ pub(crate) fn Header() -> impl IntoView {
                 {text(move |app| available(app).text)}
             </p>
         </div>
+        <p class="nodes-run">{text(nodes_run)}</p>
         <ModePill />
         <div class="verdicts"><VerdictPills /></div>
         <AblatedPill />
@@ -45,7 +46,17 @@ pub(crate) fn Header() -> impl IntoView {
         <Share />
         <button class="gear" on:click=act(|| dialog::open(dialog::SETTINGS))>"Settings"</button>
         <ThemeButton />
-        <button aria-label="Help" title="All marks and keys (?)" on:click=act(|| dialog::open(dialog::KEYS))>"?"</button>
+        <button class="help-button" aria-label="Help" title="All marks and keys (?)" on:click=act(|| dialog::open(dialog::KEYS))>"?"</button>
+    }
+}
+
+/// Says how many nodes run, for the simple layout.
+fn nodes_run(app: &App) -> String {
+    let cluster = app.shown();
+    let run = cluster.members_only().filter(|node| node.runs()).count();
+    match cluster.members_only().count() {
+        1 => String::new(),
+        all => format!("{run} of {all} nodes running"),
     }
 }
 

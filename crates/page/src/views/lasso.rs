@@ -9,7 +9,7 @@ use web_sys::{HtmlElement, PointerEvent};
 
 use super::links::set_cuts;
 use super::ring;
-use super::ring_canvas::{ASPECT, place};
+use super::ring_geometry::{ASPECT, place};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::state::lasso::{Place, is_around};

@@ -44,10 +44,6 @@ fn fetch() {
     if ARE_REQUESTED.replace(true) {
         return;
     }
-    // `offline.js` waits for this event before it stores the site for visits without a network.
-    if let Ok(started) = web_sys::Event::new("ftqueue-started") {
-        let _ = browser::window().dispatch_event(&started);
-    }
     browser::spawn(async {
         if mount_all(site_files::add_style("later.css")).await.is_err() {
             report_missing_part();
@@ -55,7 +51,15 @@ fn fetch() {
     });
 }
 
+/// Lets `offline.js` store the site for visits without a network. Earlier, that would slow the download of the views.
+fn allow_storing() {
+    if let Ok(started) = web_sys::Event::new("ftqueue-started") {
+        let _ = browser::window().dispatch_event(&started);
+    }
+}
+
 fn report_missing_part() {
+    allow_storing();
     browser::show_start_message(
         "The cluster runs, but part of the page did not load. Check the connection and reload the page.",
     );
@@ -69,7 +73,11 @@ fn mount_with(style: Promise) {
             translated_document::install(translator);
         }
         match style.await {
-            Ok(_) => page::mount(),
+            Ok(_) => {
+                page::mount();
+                browser::after_frame(|| browser::mark("all views"));
+                allow_storing();
+            }
             Err(_) => report_missing_part(),
         }
     });

@@ -71,6 +71,11 @@ pub(crate) fn Partitions() -> impl IntoView {
     }
 }
 
+/// Repairs all links.
+pub(super) fn repair_all() {
+    set_cuts(&app(), |_, _| Some(false));
+}
+
 /// Cuts every link between nodes that must not reach each other, and repairs all others.
 fn divide(app: &std::rc::Rc<App>, reach: Reach) {
     let nodes = app.shown().members();

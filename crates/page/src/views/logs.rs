@@ -73,7 +73,7 @@ pub(crate) fn Logs() -> impl IntoView {
     };
     app().on_frame(move || handle.paint());
     glossary::explain_picture(".logs-view canvas", move |area, x, y| {
-        let keys = handle.words_at(x - area.left(), y - area.top())?;
+        let keys = handle.words_at((x - area.left()) / scale(), (y - area.top()) / scale())?;
         Some(Spot {
             x,
             ..Spot::beside(&keys.join(" "), area)
@@ -162,7 +162,10 @@ impl Handle {
         };
         let app = app();
         let model = app.shown();
-        let (x, y) = (f64::from(event.offset_x()), f64::from(event.offset_y()));
+        let (x, y) = (
+            f64::from(event.offset_x()) / scale(),
+            f64::from(event.offset_y()) / scale(),
+        );
         let span = Span::of(&model);
         let offset = self.offset_px(&scroller, &canvas, span);
         let Some(node) = model
@@ -221,7 +224,7 @@ impl Handle {
     /// Returns how far the entries are scrolled, in pixels.
     fn offset_px(self, scroller: &HtmlElement, canvas: &HtmlCanvasElement, span: Span) -> f64 {
         let view = f64::from(canvas.client_width());
-        let most = (content_px(span) - view).max(0.0);
+        let most = (content_px(span) - view / scale()).max(0.0);
         let room = spacer_px(span) - view;
         // While the page follows the newest entry, that entry is visible, even if the browser has not updated the width
         // yet.
@@ -258,13 +261,15 @@ impl Handle {
             return;
         }
         let model = app.shown();
-        let height = TOP + model.nodes().count() as f64 * ROW + 4.0;
+        let height = (TOP + model.nodes().count() as f64 * ROW + 4.0) * scale();
         let style = HtmlElement::style(&canvas);
         let _ = style.set_property("width", &format!("{}px", next.size.0));
         let _ = style.set_property("height", &format!("{height}px"));
         let Some((context, width, _)) = canvas::ready(&canvas) else {
             return;
         };
+        let _ = context.scale(scale(), scale());
+        let width = width / scale();
         let palette = Palette::read();
         let span = Span::of(&model);
         let painter = Painter {
@@ -314,7 +319,11 @@ fn content_px(span: Span) -> f64 {
 
 /// Returns the width of the element that scrolls.
 fn spacer_px(span: Span) -> f64 {
-    content_px(span).min(SCROLL_PX_MAX)
+    (content_px(span) * scale()).min(SCROLL_PX_MAX)
+}
+
+fn scale() -> f64 {
+    canvas::magnification(9.0)
 }
 
 struct Painter<'a> {

@@ -9,7 +9,7 @@ use raft_core::{Feature, NodeId, Standing};
 use trace::UserAction;
 
 use super::dialog::{close, open};
-use super::ring_canvas::{ASPECT, node_radius, place};
+use super::ring_geometry::{ASPECT, node_radius, place};
 use super::widgets::{act, flag, text};
 use crate::control::app::app;
 use crate::control::browser;
@@ -32,7 +32,8 @@ pub(super) fn change(id: NodeId, goal: Standing) {
     open(DIALOG);
 }
 
-fn add(goal: Standing) {
+/// Adds a new node with this goal.
+pub(super) fn add(goal: Standing) {
     app().report(app().next_node().map(|id| change(id, goal)));
 }
 

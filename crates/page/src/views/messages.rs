@@ -7,7 +7,7 @@ use web_sys::MouseEvent;
 
 use super::instant::{held_operations, name_of_grabbed};
 use super::widgets::{self, act, item, panel_list, panel_text};
-use super::{lasso, menu, ring, ring_canvas};
+use super::{lasso, menu, ring, ring_messages};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::state::selection::SideTab;
@@ -75,7 +75,7 @@ fn grab(event: &MouseEvent) -> bool {
         (x - around.left()) / around.width(),
         (y - around.top()) / around.width(),
     );
-    let Some(flight) = ring_canvas::message_at(place, reach / around.width()) else {
+    let Some(flight) = ring_messages::message_at(place, reach / around.width()) else {
         return false;
     };
     // At full speed, the click is meant for what lies below the message.

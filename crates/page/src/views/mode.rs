@@ -27,8 +27,7 @@ pub(crate) fn ModePill() -> impl IntoView {
         if !app.shows_past() {
             return app.request(Request::Step { later: false });
         }
-        app.request(Request::Show(LIVE));
-        app.request(Request::LookAt(None));
+        app.show_present();
     });
     app().on_frame(name_document);
     view! {

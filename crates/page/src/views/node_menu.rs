@@ -8,6 +8,7 @@ use trace::UserAction;
 use super::widgets::{self, act, flag, text};
 use super::{members, menu, questions};
 use crate::control::app::{App, app};
+use crate::control::layout::Layout;
 use crate::state::cluster::Node;
 use crate::state::selection::Selection;
 
@@ -47,7 +48,11 @@ pub(super) const ISOLATE: NodeAct = NodeAct {
 };
 const INSPECT: NodeAct = NodeAct {
     label: |_, _| "Inspect",
-    does: |id| app().select(Selection::Node(id)),
+    does: |id| {
+        // Only the workbench has the inspector.
+        app().set_layout(Layout::Workbench);
+        app().select(Selection::Node(id));
+    },
     is_possible: |_, _| true,
 };
 const MAKE_LEADER: NodeAct = NodeAct {

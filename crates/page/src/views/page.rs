@@ -26,6 +26,7 @@ use super::settings::Settings;
 use super::share::FileToOpen;
 use super::sheet::Sheet;
 use super::side::Side;
+use super::simple::{self, Copies, Episodes, Headline, LayoutButton, PaceControls, StoryPanel};
 use super::splitter::Splitters;
 use super::timeline::Timeline;
 use super::toolbar::Toolbar;
@@ -41,19 +42,22 @@ pub(crate) fn mount() {
     if let Some(starting) = browser::document().get_element_by_id("starting") {
         starting.remove();
     }
-    let places: [Place; 14] = [
-        (".top", || view! { <Header /><WholePage /> }.into_any()),
+    let places: [Place; 15] = [
+        (".top", || view! { <Header /><LayoutButton /><WholePage /> }.into_any()),
         (".cluster h2", || {
             view! { <Partitions /><StartAll /><RulesButton /> }.into_any()
         }),
-        (".ring-stage", || view! { <Memberships /><Lasso /><Ring /> }.into_any()),
+        (".ring-stage", || {
+            view! { <Memberships /><Lasso /><Ring /><Copies /> }.into_any()
+        }),
         (".ring-space", || view! { <AddButtons /><RingNotes /> }.into_any()),
         (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
+        (".cluster", || view! { <Headline /><PaceControls /> }.into_any()),
         (".middle", || view! { <Logs /><Queues /> }.into_any()),
-        (".side", || view! { <Side /> }.into_any()),
+        (".side", || view! { <Side /><StoryPanel /> }.into_any()),
         (".bar", || view! { <Toolbar /> }.into_any()),
         (".time-panel", || view! { <Runs /> }.into_any()),
-        (".timeline-body", || view! { <Timeline /> }.into_any()),
+        (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),
         (".sheet", || view! { <Sheet /> }.into_any()),
         (".places", || view! { <Places /><LearnButton /> }.into_any()),
         ("main", || {
@@ -69,6 +73,7 @@ pub(crate) fn mount() {
             mount_to(place, view).forget();
         }
     }
+    simple::start();
     keys::install();
     focus::keep_in_panels();
     canvas::follow_system_colours();

@@ -41,6 +41,8 @@ impl PanelTab {
 
 /// Shows this panel in a narrow window.
 pub(super) fn show(place: PanelTab) {
+    // The simple layout has no tabs.
+    let place = if app().is_simple() { PanelTab::Cluster } else { place };
     if let Some(page) = browser::find("#page") {
         let _ = page.set_attribute("data-place", &place.value());
     }

@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId, Payload};
 use web_sys::Event;
 
-use super::ring_canvas::DRAWN_MAX;
+use super::ring_geometry::DRAWN_MAX;
 use super::widgets::{self, text};
 use crate::control::app::{App, app};
 use crate::control::load;

@@ -7,19 +7,22 @@ use std::cell::{Cell, RefCell};
 
 use js_sys::Math;
 use leptos::prelude::*;
-use raft_core::{Instant, LogIndex, NodeId, Term};
+use raft_core::{Instant, LogIndex, NodeId, Role, Term};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event};
 
 use super::glossary::{self, Spot};
 use super::node_menu::{NodeMenu, press};
-use super::ring_canvas::{ASPECT, DRAWN_MAX, GAP_MAX, LARGE_MAX, message_at, node_radius, place};
+use super::ring_geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, node_radius, place};
+use super::ring_messages::{GAP_MAX, message_at};
 use super::widgets::{self, act, flag, text};
 use super::{canvas, menu};
 use crate::control::app::{App, app};
 use crate::control::browser;
+use crate::control::learning::learning;
 use crate::state::availability::deposed_leader;
 use crate::state::behind::{SnapshotWatch, behind};
+use crate::state::captions::{Caption, caption};
 use crate::state::cluster::{Cluster, Node, RunState};
 use crate::state::{members, words};
 
@@ -218,9 +221,15 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
             press(id);
         }
     });
+    let caption_class = if y < ASPECT / 2.0 - 0.01 {
+        "node-caption above"
+    } else {
+        "node-caption"
+    };
     let menu_id = format!("menu-{}", id.0);
     let seat = match count {
-        0..=9 => "seat",
+        0..=LARGE_MAX => "seat",
+        7..=9 => "seat several",
         10..=DRAWN_MAX => "seat close",
         _ => "seat dot",
     };
@@ -243,6 +252,10 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
             <div class="node-text" aria-hidden="true">
                 <span class="role">{description}</span>
                 <span class="term">{seen(|look| look.term.to_string())}</span>
+            </div>
+            <div class=caption_class aria-hidden="true">
+                <b>{text(move |app| caption_of(app, id).main)}</b>
+                <span>{text(move |app| caption_of(app, id).more)}</span>
             </div>
             <button class="menu-button" aria-label=format!("Menu of {id}") aria-haspopup="menu" popovertarget=menu_id.clone()
                 on:click=act(move || menu::place_menu(&format!("menu-{}", id.0)))>"⋯"</button>
@@ -312,6 +325,27 @@ fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
             <span aria-hidden="true">{sign}</span>
         </button>
     }
+}
+
+/// Returns the words at a node in the simple layout. Timers have a number while all nodes wait, and when a lesson asks
+/// for a node.
+fn caption_of(app: &App, id: NodeId) -> Caption {
+    let cluster = app.shown();
+    let Some(node) = cluster.node(id).filter(|_| app.is_simple()) else {
+        return Caption::default();
+    };
+    let is_asked = learning()
+        .lesson
+        .with(|lesson| lesson.iter().flat_map(|it| &it.question).any(|it| it.asks_for_node));
+    let all_wait = cluster
+        .nodes()
+        .all(|node| node.role().is_none_or(|role| role == Role::Follower));
+    let shows_timers = !app.is_calm() && (is_asked || all_wait);
+    let mut caption = caption(&cluster, node, shows_timers.then(|| app.shown_at()));
+    if !node.runs() && (is_asked || browser::is_touch()) {
+        caption.more.clear();
+    }
+    caption
 }
 
 fn look(app: &App, id: NodeId) -> NodeLook {

@@ -39,6 +39,12 @@ pub(crate) fn Settings() -> impl IntoView {
             <Number name="jitter" />
             <Number name="loss" />
             <ExtensionSettings />
+            <h3>"Time"</h3>
+            <label class="row"><span>"Slow motion"</span>
+                <input type="checkbox" aria-label="Slow motion after my actions" prop:checked=|| app().signals.slow_motion.get()
+                    on:change=widgets::on(|event| app().set_slow_motion(event_target_checked(&event))) />
+            </label>
+            <p class="hint">"After each of your actions, the cluster runs slowly until the consequence has ended. Each layout has its own switch."</p>
             <h3>"Keys"</h3>
             <label class="row"><span>"Single-letter keys"</span>
                 <input type="checkbox" aria-label="Single-letter keys" prop:checked=move || settings.with(|settings| settings.single_keys)

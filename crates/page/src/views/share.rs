@@ -88,7 +88,7 @@ fn take_drops() {
                 app().teach(TeachRequest::ReadLink(letters));
             }
             if let Some(link) = link {
-                app().send_to_recorder(&ToRecorder::OpenLink(link));
+                app().open_run(&ToRecorder::OpenLink(link));
             }
         });
         let _ = browser::document().add_event_listener_with_callback(name, listener.as_ref().unchecked_ref());
@@ -150,7 +150,7 @@ fn open(file: web_sys::File) {
         let opens = match JsFuture::from(file.array_buffer()).await {
             Ok(buffer) => app().may_ask_recorder().map(|()| {
                 let bytes = js_sys::Uint8Array::new(&buffer).to_vec();
-                app().send_to_recorder(&ToRecorder::OpenFile {
+                app().open_run(&ToRecorder::OpenFile {
                     name: name.clone(),
                     bytes,
                 });

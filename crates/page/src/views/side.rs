@@ -13,6 +13,7 @@ use super::paper::Paper;
 use super::widgets::{self, Flag, act, flag, text};
 use crate::control::app::{App, app};
 use crate::control::browser;
+use crate::control::layout::Layout;
 use crate::state::selection::SideTab;
 
 /// The tabs: each with its name, the id of its panel, and the selector of its button.
@@ -39,7 +40,12 @@ fn turn_to(place: usize) {
 #[component]
 pub(crate) fn Side() -> impl IntoView {
     let chosen = app().signals.side_tab;
-    let is_hidden = move |tab: SideTab| -> Flag { flag(move |_| chosen.get() != tab) };
+    let layout = app().signals.layout;
+    let shown = move || match layout.get() {
+        Layout::Simple => SideTab::Console,
+        Layout::Workbench => chosen.get(),
+    };
+    let is_hidden = move |tab: SideTab| -> Flag { flag(move |_| shown() != tab) };
     let tabs = TABS.iter().enumerate().map(|(place, (tab, name, panel, _))| {
         let is_chosen = move || chosen.get() == *tab;
         let key = widgets::on(move |event: KeyboardEvent| {

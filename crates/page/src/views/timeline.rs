@@ -11,7 +11,7 @@ use raft_core::Instant;
 use trace::protocol::{COLOURS, Gesture, TimelineView, ToRecorder};
 use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::Closure;
-use web_sys::{HtmlCanvasElement, PointerEvent, WheelEvent};
+use web_sys::{HtmlCanvasElement, MouseEvent, PointerEvent, WheelEvent};
 
 use super::canvas;
 use super::glossary::{self, Spot};
@@ -21,7 +21,7 @@ use crate::control::browser;
 use crate::state::panel::{Panel, Spoken};
 
 /// The theme and the size that the recorder received last.
-type Looks = (String, (i32, i32));
+type Looks = (String, (f64, f64));
 
 /// The timeline.
 #[component]
@@ -34,7 +34,7 @@ pub(crate) fn Timeline() -> impl IntoView {
     });
     frame.on_load(|frame| watch_size(&frame));
     explain_marks();
-    let sent = RefCell::new((String::new(), (0, 0)));
+    let sent = RefCell::new((String::new(), (0.0, 0.0)));
     app().on_frame(move || {
         if let Some(canvas) = canvas.get_untracked() {
             send_looks(&canvas, &mut sent.borrow_mut());
@@ -56,7 +56,7 @@ pub(crate) fn Timeline() -> impl IntoView {
         let width = canvas
             .get_untracked()
             .map_or(0.0, |canvas| f64::from(canvas.client_width()));
-        let x = panel.tip.as_ref().map_or(0.0, |tip| tip.x);
+        let x = panel.tip.as_ref().map_or(0.0, |tip| tip.x * magnification());
         if x > width * 0.6 {
             format!("calc({x}px - 12px - 100%)")
         } else {
@@ -91,7 +91,7 @@ pub(crate) fn Timeline() -> impl IntoView {
             ></canvas>
             <div class="tip" aria-hidden="true" hidden=panel_flag(|panel| panel.tip.is_none()) style:left="0"
                 style:translate=panel_text(move |panel| {
-                    let y = panel.tip.as_ref().map_or(0, |tip| tip.y as i32);
+                    let y = panel.tip.as_ref().map_or(0, |tip| (tip.y * magnification()) as i32);
                     format!("{} {}px", left(panel), y + 12)
                 })>
                 <b>{tip(|tip| tip.title.clone())}</b>
@@ -139,6 +139,8 @@ fn least_height(panel: &Panel) -> String {
         below_lanes_px,
         ..
     } = panel.timeline;
+    let [height_px, squeezed_px, below_lanes_px] =
+        [height_px, squeezed_px, below_lanes_px].map(|px| px * magnification());
     format!("clamp({squeezed_px}px, 100% + {below_lanes_px}px, {height_px}px)")
 }
 
@@ -149,6 +151,16 @@ fn seconds(at: Instant) -> String {
 /// Sends a gesture to the recorder.
 pub(crate) fn send_gesture(gesture: Gesture) {
     app().send_to_recorder(&ToRecorder::Timeline(gesture));
+}
+
+fn magnification() -> f64 {
+    canvas::magnification(10.0)
+}
+
+/// Returns where the pointer is, in the pixels of the recorder.
+fn place_of(event: &MouseEvent) -> (f64, f64) {
+    let scale = magnification();
+    (f64::from(event.offset_x()) / scale, f64::from(event.offset_y()) / scale)
 }
 
 fn send_wheel(event: WheelEvent) {
@@ -166,21 +178,19 @@ fn send_wheel(event: WheelEvent) {
     } else {
         1.0
     };
+    let (x, y) = place_of(&event);
     send_gesture(Gesture::Wheel {
         dx: event.delta_x() * unit,
         dy: event.delta_y() * unit,
-        x: f64::from(event.offset_x()),
-        y: f64::from(event.offset_y()),
+        x,
+        y,
         pans: event.shift_key(),
     });
 }
 
 fn send_pointer(event: &PointerEvent, gesture: fn(i32, f64, f64) -> Gesture) {
-    let gesture = gesture(
-        event.pointer_id(),
-        f64::from(event.offset_x()),
-        f64::from(event.offset_y()),
-    );
+    let (x, y) = place_of(event);
+    let gesture = gesture(event.pointer_id(), x, y);
     let canvas = event
         .target()
         .and_then(|target| target.dyn_into::<HtmlCanvasElement>().ok());
@@ -192,14 +202,18 @@ fn send_pointer(event: &PointerEvent, gesture: fn(i32, f64, f64) -> Gesture) {
 
 /// Sends the size and the colours to the recorder if they have changed.
 fn send_looks(canvas: &HtmlCanvasElement, (sent_theme, sent_size): &mut Looks) {
-    let size = (canvas.client_width(), canvas.client_height());
+    let scale = magnification();
+    let size = (
+        f64::from(canvas.client_width()) / scale,
+        f64::from(canvas.client_height()) / scale,
+    );
     let theme = canvas::theme();
     if *sent_size != size {
         *sent_size = size;
         send_gesture(Gesture::Size {
-            width: f64::from(size.0),
-            height: f64::from(size.1),
-            ratio: browser::window().device_pixel_ratio().max(1.0),
+            width: size.0,
+            height: size.1,
+            ratio: browser::window().device_pixel_ratio().max(1.0) * scale,
         });
     }
     if *sent_theme != theme {

@@ -1,6 +1,6 @@
 //! Gestures on the timeline, and the settings of its view.
 
-use raft_core::{LogIndex, NodeId};
+use raft_core::{Instant, LogIndex, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// A gesture with a finger, the mouse or a key. Positions are in pixels from the canvas's left and top edges.
@@ -123,6 +123,8 @@ pub enum ViewRequest {
     Light(LogIndex),
     /// Ends the highlighting, and deselects the selected message.
     LightNothing,
+    /// Follows the present, but only as long as this instant stays in view. `None` ends that limit.
+    Keep(Option<Instant>),
 }
 
 /// The view of the timeline, for the controls beside it.

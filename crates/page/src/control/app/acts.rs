@@ -32,9 +32,12 @@ impl App {
 
     /// Carries out an action at the shown instant: in the real cluster if this is the present, else in a branch.
     pub(crate) fn act(self: &Rc<Self>, act: UserAction) {
+        self.leave_unasked_replay();
         if self.shows_past() {
+            self.end_replay();
             return self.send_to_recorder(&ToRecorder::Act(act));
         }
+        self.tell_action(&act);
         match act {
             UserAction::Crash(id) => self.report(self.crash(id)),
             UserAction::Start(id) => self.report(self.start(id)),
@@ -162,6 +165,7 @@ impl App {
             let mut live = self.live.borrow_mut();
             live.stopped(id, now, failure);
         }
+        self.end_lane(id, now);
         let boot = self.fleet.borrow().boot_number(id);
         self.send_to_recorder(&ToRecorder::Ended {
             node: id,
@@ -396,6 +400,7 @@ impl App {
             self.fleet.borrow_mut().set_links(settings.link());
         }
         if settings.rate != before.rate {
+            self.end_slow_motion();
             self.run_unless_awaiting();
         }
         self.touch();

@@ -2,7 +2,7 @@
 //!
 //! The page shares the computer with the nodes, so it draws no more often than necessary:
 //!
-//! - At slow speeds, it draws every frame.
+//! - At slow speeds and in slow motion, it draws every frame.
 //! - While only time passes, it draws 20 frames a second and renews its texts four times a second.
 //! - While the cluster only exchanges heartbeats that are too quick for the eye, it *dozes*: it draws four frames a
 //!   second. While nothing moves, it dozes and draws none. Any change wakes it at once.
@@ -70,8 +70,9 @@ impl App {
     /// Draws a frame if anything has changed, and schedules the next. The browser requests no frames for a hidden page.
     pub(crate) fn draw(&self) {
         let (frames, began_wall_ms) = (&self.frames, wall_ms());
-        // In the past, nothing moves by itself.
-        let moving = !self.shows_past() && !self.is_time_stopped();
+        // In the past, nothing moves by itself. In a calm simple layout, nothing shows that time passes.
+        let is_calm = self.is_simple() && self.is_calm() && self.clients.borrow().are_idle();
+        let moving = !self.shows_past() && !self.is_time_stopped() && !is_calm;
         let is_idle = self.clients.borrow().are_idle();
         if let Some((lines, errors_removed)) = self.results.borrow_mut().take_changed(is_idle) {
             self.signals.lines.set(lines);
@@ -105,7 +106,7 @@ impl App {
     /// Reports whether a leader restarts the election timers so often that 20 frames a second cannot show it either.
     fn shows_only_quick_heartbeats(&self) -> bool {
         let settings = self.signals.settings.get_untracked();
-        let heartbeat_wall_ms = settings.heartbeat_ms as f64 / settings.rate;
+        let heartbeat_wall_ms = settings.heartbeat_ms as f64 / self.rate();
         heartbeat_wall_ms < 2.0 * MOVING_FRAME_MS && self.live.borrow().leader().is_some()
     }
 
@@ -123,12 +124,13 @@ impl App {
     /// Schedules the next frame, with a pause if the last one was expensive. The browser's own part is most of its
     /// cost.
     fn draw_next(&self, took_ms: f64, moving: bool) {
+        // In slow motion, the nodes have time to spare.
+        if self.slowed().is_some() {
+            return browser::next_frame(|| app().draw());
+        }
         let is_idle = self.clients.borrow().are_idle();
         let (times, rest_ms_max) = if is_idle { REST } else { REST_WHILE_CLIENTS_WAIT };
-        let is_slow = self
-            .signals
-            .settings
-            .with_untracked(|settings| settings.rate < SLOW_RATE);
+        let is_slow = self.rate() < SLOW_RATE;
         let rest_ms_min = if moving && !is_slow {
             MOVING_FRAME_MS - took_ms
         } else {

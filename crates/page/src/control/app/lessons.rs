@@ -70,20 +70,25 @@ impl App {
 
     /// Tells the recorder whether the steps of lessons jump to their instants.
     pub(crate) fn send_motion_preference(&self) {
-        let reduced = browser::window().match_media("(prefers-reduced-motion: reduce)");
-        self.learn(LearnRequest::ReduceMotion(
-            reduced.ok().flatten().is_some_and(|query| query.matches()),
-        ));
+        self.learn(LearnRequest::ReduceMotion(browser::prefers_reduced_motion()));
     }
 
     /// Reports whether time passes at the shown instant: in the live cluster, or because the past is played.
     pub(crate) fn shown_time_runs(&self) -> bool {
         let (plays, is_stopped) = (learning().is_playing.get(), self.signals.stopped.get());
-        if self.shows_past() { plays } else { !is_stopped }
+        let replays = self.slowed().is_some_and(|slowed| !slowed.is_paused) && self.live_pace().is_none();
+        if self.shows_past() {
+            plays || replays
+        } else {
+            !is_stopped
+        }
     }
 
     /// Stops the time that is shown, or lets it run.
     pub(crate) fn toggle_time(self: &std::rc::Rc<Self>) {
+        if self.toggle_slow_motion_pause() {
+            return;
+        }
         let runs = untrack(|| self.shown_time_runs());
         if self.shows_past() {
             self.request(Request::Play(

@@ -36,6 +36,7 @@ impl App {
                     self.serve_clients();
                 }
                 self.changes.after_message.get()(self);
+                self.update_story();
             }
             Err(why) => self.node_died(
                 id,
@@ -90,6 +91,10 @@ impl App {
                 let settings = self.signals.settings.get_untracked();
                 let mut lateness = self.lateness.borrow_mut();
                 lateness.add(wall_ms(), wall_us as f64 / 1000.0, &settings);
+                // A calm page draws no frames by itself.
+                if self.is_simple() && lateness.too_busy(wall_ms(), &settings).is_some() {
+                    self.redraw();
+                }
             }
             FromNode::Room { lacking } => self.room_changed(id, lacking),
             FromNode::NoFiles { why } => self.handle_missing_files(id, boot, why),
@@ -190,7 +195,7 @@ impl App {
             }
         }
         let now = report.now;
-        if self.live.borrow_mut().report(id, report) {
+        if self.store_report(id, report) {
             self.touch();
         }
         self.warn_of_slow_disks(now);

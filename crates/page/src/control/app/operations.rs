@@ -14,11 +14,21 @@ use crate::control::browser::{self, wall_ms};
 use crate::control::clients::SubmitResult;
 use crate::state::results::ResultOutcome;
 
+/// Who enters a command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Caller {
+    /// A person. The story tells the operation, and slow motion shows it.
+    Person,
+    /// A script, which is never slowed.
+    Script,
+}
+
 impl App {
     /// Runs a command. Its line appears among the results at once, and its result follows; `then` receives it too.
     ///
     /// While the past is shown, the operation runs in a branch.
-    pub(crate) fn enter(self: &Rc<Self>, line: &str, then: impl FnOnce(ResultOutcome) + 'static) {
+    pub(crate) fn enter(self: &Rc<Self>, line: &str, caller: Caller, then: impl FnOnce(ResultOutcome) + 'static) {
+        self.leave_unasked_replay();
         let line = line.trim().to_owned();
         let number = self.results.borrow_mut().start(&line);
         self.touch();
@@ -35,19 +45,30 @@ impl App {
                     "sent in a branch; the timeline shows the result".to_owned(),
                 ));
             }
-            Ok(operation) => self.submit(operation.clone(), move |returned| {
-                let mut outcome = outcome_of(&returned);
-                if let Err(Failure::Queue(error)) = &returned.done.result {
-                    outcome.text = super::app().explain(&operation, error).unwrap_or(outcome.text);
-                }
-                finish(outcome);
-            }),
+            Ok(operation) => {
+                let episode = (caller == Caller::Person).then(|| self.tell_call(&operation));
+                self.send_operation(operation.clone(), move |returned| {
+                    let (app, mut outcome) = (super::app(), outcome_of(&returned));
+                    if let Err(Failure::Queue(error)) = &returned.done.result {
+                        outcome.text = app.explain(&operation, error).unwrap_or(outcome.text);
+                    }
+                    if let Some(episode) = episode {
+                        app.tell_result(episode, &returned.done.result);
+                    }
+                    finish(outcome);
+                });
+            }
             Err(why) => finish(ResultOutcome::immediate(false, why)),
         }
     }
 
-    /// Submits an operation to the live cluster. `then` receives the result.
+    /// Submits an operation to the live cluster, at its own speed. `then` receives the result.
     pub(crate) fn submit(self: &Rc<Self>, operation: Operation, then: impl FnOnce(SubmitResult) + 'static) {
+        self.run_freely();
+        self.send_operation(operation, then);
+    }
+
+    fn send_operation(self: &Rc<Self>, operation: Operation, then: impl FnOnce(SubmitResult) + 'static) {
         if matches!(operation, Operation::Write(Write::Push { .. } | Write::PushAll { .. })) {
             self.request_persistent_storage();
         }

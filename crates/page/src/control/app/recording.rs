@@ -11,6 +11,7 @@ use web_sys::MessagePort;
 
 use super::{App, app};
 use crate::control::deferred::rejected;
+use crate::control::layout::Layout;
 use crate::control::site_storage::site_name;
 use crate::control::{browser, learning, previous_page};
 use crate::state::cluster::Cluster;
@@ -159,7 +160,7 @@ impl App {
         match message {
             FromRecorder::Ready { build, wall_ms } => self.recorder_is_ready(&build, wall_ms),
             FromRecorder::Shown(shown) => {
-                let past = shown.map(|shown| Cluster::at(*shown, &self.live.borrow()));
+                let past = shown.map(|shown| self.with_told_messages(Cluster::at(*shown, &self.live.borrow())));
                 let run_of = |cluster: &Cluster| cluster.place.as_ref().map(|place| place.run);
                 if past.as_ref().is_some_and(|past| run_of(past) != run_of(&self.shown())) {
                     // The gallery would cover what a person has just opened.
@@ -242,8 +243,14 @@ impl App {
     /// Opens the run in this tab's address, if there is one.
     pub(crate) fn open_link(&self) {
         if let Some(link) = link() {
-            self.send_to_recorder(&ToRecorder::OpenLink(link));
+            self.open_run(&ToRecorder::OpenLink(link));
         }
+    }
+
+    /// Sends a file or link to the recorder, and shows the workbench, as the person who saved it saw it.
+    pub(crate) fn open_run(&self, message: &ToRecorder) {
+        self.set_layout(Layout::Workbench);
+        self.send_to_recorder(message);
     }
 
     fn recorder_stopped(&self) {

@@ -87,6 +87,7 @@ impl App {
         self.rollback.resumes.borrow_mut().clear();
         self.rollback.awaited.borrow_mut().clear();
         self.slot.epoch.set(epoch);
+        self.roll_story_back(at);
         self.set_time(at);
         self.set_node_count(nodes.len());
         // The last reports belong to undone history.

@@ -48,7 +48,9 @@ impl App {
 
     /// Reports whether time is stopped.
     pub(crate) fn is_time_stopped(&self) -> bool {
-        self.clock.borrow().stands()
+        // In slow motion, the clock also stands for a moment while the page waits for reports.
+        let is_paced = self.live_pace().is_some() && !self.signals.stopped.get_untracked();
+        self.clock.borrow().stands() && !is_paced
     }
 
     /// Sets the speed of time. A stopped clock stays stopped.
@@ -68,14 +70,20 @@ impl App {
             self.set_clock(setting);
         } else {
             self.run();
+            self.follow_story();
         }
+    }
+
+    /// Returns the speed of the live cluster while its time runs.
+    pub(crate) fn rate(&self) -> f64 {
+        let set = || self.signals.settings.with_untracked(|settings| settings.rate);
+        self.live_pace().map_or_else(set, |pace| pace.rate)
     }
 
     /// Stops time, because a person has clicked a message of the present. Returns whether it did: at higher speeds
     /// nobody can aim at a message, so the click meant something else.
     pub(crate) fn hold_time(&self) -> bool {
-        let can_aim =
-            self.is_time_stopped() || self.signals.settings.with_untracked(|settings| settings.rate) <= AIMED_RATE_MAX;
+        let can_aim = self.is_time_stopped() || self.rate() <= AIMED_RATE_MAX;
         if can_aim {
             self.set_stopped(true);
         }
@@ -94,12 +102,11 @@ impl App {
         });
     }
 
-    /// Lets time run at the speed that is set.
+    /// Lets time run at the speed that is set, or in slow motion.
     fn run(&self) {
-        let rate = self.signals.settings.get_untracked().rate;
         let setting = ClockSetting {
-            rate,
-            until: None,
+            rate: self.rate(),
+            until: self.live_pace().and_then(|pace| pace.until),
             ..self.clock.borrow_mut().setting(wall_ms())
         };
         self.set_clock(setting);

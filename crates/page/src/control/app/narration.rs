@@ -1,0 +1,217 @@
+//! Feeds the story and the simple timeline with what a person does and what the nodes report.
+
+use std::cell::{Cell, RefCell};
+
+use cluster::client::Failure;
+use cluster::host::{Fact, Report};
+use ftqueue::{Answer, Operation, QueueId, Read, Write};
+use leptos::prelude::*;
+use raft_core::{Duration, Event, Instant, NodeId};
+use trace::UserAction;
+use trace::protocol::LIVE;
+
+use super::{App, app};
+use crate::control::browser::{self, Alarm};
+use crate::state::cluster::Cluster;
+use crate::state::lanes::Lanes;
+use crate::state::story::{Deed, Story, Suggestion};
+
+/// How often an open episode is looked at while no node reports anything, in wall milliseconds.
+const LOOK_MS: f64 = 100.0;
+/// An election that no episode tells yet may have begun this long ago.
+const UNTOLD_MAX: Duration = Duration::from_millis(5_000);
+
+/// The story of the live run.
+#[derive(Default)]
+pub(crate) struct Narration {
+    pub(crate) story: RefCell<Story>,
+    pub(crate) lanes: RefCell<Lanes>,
+    /// The queue that a person has used last.
+    pub(crate) queue: Cell<Option<QueueId>>,
+    /// The queue that a person has created last.
+    pub(crate) created: Cell<Option<QueueId>>,
+    /// The instant of the gesture that the current task carries out. One gesture can be several deeds.
+    gesture_at: Cell<Option<Instant>>,
+    /// The number of a person's operations that have no result yet.
+    calls: Cell<usize>,
+    /// The episode of a person's read that has no result yet, and its first instant.
+    read: Cell<Option<(u32, Instant)>>,
+    look: Alarm,
+}
+
+impl App {
+    /// Begins the episode of an action on the live cluster, if the story tells such actions.
+    pub(super) fn tell_action(&self, action: &UserAction) {
+        self.tell(match *action {
+            UserAction::Crash(id) => Deed::Crash(id),
+            UserAction::Start(id) => Deed::Start(id),
+            UserAction::Wipe(id) => Deed::Wipe(id),
+            UserAction::SetPaused(id, paused) => Deed::SetPaused(id, paused),
+            UserAction::SetLink { from, to, settings } => Deed::Link {
+                from,
+                to,
+                cut: settings.cut,
+            },
+            UserAction::FireTimer(id) => Deed::FireTimer(id),
+            UserAction::Admin(ref request) => Deed::Admin(request.clone()),
+            _ => return,
+        });
+    }
+
+    /// Begins the episode of a person's operation, and returns its number. Pass it to [`App::tell_result`].
+    pub(super) fn tell_call(&self, operation: &Operation) -> u32 {
+        let narration = &self.narration;
+        let episode = self.tell(Deed::Call(operation.clone()));
+        narration.calls.set(narration.calls.get() + 1);
+        if let Operation::Read(_) = operation {
+            narration.read.set(Some((episode, self.now())));
+        }
+        if let Operation::Write(Write::Push { qid, .. } | Write::PushAll { qid, .. } | Write::Pop { qid })
+        | Operation::Read(Read::Top { qid } | Read::Qsize { qid }) = operation
+        {
+            narration.queue.set(Some(*qid));
+        }
+        episode
+    }
+
+    /// Tells the result of a person's operation.
+    pub(super) fn tell_result(&self, episode: u32, result: &Result<Answer, Failure>) {
+        let narration = &self.narration;
+        narration.calls.set(narration.calls.get() - 1);
+        narration
+            .read
+            .set(narration.read.get().filter(|(of, _)| *of != episode));
+        if let Ok(Answer::Qid(qid)) = result {
+            narration.queue.set(Some(*qid));
+            narration.created.set(Some(*qid));
+        }
+        narration.story.borrow_mut().answered(episode, self.now(), result);
+        self.update_story();
+    }
+
+    fn tell(&self, deed: Deed) -> u32 {
+        let narration = &self.narration;
+        let at = narration.gesture_at.get().unwrap_or_else(|| {
+            browser::spawn(async {
+                app().narration.gesture_at.set(None);
+                app().update_story();
+            });
+            self.now()
+        });
+        let is_first = narration.gesture_at.replace(Some(at)).is_none();
+        let episode = narration.story.borrow_mut().begin(at, deed, &self.live.borrow());
+        if is_first {
+            self.begin_slow_motion(at);
+        }
+        self.story_changed();
+        episode
+    }
+
+    /// Returns the one thing to try next, unless a person still watches something.
+    pub(crate) fn suggestion(&self) -> Option<Suggestion> {
+        let is_free = self.is_simple() && !self.shows_past() && self.slowed().is_none();
+        is_free.then(|| self.narration.story.borrow().suggestion(&self.live.borrow()))?
+    }
+
+    /// Reports whether a script or the load waits for an operation.
+    pub(super) fn do_others_wait(&self) -> bool {
+        self.clients.borrow().waiting() > self.narration.calls.get()
+    }
+
+    /// Reports whether a person has done anything that the story tells.
+    pub(crate) fn has_person_acted(&self) -> bool {
+        let story = self.narration.story.borrow();
+        story.episodes().iter().any(|episode| !episode.heading.is_empty())
+    }
+
+    /// Returns when a person's read began, if one waits at the shown instant.
+    pub(crate) fn read_since(&self) -> Option<Instant> {
+        let read = self.narration.read.get().filter(|_| !self.shows_past());
+        read.map(|(_, since)| since)
+    }
+
+    /// Stores a node's report. Returns whether anything changed except its timer.
+    pub(super) fn store_report(&self, id: NodeId, report: Report) -> bool {
+        let (mut story, mut lanes) = (self.narration.story.borrow_mut(), self.narration.lanes.borrow_mut());
+        let (mut sent, mut changed_at) = (Vec::new(), report.now);
+        for (at, fact) in &report.facts {
+            story.observe(id, *at, fact);
+            match fact {
+                Fact::Sent { message, summary, .. } if story.is_open() || Lanes::elects(summary) => {
+                    sent.push(*message);
+                }
+                Fact::Raft(Event::BecameLeader { .. } | Event::BecameFollower { .. }) => changed_at = *at,
+                _ => {}
+            }
+        }
+        let since = report.facts.first().map_or(report.now, |(at, _)| *at);
+        let now = report.now;
+        let mut live = self.live.borrow_mut();
+        let has_changed = live.report(id, report);
+        if let Some(node) = live.node(id) {
+            lanes.follow(node, changed_at);
+        }
+        if !sent.is_empty() {
+            let mut episodes = story.episodes().iter();
+            let told_until = episodes.next_back().map_or(Some(Instant(0)), |last| last.ended);
+            lanes.make_room(told_until.unwrap_or(now), Instant(now.0.saturating_sub(UNTOLD_MAX.0)));
+            let read_since = self.narration.read.get().map(|(_, since)| since);
+            for flight in live.flights.between(since, now) {
+                if flight.id.from == id && sent.binary_search(&flight.id).is_ok() {
+                    lanes.add(flight, &live, read_since);
+                }
+            }
+        }
+        has_changed
+    }
+
+    /// Adds the messages of the story to an instant of the live run, if the simple layout shows it.
+    pub(super) fn with_told_messages(&self, mut past: Cluster) -> Cluster {
+        if let Some(place) = past
+            .place
+            .as_ref()
+            .filter(|place| place.run == LIVE && self.is_simple())
+        {
+            self.narration.lanes.borrow().complete(&mut past.flights, place.at);
+        }
+        past
+    }
+
+    /// Ends the lane of a node that has stopped.
+    pub(super) fn end_lane(&self, id: NodeId, at: Instant) {
+        if let Some(node) = self.live.borrow().node(id) {
+            self.narration.lanes.borrow_mut().follow(node, at);
+        }
+    }
+
+    /// Adds the sentences that have come true, and adjusts the slow motion.
+    pub(super) fn update_story(&self) {
+        // The deeds of a gesture are not all carried out yet.
+        if self.narration.gesture_at.get().is_some() {
+            return;
+        }
+        let (now, timing) = (self.now(), self.signals.settings.with_untracked(|it| it.timing()));
+        let story = &self.narration.story;
+        if story.borrow_mut().update(now, &self.live.borrow(), &timing) {
+            self.story_changed();
+        }
+        if story.borrow().is_open() {
+            self.narration.look.set(LOOK_MS, || app().update_story());
+        }
+        self.follow_story();
+    }
+
+    /// Drops what the story tells after an instant, because the cluster was rolled back to it.
+    pub(super) fn roll_story_back(&self, at: Instant) {
+        self.run_freely();
+        self.narration.created.set(None);
+        self.narration.story.borrow_mut().roll_back(at);
+        self.narration.lanes.borrow_mut().roll_back(at);
+        self.story_changed();
+    }
+
+    fn story_changed(&self) {
+        self.signals.story.update(|version| *version += 1);
+        self.touch();
+    }
+}

@@ -1,0 +1,135 @@
+//! What the simple layout shows beside each node: the end of its log, and its copy of one queue.
+
+use cluster::host::QueueSummary;
+use ftqueue::{Command, Label, QueueId, Write};
+use raft_core::{LogIndex, Payload, Term};
+
+use super::cluster::{Cluster, Node};
+
+/// The number of entries that are shown of each log.
+const ENTRIES_SHOWN: u64 = 6;
+
+/// A place in the log of a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Slot {
+    /// Its index.
+    pub index: LogIndex,
+    /// What the node has there.
+    pub content: Content,
+}
+
+/// What a node has at an index.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Content {
+    /// Nothing, although another node has an entry there.
+    Missing,
+    /// Its snapshot replaces the entry.
+    InSnapshot,
+    /// An entry.
+    Entry {
+        /// Its term.
+        term: Term,
+        /// The item that it pushes, or the sign of a pop. Empty for other entries.
+        sign: String,
+        /// Whether the node knows that it is committed.
+        is_committed: bool,
+    },
+}
+
+/// An item of a queue, or the place of those that are left out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shown {
+    /// An item.
+    Item(i64),
+    /// So many items.
+    More(u64),
+}
+
+/// Returns the end of a node's log. The indexes are the same for all nodes, so that their logs can be compared.
+pub fn log_end(cluster: &Cluster, node: &Node) -> Vec<Slot> {
+    let last = cluster.members_only().map(Node::last_index).max().unwrap_or_default();
+    let status = node.status.as_ref();
+    let commit_index = status.map(|status| status.commit_index).unwrap_or_default();
+    let slot = |index: LogIndex| Slot {
+        index,
+        content: match node.entry(index) {
+            Some(entry) => Content::Entry {
+                term: entry.term,
+                sign: sign(&entry.payload),
+                is_committed: index <= commit_index,
+            },
+            None if index <= node.snapshot_index => Content::InSnapshot,
+            None => Content::Missing,
+        },
+    };
+    let first = last.0.saturating_sub(ENTRIES_SHOWN) + 1;
+    (first..=last.0).map(LogIndex).map(slot).collect()
+}
+
+fn sign(payload: &Payload<Command>) -> String {
+    match payload {
+        Payload::Command(Command::Write { write, .. }) => match write {
+            Write::Push { item, .. } if (-9..100).contains(item) => item.to_string(),
+            Write::Push { .. } | Write::PushAll { .. } => "+".to_owned(),
+            Write::Pop { .. } => "−".to_owned(),
+            Write::CreateQueue { .. } => String::new(),
+        },
+        _ => String::new(),
+    }
+}
+
+/// Returns the queue that the simple layout shows, from the node that has applied the most entries: the wanted one, or
+/// else the first one that does not have the label `hidden`.
+pub fn shown_queue(cluster: &Cluster, wanted: Option<QueueId>, hidden: Label) -> Option<&QueueSummary> {
+    let applied = |node: &&Node| node.status.as_ref().map(|status| status.last_applied);
+    let queues = &cluster.nodes().max_by_key(applied)?.queues.queues;
+    let wanted = queues.iter().find(|queue| Some(queue.qid) == wanted);
+    wanted.or_else(|| queues.iter().find(|queue| queue.label != hidden))
+}
+
+/// Returns the items of a queue for so many places, at least three. If not all fit, it keeps both ends, because items
+/// leave and arrive there.
+pub fn items(queue: &QueueSummary, places: usize) -> Vec<Shown> {
+    let known = queue.items.iter().copied().map(Shown::Item);
+    if queue.size <= places as u64 && queue.items.len() as u64 == queue.size {
+        return known.collect();
+    }
+    // Nodes report only the beginning of a long queue.
+    let at_end = if queue.items.len() as u64 == queue.size {
+        (places - 1) / 2
+    } else {
+        0
+    };
+    let at_start = (places - 1 - at_end).min(queue.items.len());
+    let more = Shown::More(queue.size - (at_start + at_end) as u64);
+    let end = known.clone().skip(queue.items.len() - at_end);
+    known.take(at_start).chain([more]).chain(end).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Shown::{Item, More};
+    use super::*;
+
+    fn queue(size: u64, reported: i64) -> QueueSummary {
+        QueueSummary {
+            label: Label(7),
+            qid: QueueId(1),
+            size,
+            items: (1..=reported).collect(),
+        }
+    }
+
+    #[test]
+    fn a_queue_that_does_not_fit_keeps_its_ends() {
+        assert_eq!(items(&queue(0, 0), 4), []);
+        assert_eq!(items(&queue(4, 4), 4), [Item(1), Item(2), Item(3), Item(4)]);
+        assert_eq!(items(&queue(5, 5), 4), [Item(1), Item(2), More(2), Item(5)]);
+        assert_eq!(items(&queue(9, 9), 5), [Item(1), Item(2), More(5), Item(8), Item(9)]);
+    }
+
+    #[test]
+    fn the_last_reported_item_of_a_long_queue_is_not_its_end() {
+        assert_eq!(items(&queue(100, 24), 4), [Item(1), Item(2), Item(3), More(97)]);
+    }
+}

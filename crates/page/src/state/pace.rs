@@ -1,0 +1,135 @@
+//! Decides how fast time runs in slow motion: slowly while a message that matters is in flight, and faster while the
+//! nodes only wait for their timers.
+//!
+//! The page learns of a message only after it was sent. So a fast stretch ends at the next instant at which a node may
+//! send one, and time then crawls until the nodes have reported.
+
+use cluster::clock::RATE_MIN;
+use raft_core::{Duration, Instant};
+
+use super::cluster::{Cluster, RunState};
+use super::flights::Flight;
+use super::message_words::{Meaning, meaning};
+use super::settings::Settings;
+
+/// How long the fastest message is on its way, in wall milliseconds: at first, and once slow motion has lasted for
+/// [`PATIENCE_MS`]. An election with several rounds must not become tedious.
+const FLIGHT_MS: (f64, f64) = (600.0, 430.0);
+/// How long the longest election timeout takes, in wall milliseconds: likewise.
+const TIMEOUT_MS: (f64, f64) = (2_200.0, 700.0);
+const PATIENCE_MS: f64 = 3_200.0;
+/// How long time crawls after an action, so that the eye finds it. In wall milliseconds.
+const FIRST_LOOK_MS: f64 = 250.0;
+/// How long time crawls while the reports of the nodes are on their way, in wall milliseconds.
+const REPORTS_MS: f64 = 70.0;
+/// How long a timer that has run out counts as unreported.
+const UNREPORTED: Duration = Duration::from_millis(2);
+/// Between two stills nothing is drawn, so time runs so many times faster.
+const BETWEEN_STILLS: f64 = 3.0;
+
+/// How time runs until [`Pacer::pace`] is called again.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Pace {
+    /// Virtual seconds per second of wall time.
+    pub rate: f64,
+    /// The instant at which time must stand.
+    pub until: Option<Instant>,
+    /// Whether a message that matters is in flight.
+    pub shows_message: bool,
+    /// Whether this instant is a still. Time stands until [`Pacer::leave_still`] is called.
+    pub is_still: bool,
+}
+
+/// Paces one consequence. Call [`Pacer::pace`] a few dozen times a second, and let time run as it says.
+#[derive(Clone, Copy, Debug)]
+pub struct Pacer {
+    flight_min_ms: f64,
+    timeout_max_ms: f64,
+    rate_max: f64,
+    began_wall_ms: f64,
+    crawls_until_wall_ms: f64,
+    /// Where the last fast stretch ends.
+    stop: Option<Instant>,
+    /// If a person prefers stills: messages that were sent before this instant have been shown.
+    stills_from: Option<Instant>,
+}
+
+impl Pacer {
+    /// Starts at this wall time. With `stills_from`, time stands in the middle of each wave of messages from then on.
+    pub fn new(settings: &Settings, wall_ms: f64, stills_from: Option<Instant>) -> Pacer {
+        Pacer {
+            flight_min_ms: settings.delay_ms.max(1.0),
+            timeout_max_ms: settings.election_ms.1 as f64,
+            rate_max: settings.rate,
+            began_wall_ms: wall_ms,
+            crawls_until_wall_ms: wall_ms + FIRST_LOOK_MS,
+            stop: None,
+            stills_from,
+        }
+    }
+
+    /// Reports whether time stands for stills.
+    pub fn has_stills(&self) -> bool {
+        self.stills_from.is_some()
+    }
+
+    /// Returns how many times slower than real time the first messages fly.
+    pub fn slowest(&self) -> u32 {
+        (1.0 / self.rate(self.flight_min_ms, FLIGHT_MS, self.began_wall_ms)).round() as u32
+    }
+
+    /// Goes on after the still at this instant.
+    pub fn leave_still(&mut self, now: Instant) {
+        self.stills_from = self.stills_from.map(|_| now + Duration(1));
+    }
+
+    /// Returns how time runs from now on. For `read_since`, see [`meaning`].
+    pub fn pace(&mut self, cluster: &Cluster, now: Instant, wall_ms: f64, read_since: Option<Instant>) -> Pace {
+        let flying = || {
+            let all = cluster.flights.between(now, now);
+            let moving = all.filter(|flight| flight.ends > now && flight.ends != Instant::NEVER);
+            moving.map(|flight| (flight, meaning(flight, cluster, read_since)))
+        };
+        let matter: Vec<&Flight> = flying()
+            .filter_map(|(flight, meaning)| matches!(meaning, Meaning::Says(_)).then_some(flight))
+            .collect();
+        let deadlines = || {
+            let awake = cluster.nodes().filter(|node| node.is_up() && !node.paused);
+            awake.filter_map(|node| Some(node.status.as_ref()?.deadline))
+        };
+        let awaits_reports = self.stop.take().is_some_and(|stop| stop <= now)
+            || deadlines().any(|deadline| deadline <= now && now.since(deadline) < UNREPORTED)
+            || cluster.nodes().any(|node| node.power == RunState::Starting);
+        if awaits_reports || !matter.is_empty() {
+            self.crawls_until_wall_ms = self.crawls_until_wall_ms.max(wall_ms + REPORTS_MS);
+        }
+        let (rate, until) = if wall_ms < self.crawls_until_wall_ms {
+            let unseen = matter
+                .iter()
+                .filter(|flight| self.stills_from.is_some_and(|from| flight.sent >= from));
+            let middles = unseen.map(|flight| flight.sent + Duration(flight.ends.since(flight.sent).0 / 2));
+            (self.rate(self.flight_min_ms, FLIGHT_MS, wall_ms), middles.min())
+        } else {
+            let arrivals = flying().filter(|(_, meaning)| *meaning != Meaning::Routine);
+            let events = arrivals.map(|(flight, _)| flight.ends).chain(deadlines());
+            self.stop = events.filter(|at| *at > now && *at != Instant::NEVER).min();
+            (self.rate(self.timeout_max_ms, TIMEOUT_MS, wall_ms), self.stop)
+        };
+        Pace {
+            rate,
+            until,
+            shows_message: !matter.is_empty(),
+            is_still: until.is_some_and(|until| until <= now),
+        }
+    }
+
+    /// Returns the rate at which so many virtual milliseconds take one of two wall times.
+    fn rate(&self, virtual_ms: f64, (at_first_ms, later_ms): (f64, f64), wall_ms: f64) -> f64 {
+        let takes_ms = match self.stills_from {
+            Some(_) => at_first_ms / BETWEEN_STILLS,
+            None if wall_ms - self.began_wall_ms < PATIENCE_MS => at_first_ms,
+            None => later_ms,
+        };
+        (virtual_ms / takes_ms).min(self.rate_max).max(RATE_MIN)
+    }
+}

@@ -1,0 +1,76 @@
+//! The views that only the simple layout shows, and the switch between the layouts.
+//!
+//! Both layouts have the same document. `www/later/simple.css` hides what a layout does not show, and reads from the
+//! attribute `data-needs` which parts of the workbench are needed now.
+
+mod copies;
+mod episodes;
+mod headline;
+mod lanes;
+mod pace_controls;
+mod story;
+
+use leptos::prelude::*;
+
+pub(super) use self::copies::Copies;
+pub(super) use self::episodes::Episodes;
+pub(super) use self::headline::Headline;
+pub(super) use self::pace_controls::PaceControls;
+pub(super) use self::story::StoryPanel;
+use super::places::{self, PanelTab};
+use super::widgets::{act, text};
+use crate::control::app::app;
+use crate::control::browser;
+use crate::control::layout::Layout;
+use crate::control::learning::learning;
+use crate::control::teaching::editor;
+use crate::state::needs::needs;
+
+/// The button that shows the other layout.
+#[component]
+pub(super) fn LayoutButton() -> impl IntoView {
+    let either = |in_simple: &'static str, in_workbench: &'static str| {
+        text(move |app| if app.is_simple() { in_simple } else { in_workbench }.to_owned())
+    };
+    let switch = act(|| {
+        let app = app();
+        let other = if app.is_simple() {
+            Layout::Workbench
+        } else {
+            Layout::Simple
+        };
+        other.remember();
+        app.set_layout(other);
+        places::show(PanelTab::Cluster);
+    });
+    view! {
+        <button class="layout-button" data-do="layout" aria-label=either("Workbench", "Simple view")
+            title=either("Show every panel and control", "Show one picture and one story") on:click=switch>
+            <span>{either("Workbench", "Simple")}</span>
+        </button>
+    }
+}
+
+/// Starts to show the parts that are needed.
+pub(super) fn start() {
+    let needed = Memo::new(|_| {
+        let app = app();
+        app.signals.changes.track();
+        let has_other_rules = app.panel.borrow().ablation.label.is_some();
+        (learning().lesson).with(|lesson| needs(&app.shown(), lesson.as_ref(), has_other_rules).join(" "))
+    });
+    Effect::new(move || {
+        if let Some(page) = browser::find("#page") {
+            let _ = page.set_attribute("data-needs", &needed.get());
+        }
+        // Canvases may have another size now.
+        untrack(|| app().touch());
+    });
+    browser::on(&browser::window(), "resize", || app().touch());
+    // A teacher writes a lesson with all panels at hand.
+    Effect::new(|| {
+        if editor().is_open.get() {
+            untrack(|| app().set_layout(Layout::Workbench));
+        }
+    });
+}

@@ -1,0 +1,143 @@
+//! Beside each node: the end of its log, and its copy of the queue.
+//!
+//! Where space is short, the style sheet shows these only for the selected node: the one that a person has touched
+//! last, or else the leader.
+
+use leptos::prelude::*;
+use raft_core::NodeId;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, Event};
+
+use crate::control::app::{App, app};
+use crate::control::browser;
+use crate::state::cluster::Node;
+use crate::state::copies::{Content, Slot, log_end};
+use crate::state::selection::Selection;
+use crate::views::queue_box::{item_views, with_queue};
+use crate::views::ring_geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, node_radius, place};
+use crate::views::widgets::{Item, flag, item, list, text};
+
+/// The number of items that a node shows.
+const PLACES: usize = 4;
+
+/// The cards of all nodes.
+#[component]
+pub(crate) fn Copies() -> impl IntoView {
+    if let Some(stage) = browser::find(".ring-stage") {
+        for event in ["pointerover", "focusin"] {
+            browser::on_before(&stage, event, select_touched);
+        }
+    }
+    let signals = app().signals;
+    move || {
+        signals.layout.track();
+        let count = signals.shown_members.get();
+        let ids = (1..=count as u8).filter(|_| count <= DRAWN_MAX && untrack(|| app().is_simple()));
+        let class = if count > LARGE_MAX {
+            "node-copies one"
+        } else {
+            "node-copies"
+        };
+        // On the first screen there is nothing to see yet.
+        let is_early =
+            flag(|app| with_queue(app, |queue| queue.is_none()) && !app.shows_past() && !app.has_person_acted());
+        view! {
+            <div class=class hidden=is_early>
+                {ids.map(|id| view! { <Card id=NodeId(id) count /> }).collect_view()}
+            </div>
+        }
+    }
+}
+
+fn select_touched(event: Event) {
+    let seat = event
+        .target()
+        .and_then(|target| target.dyn_into::<Element>().ok()?.closest(".seat").ok()?);
+    let number = seat.and_then(|seat| seat.query_selector("[data-node]").ok()??.get_attribute("data-node"));
+    let selected = number.and_then(|number| Some(Selection::Node(NodeId(number.parse().ok()?))));
+    let app = app();
+    if let Some(selected) = selected.filter(|it| app.is_simple() && *it != app.signals.selected.get_untracked()) {
+        app.signals.selected.set(selected);
+    }
+}
+
+fn selected(app: &App) -> NodeId {
+    match app.signals.selected.get() {
+        Selection::Node(id) | Selection::Entry(id, _) => id,
+        _ => app.shown().leader().map_or(NodeId(1), |leader| leader.id),
+    }
+}
+
+#[component]
+fn Card(id: NodeId, count: usize) -> impl IntoView {
+    let (x, y) = place(id, count);
+    let follow = move |look: fn(&App, &Node) -> Vec<Item>| {
+        list(Box::new(move || {
+            let app = app();
+            app.signals.changes.track();
+            app.shown().node(id).map(|node| look(&app, node)).unwrap_or_default()
+        }))
+    };
+    let class = text(move |app| {
+        let is_down = !app.shown().node(id).is_some_and(Node::runs);
+        let flags = [
+            (x < 0.45, " left"),
+            (is_down, " down"),
+            (selected(app) == id, " selected"),
+        ];
+        flags
+            .iter()
+            .filter(|(is, _)| *is)
+            .fold("copy".to_owned(), |all, (_, name)| all + name)
+    });
+    view! {
+        <div class=class role="group" aria-label=format!("Copy of {id}") data-copy=id.0.to_string()
+            hidden=flag(move |app| app.shown().node(id).is_none_or(Node::is_removed))
+            style:--x=x.to_string() style:--y=(y / ASPECT).to_string() style:--node=node_radius(count).to_string()>
+            <b>{id.to_string()}</b>
+            <div class="copy-log" role="img" aria-label=text(move |app| describe_log(app, id))>
+                {follow(|app, node| log_end(&app.shown(), node).into_iter().map(slot).collect())}
+            </div>
+            <span>"its log"</span>
+            <div class="copy-queue">{follow(own_items)}</div>
+            <span>"its queue"</span>
+        </div>
+    }
+}
+
+fn own_items(app: &App, node: &Node) -> Vec<Item> {
+    let qid = with_queue(app, |queue| queue.map(|queue| queue.qid));
+    item_views(node.queues.queues.iter().find(|queue| Some(queue.qid) == qid), PLACES)
+}
+
+fn describe_log(app: &App, id: NodeId) -> String {
+    let last = app.shown().node(id).map(Node::last_index).unwrap_or_default();
+    format!("Entries in its log: {last}")
+}
+
+fn slot(Slot { index, content }: Slot) -> Item {
+    let (class, sign, title) = match content {
+        Content::Missing => ("missing".to_owned(), String::new(), "An entry that this node lacks"),
+        Content::InSnapshot => (
+            "packed".to_owned(),
+            String::new(),
+            "An old entry, kept only as its result",
+        ),
+        Content::Entry {
+            term,
+            sign,
+            is_committed,
+        } => {
+            let hue = format!("hue-{}", term.0 % 5);
+            if is_committed {
+                (hue + " firm", sign, "A committed entry: it is final")
+            } else {
+                (hue, sign, "An entry that this node does not know to be final")
+            }
+        }
+    };
+    item(
+        format!("{index} {class} {sign}"),
+        move || view! { <i class=class title=title>{sign}</i> },
+    )
+}

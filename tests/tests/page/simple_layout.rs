@@ -1,0 +1,208 @@
+//! The simple layout: what its first screen has, when it is shown, and that it fits every window.
+
+use serde_json::Value;
+use tests::{Page, as_first_visitor, drive, eventually};
+
+use crate::learning::says;
+
+/// Defines `texts`: each visible text with its element and its lines, and `controls`.
+const VISIBLE: &str = "
+    const isSeen = (element) => element.checkVisibility({ visibilityProperty: true }) && !element.closest('.sr-only, .episode:not(.current)');
+    const texts = [];
+    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    for (let node; node = walker.nextNode();) {
+      const range = new Range();
+      range.selectNode(node);
+      const lines = [...range.getClientRects()].filter((box) => box.width > 0);
+      if (node.data.trim() && lines.length && isSeen(node.parentElement)) texts.push({ text: node.data, element: node.parentElement, lines });
+    }
+    const controls = [...document.querySelectorAll('button, input, select, textarea, summary, a[href], [role=slider], [tabindex=\"0\"]')].filter(isSeen);";
+
+pub(crate) fn layout(page: &Page) -> Value {
+    page.eval("return document.documentElement.dataset.view")
+}
+
+/// Waits until the first screen is whole.
+pub(crate) fn first_screen(page: &Page) {
+    eventually(20.0, "the first election in the story", || {
+        (!page.text(".story-log").is_empty()).then_some(())
+    });
+}
+
+/// Returns the texts that are smaller than 14 pixels, stand outside of their panel, or touch a text or a node.
+pub(crate) fn flaws(page: &Page) -> Vec<String> {
+    let flaws = page.eval(&format!(
+        "for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
+         for (const animation of document.getAnimations()) animation.finish();
+         {VISIBLE}
+         const flaws = [];
+         const touch = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > a.height / 3;
+         const scrolls = (it) => it.element.closest('.story-log, .timeline-body, .lesson-body, .why, .gallery, .results');
+         const fixed = texts.filter((it) => !scrolls(it));
+         for (const it of texts) if (parseFloat(getComputedStyle(it.element).fontSize) < 14) flaws.push(`small: ${{it.text}}`);
+         for (const it of fixed) {{
+           const frame = (it.element.closest('.commands, .story, .panel') ?? document.body).getBoundingClientRect();
+           if (it.lines.some((box) => box.left < frame.left || box.right > frame.right || box.top < frame.top - 2 || box.bottom > frame.bottom + 2)) flaws.push(`cut: ${{it.text}}`);
+           for (const other of fixed) if (other !== it && it.lines.some((a) => other.lines.some((b) => touch(a, b)))) flaws.push(`${{it.text}} touches ${{other.text}}`);
+           for (const node of document.querySelectorAll('.node')) {{
+             const {{ left, top, width }} = node.getBoundingClientRect(), [x, y] = [left + width / 2, top + width / 2];
+             const away = (box) => Math.hypot(Math.max(box.left - x, 0, x - box.right), Math.max(box.top - y, 0, y - box.bottom));
+             if (it.element.closest('.seat') !== node.parentElement && it.lines.some((box) => away(box) < width / 2)) flaws.push(`${{it.text}} touches node ${{node.dataset.node}}`);
+           }}
+         }}
+         if (document.documentElement.scrollWidth > innerWidth) flaws.push('the page scrolls sideways');
+         return flaws;"
+    ));
+    serde_json::from_value(flaws).unwrap()
+}
+
+#[test]
+fn the_first_screen_is_calm_and_the_workbench_is_one_click_away() {
+    as_first_visitor(|| {
+        drive("", |page| {
+            page.resize(1440, 900);
+            first_screen(page);
+            assert_eq!(layout(page), "simple");
+            // The canvases add the numbers of five lanes, and "now".
+            let counts = page.eval(&format!(
+                "{VISIBLE}
+                 const words = [...texts.map((it) => it.text), ...controls.map((it) => it.placeholder ?? '')].join(' ').trim().split(/\\s+/);
+                 return [controls.map((it) => it.ariaLabel ?? it.innerText), words.length + 6, controls.filter((it) => it.matches('.next')).map((it) => it.innerText)];"
+            ));
+            assert!(counts[0].as_array().unwrap().len() <= 20, "{}", counts[0]);
+            assert!(counts[1].as_u64().unwrap() <= 80, "{} words", counts[1]);
+            assert_eq!(counts[2], serde_json::json!(["Push 42"]));
+            assert_eq!(flaws(page), [""; 0]);
+            for (name, role) in [
+                ("Command", "input"),
+                ("Timeline", "[role=slider]"),
+                ("Results", "[role=log]"),
+                ("What happens", "[role=log]"),
+            ] {
+                let seen = format!(
+                    "return [...document.querySelectorAll('{role}[aria-label={name:?}]')].map((it) => it.checkVisibility())"
+                );
+                assert_eq!(page.eval(&seen), serde_json::json!([true]), "{name}");
+            }
+            // The page has created nothing by itself.
+            assert_eq!(page.value_of("create_queue 7"), 1);
+
+            // Both layouts show the same instant.
+            page.click(".episode button");
+            let instant = || page.eval("return (await ftqueue.past())?.at_us");
+            let shown = eventually(20.0, "the instant of the sentence", || instant().as_u64());
+            page.click("[data-do=layout]");
+            says(page, ".mode", "Past");
+            assert_eq!(instant(), shown);
+
+            page.reload();
+            assert_eq!(layout(page), "workbench");
+            page.go("?view=simple");
+            assert_eq!(layout(page), "simple");
+            page.go("");
+            assert_eq!(layout(page), "workbench");
+            page.click("[data-do=layout]");
+
+            // A link and a single panel show the workbench, but do not change the choice.
+            page.eval("document.querySelector('[data-do=\"make link\"]').click()");
+            let link = eventually(20.0, "a link", || {
+                page.eval("return location.hash || null").as_str().map(str::to_owned)
+            });
+            for (query, expected) in [
+                ("?embed=logs", "workbench"),
+                (&link, "workbench"),
+                ("?nodes=1", "simple"),
+            ] {
+                page.go(query);
+                assert_eq!(layout(page), expected, "{query}");
+            }
+        });
+    });
+}
+
+#[test]
+fn nothing_is_small_cut_or_in_the_way_at_any_size() {
+    for (nodes, language) in [(1, "de"), (5, "en"), (5, "de"), (6, "de"), (9, "de"), (15, "en")] {
+        // Long timers keep fifteen nodes calm on a busy machine.
+        let timers = "election_min=600&election_max=900&heartbeat=200";
+        drive(
+            &format!("?view=simple&nodes={nodes}&lang={language}&{timers}"),
+            |page| {
+                let leader = page.leader_within(20.0);
+                for command in [
+                    "create_queue 7",
+                    "push 1 42 7 19",
+                    "push 1 -9223372036854775808",
+                    "push 1 5",
+                    "push 1 23",
+                ] {
+                    page.value_of(command);
+                }
+                if nodes > 1 {
+                    page.crash(leader % nodes + 1);
+                }
+                first_screen(page);
+                for (width, height) in [(1920, 1080), (1440, 900), (1024, 768), (380, 800)] {
+                    page.resize(width, height);
+                    assert_eq!(flaws(page), [""; 0], "{nodes} nodes, {language}, {width} px");
+                    let copies = page.eval(
+                        "return [...document.querySelectorAll('.copy')].filter((it) => it.checkVisibility()).length",
+                    );
+                    assert_eq!(
+                        copies,
+                        if nodes > 6 || width < 900 { 1 } else { nodes },
+                        "{nodes} nodes, {width} px"
+                    );
+                }
+            },
+        );
+    }
+}
+
+#[test]
+fn a_lesson_has_large_letters_and_the_panels_that_a_step_needs() {
+    drive("?view=simple&learn=when-the-leader-fails", |page| {
+        page.resize(1440, 900);
+        let seen = |selector: &str| {
+            page.eval(&format!(
+                "return document.querySelector({selector:?}).checkVisibility()"
+            )) == true
+        };
+        let check = |step: &str, has_timeline: bool| {
+            says(page, ".lesson-head", step);
+            eventually(10.0, step, || {
+                (seen(".timeline-view canvas") == has_timeline).then_some(())
+            });
+            assert!(!seen(".story") && !seen(".middle"), "{step}");
+            assert_eq!(flaws(page), [""; 0], "{step}");
+            let sizes = format!(
+                "{VISIBLE} return texts.filter((it) => it.element.closest('.lesson-body') && parseFloat(getComputedStyle(it.element).fontSize) < 16).map((it) => it.text)"
+            );
+            assert_eq!(page.eval(&sizes), serde_json::json!([]), "{step}");
+        };
+        let next = |text: &str| {
+            says(page, "[data-do=lesson-next]", text);
+            page.click("[data-do=lesson-next]");
+        };
+        check("1 of 5", false);
+        next("Next");
+        check("2 of 5", false);
+        // The picture answers the question: the shortest timer runs out first.
+        says(page, ".lesson-body", "Which node");
+        let first = eventually(10.0, "four timers", || {
+            page.eval(
+                "const timers = [...document.querySelectorAll('.seat')].map((seat) => [parseInt(seat.querySelector('.node-caption b').innerText.replace('timer:', '')), +seat.querySelector('.node').dataset.node]);
+                 const running = timers.filter(([ms]) => ms > 0).sort(([one], [other]) => one - other);
+                 return running.length === 4 ? running[0][1] : null;",
+            )
+            .as_u64()
+        });
+        page.click(&format!("[data-node=\"{first}\"]"));
+        says(page, ".answers .right", &format!("Node {first}"));
+        next("Next");
+        check("3 of 5", false);
+        next("Show answer");
+        next("Next");
+        check("4 of 5", true);
+    });
+}

@@ -1,0 +1,284 @@
+//! Slow motion and the story, as a person meets them. These tests do not use `window.ftqueue` while time is slowed,
+//! because a script's call ends slow motion.
+
+use tests::{Page, Site, drive, drive_patiently, eventually};
+
+use crate::learning::says;
+use crate::simple_layout::first_screen;
+
+/// The longest time for a consequence in slow motion, in seconds.
+const SECONDS_MAX: f64 = 60.0;
+const SIMPLE: &str = "?view=simple";
+
+pub(crate) fn is_slow(page: &Page) -> bool {
+    page.eval("return !document.querySelector('[data-do=slow-skip]').hidden") == true
+}
+
+/// Waits until the newest episode has this heading and has ended. Returns its sentences.
+#[track_caller]
+fn story_of(page: &Page, heading: &str) -> String {
+    eventually(SECONDS_MAX, heading, || {
+        let told = page.eval(&format!(
+            "const episode = [...document.querySelectorAll('.episode')].findLast((it) => it.querySelector('h4').innerText);
+             const is_over = document.querySelector('[data-do=slow-skip]').hidden && document.querySelector('button.next:not([hidden])');
+             if (!is_over || !episode?.querySelector('h4').innerText.includes({heading:?})) return null;
+             return [...episode.querySelectorAll('li span')].map((it) => it.innerText);"
+        ));
+        let sentences: Vec<String> = serde_json::from_value(told).ok()?;
+        assert!(sentences.len() <= 6, "{sentences:?}");
+        (!sentences.is_empty()).then(|| sentences.join(" "))
+    })
+}
+
+/// Returns the numbers of the nodes with this role.
+fn nodes(page: &Page, role: &str) -> Vec<u8> {
+    let found = page.eval(&format!(
+        "return [...document.querySelectorAll('.node.{role}')].map((it) => +it.dataset.node)"
+    ));
+    serde_json::from_value(found).unwrap()
+}
+
+fn node(id: u8) -> String {
+    format!("[data-node=\"{id}\"]")
+}
+
+/// Waits until a node shows these items in its copy of the queue.
+#[track_caller]
+fn has_items(page: &Page, id: u8, items: &str) {
+    let script = format!(
+        "return [...document.querySelectorAll('[data-copy=\"{id}\"] .copy-queue i')].map((it) => it.textContent).join(' ')"
+    );
+    eventually(SECONDS_MAX, &format!("{items} on node {id}"), || {
+        (page.eval(&script) == items).then_some(())
+    });
+}
+
+/// Collects the words that the ring draws from now on, in `window.words`.
+fn collect_words(page: &Page) {
+    page.eval(
+        "const ring = document.querySelector('.ring-stage canvas').getContext('2d');
+         window.words = new Set();
+         ring.fillText = (word, ...place) => { words.add(word); CanvasRenderingContext2D.prototype.fillText.call(ring, word, ...place); };",
+    );
+}
+
+fn has_drawn(page: &Page, word: &str) -> bool {
+    page.eval(&format!("return words.has({word:?})")) == true
+}
+
+/// Pushes, crashes the leader, crashes the next one in the middle of a push, loses the majority and brings it back.
+fn first_visit(page: &Page, press: &dyn Fn(&str)) {
+    first_screen(page);
+    press("[data-do=push]");
+    assert!(story_of(page, "42").contains("42 has joined the queue"));
+
+    let first = nodes(page, "leader")[0];
+    press(&node(first));
+    let story = story_of(page, "You crashed the leader");
+    let second = nodes(page, "leader")[0];
+    assert!(story.contains(&format!("Node {second} has 3 of 5 votes")), "{story}");
+    assert!(story.ends_with("Nothing is lost: 42 is on four nodes."), "{story}");
+
+    // Time stands as soon as the leader shows the entry, so the crash comes before the commit on any machine.
+    page.eval(&format!(
+        "const log = document.querySelector('[data-copy=\"{second}\"] .copy-log');
+         const watch = new MutationObserver(() => {{
+           if (log.lastElementChild.textContent !== '7') return;
+           watch.disconnect();
+           document.querySelector('[data-do=slow-pause]').click();
+         }});
+         watch.observe(log, {{ childList: true }});"
+    ));
+    press("[data-do=push]");
+    says(page, "[data-do=slow-pause]", "Go on");
+    has_items(page, second, "42");
+    press(&node(second));
+    press("[data-do=slow-pause]");
+    let story = story_of(page, "You crashed the leader");
+    assert!(
+        story.contains("“push 7”") && story.contains("Nothing is lost: 42 and 7 are on three nodes"),
+        "{story}"
+    );
+    has_items(page, first, "42");
+
+    let third = nodes(page, "follower")[0];
+    press(&node(third));
+    assert!(story_of(page, &format!("Node {third}")).contains("no majority"));
+    says(page, ".headline", "No majority");
+
+    press(&node(first));
+    story_of(page, &format!("Node {first}"));
+    has_items(page, first, "42 7");
+    assert_eq!(page.pop_all(1), [42, 7]);
+}
+
+#[test]
+fn a_first_visit_by_mouse() {
+    drive_patiently(&Site::built(), SIMPLE, |page| {
+        first_visit(page, &|selector| page.click(selector))
+    });
+}
+
+#[test]
+fn a_first_visit_by_keyboard() {
+    const TAB: &str = "\u{e004}";
+    const ENTER: &str = "\u{e007}";
+    drive(SIMPLE, |page| {
+        first_visit(page, &|selector| {
+            // Tab leaves the page after its last control, so the way leads back if the target is earlier.
+            let way = format!(
+                "const target = document.querySelector({selector:?});
+                 if (target === document.activeElement) return 'there';
+                 return document.activeElement.compareDocumentPosition(target) & Node.DOCUMENT_POSITION_FOLLOWING ? 'on' : 'back';"
+            );
+            eventually(SECONDS_MAX, selector, || {
+                match page.eval(&way).as_str() {
+                    Some("there") => return Some(()),
+                    Some("on") => page.press(TAB),
+                    _ => page.press_with_shift(TAB),
+                }
+                None
+            });
+            page.press(ENTER);
+        });
+    });
+}
+
+#[test]
+fn a_first_visit_by_touch() {
+    drive_patiently(&Site::built(), SIMPLE, |page| {
+        page.become_phone();
+        first_visit(page, &|selector| page.tap(selector));
+    });
+}
+
+#[test]
+fn slow_motion_gives_way_to_people_and_scripts() {
+    drive(SIMPLE, |page| {
+        first_screen(page);
+        page.value_of("create_queue 7");
+        // Pushes, and stops time as soon as it is slow.
+        let push_and_pause = || {
+            page.eval(
+                "document.querySelector('[data-do=push]').click();
+                 document.querySelector('#play-button').click();",
+            );
+            says(page, "[data-do=slow-pause]", "Go on");
+            eventually(10.0, "slow motion", || is_slow(page).then_some(()));
+        };
+        let ends = |what: &str| eventually(10.0, what, || (!is_slow(page)).then_some(()));
+        has_items(page, 1, "");
+        eventually(10.0, "the queue", || {
+            (page.eval("return document.querySelector('[data-do=pop]').disabled") == false).then_some(())
+        });
+
+        push_and_pause();
+        page.click("[data-do=slow-skip]");
+        ends("Skip");
+        has_items(page, 1, "42");
+
+        // A script's call ends it before the script has its answer.
+        let after_call = page.eval(
+            "document.querySelector('[data-do=push]').click();
+             const { virtual_ms, wall_ms } = await ftqueue.submit('push 1 1');
+             return virtual_ms / wall_ms;",
+        );
+        assert!(after_call.as_f64().unwrap() > 0.25, "time ran at {after_call} times");
+        ends("a script");
+
+        push_and_pause();
+        page.click("[data-do=slow-motion]");
+        ends("the switch");
+        let stays_fast = |page: &Page| {
+            page.eval(
+                "document.querySelector('[data-do=push]').click();
+                 for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);",
+            );
+            assert!(!is_slow(page));
+            story_of(page, "You pushed");
+        };
+        stays_fast(page);
+        page.reload();
+        eventually(10.0, "the queue", || {
+            (page.eval("return document.querySelector('[data-do=pop]').disabled") == false).then_some(())
+        });
+        stays_fast(page);
+        page.click("[data-do=slow-motion]");
+        page.go("?view=simple&speed=1");
+        first_screen(page);
+        stays_fast(page);
+    });
+}
+
+#[test]
+fn reduced_motion_gets_a_still_for_each_wave_of_messages_also_in_a_replay() {
+    drive(SIMPLE, |page| {
+        page.reduce_motion();
+        first_screen(page);
+        page.value_of("create_queue 7");
+        has_items(page, 1, "");
+        let stills = || {
+            for word in ["store 42", "stored", "committed"] {
+                eventually(SECONDS_MAX, word, || {
+                    let stands =
+                        page.eval("return document.querySelector('[data-do=slow-pause]').matches('.next')") == true;
+                    if stands && !has_drawn(page, word) {
+                        page.click("[data-do=slow-pause]");
+                    }
+                    has_drawn(page, word).then_some(())
+                });
+                assert_eq!(page.text("[data-do=slow-pause]"), "Next");
+            }
+            page.click("[data-do=slow-skip]");
+            story_of(page, "42");
+        };
+        eventually(10.0, "the queue", || {
+            (page.eval("return document.querySelector('[data-do=pop]').disabled") == false).then_some(())
+        });
+        collect_words(page);
+        page.click("[data-do=push]");
+        stills();
+        page.eval("words.clear()");
+        page.click_text(".episode-titles button", "push 42");
+        says(page, ".pace-state", "A replay");
+        stills();
+        assert!(page.eval("return await ftqueue.past()").is_null());
+    });
+}
+
+#[test]
+fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
+    drive(SIMPLE, |page| {
+        first_screen(page);
+        page.eval("await ftqueue.timings()");
+        collect_words(page);
+        page.click(".episode-titles button");
+        says(page, ".pace-state", "A replay");
+        eventually(SECONDS_MAX, "the end of the replay", || (!is_slow(page)).then_some(()));
+        for word in ["would you vote?", "I would", "vote for me?", "yes"] {
+            assert!(
+                has_drawn(page, word),
+                "{word} is not among {}",
+                page.eval("return [...words]")
+            );
+        }
+        assert!(page.eval("return await ftqueue.past()").is_null());
+    });
+}
+
+#[test]
+fn the_workbench_is_not_slowed_and_keeps_the_last_consequence_in_view() {
+    drive("", |page| {
+        let leader = page.leader_within(10.0);
+        page.eval("await ftqueue.timings()");
+        let follows = || page.eval("return document.querySelector('[data-do=follow]').ariaPressed") == "true";
+        eventually(10.0, "the timeline follows", || follows().then_some(()));
+        page.click(&node(leader));
+        assert!(!is_slow(page));
+        eventually(20.0, "the timeline stays at the election", || {
+            (!follows()).then_some(())
+        });
+        page.click(&node(leader));
+        eventually(10.0, "the timeline shows the next action", || follows().then_some(()));
+    });
+}
