@@ -1,7 +1,6 @@
 //! Makes the site small for visitors: splits the page's module, rewrites the modules so that they compress well, and
 //! weighs the whole.
 
-mod crc_table;
 mod imports;
 mod order;
 mod sections;

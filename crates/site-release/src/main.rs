@@ -1,7 +1,7 @@
 //! The steps that only a site for visitors needs, for `cargo xtask dist`:
 //! `site-release split MODULE FIRST OUT NAME`, `site-release shrink FOLDER`, `site-release weigh FOLDER`.
 //!
-//! If the variable `FTQUEUE_FIGURES` names a file, `weigh` appends the size of the first download to it.
+//! If the variable `FTQUEUE_FIGURES` names a file, `weigh` appends the sizes of the downloads to it.
 
 use std::env;
 use std::fs::OpenOptions;
@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Result, bail};
-use site_release::weight::{BUDGET_KB, Weight};
+use site_release::weight::{Stage, Weight};
 use site_release::{shrink, split};
 
 fn main() -> Result<ExitCode> {
@@ -23,17 +23,22 @@ fn main() -> Result<ExitCode> {
         ["shrink", folder] => shrink::shrink_all(Path::new(folder))?,
         ["weigh", folder] => {
             let weight = Weight::of(Path::new(folder))?;
-            println!("{weight}");
+            print!("{weight}");
             if let Some(file) = env::var_os("FTQUEUE_FIGURES") {
                 let mut file = OpenOptions::new().create(true).append(true).open(file)?;
-                writeln!(file, "first_download_kb {:.1}", weight.brotli_bytes() as f64 / 1000.0)?;
+                for (key, stage) in ["first_download_kb", "simple_layout_kb", "whole_site_kb"]
+                    .iter()
+                    .zip(Stage::ALL)
+                {
+                    writeln!(file, "{key} {:.1}", weight.brotli_bytes(stage) as f64 / 1000.0)?;
+                }
             }
-            if !weight.is_within_budget() {
-                eprintln!(
-                    "error: the site is over its budget of {BUDGET_KB} kB by {} bytes",
-                    weight.brotli_bytes() - BUDGET_KB * 1000
-                );
-                return Ok(ExitCode::FAILURE);
+            for stage in Stage::ALL {
+                if let Some(budget_kb) = stage.budget_kb().filter(|kb| weight.brotli_bytes(stage) > kb * 1000) {
+                    let over = weight.brotli_bytes(stage) - budget_kb * 1000;
+                    eprintln!("error: {stage}, the site is over its budget of {budget_kb} kB by {over} bytes");
+                    return Ok(ExitCode::FAILURE);
+                }
             }
         }
         _ => bail!("usage: site-release split|shrink|weigh …; `cargo xtask dist` calls it"),

@@ -1,7 +1,7 @@
 //! A module as the list of its sections, so that a step can replace some and leave the others as they are.
 
-use anyhow::{Context, Result};
-use wasm_encoder::{Encode, RawSection, Section, SectionId};
+use anyhow::Result;
+use wasm_encoder::{RawSection, Section, SectionId};
 use wasmparser::{BinaryReader, FromReader, Parser, SectionLimited};
 
 /// The sections of a module, without the custom ones: names and relocations, which only tools read.
@@ -22,12 +22,6 @@ impl Sections {
         Ok(Sections(sections))
     }
 
-    /// Returns the content of a section, if the module has it.
-    pub(crate) fn content(&mut self, id: SectionId) -> Option<&mut Vec<u8>> {
-        let section = self.0.iter_mut().find(|(known, _)| *known == id as u8);
-        section.map(|(_, content)| content)
-    }
-
     /// Returns the items of a section; none if the module lacks it.
     pub(crate) fn items<'a, T: FromReader<'a>>(&'a self, id: SectionId) -> Result<SectionLimited<'a, T>> {
         let section = self.0.iter().find(|(known, _)| *known == id as u8);
@@ -41,19 +35,6 @@ impl Sections {
         for import in self.items::<wasmparser::Imports>(SectionId::Import)?.into_imports() {
             count += u32::from(matches!(import?.ty, wasmparser::TypeRef::Func(_)));
         }
-        Ok(count)
-    }
-
-    /// Appends an encoded item to a section. Returns how many items the section had.
-    pub(crate) fn append(&mut self, id: SectionId, item: &[u8]) -> Result<u32> {
-        let content = self.content(id).with_context(|| format!("it has no section {id:?}"))?;
-        let mut reader = BinaryReader::new(content, 0);
-        let count = reader.read_var_u32()?;
-        let mut longer = Vec::new();
-        (count + 1).encode(&mut longer);
-        longer.extend(reader.read_bytes(reader.bytes_remaining())?);
-        longer.extend(item);
-        *content = longer;
         Ok(count)
     }
 

@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use site::files;
 
 use crate::sections::Sections;
-use crate::{crc_table, imports, order};
+use crate::{imports, order};
 
 /// The module that a visitor waits for.
 const FIRST: &str = "page_bg.wasm";
@@ -39,7 +39,6 @@ fn shrink(folder: &Path, name: &str) -> Result<()> {
         let script = folder.join(stem).with_extension("js");
         files::write(&script, &imports::shorten(&mut module, &files::read(&script)?)?)?;
         if name == FIRST {
-            crc_table::compute_at_start(&mut module)?;
             order::by_likeness(&module)?
         } else {
             module.encode()
@@ -53,14 +52,14 @@ fn shrink(folder: &Path, name: &str) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use wasm_encoder::{
-        CodeSection, ConstExpr, DataSection, EntityType, ExportKind, ExportSection, Function, FunctionSection,
-        ImportSection, MemorySection, MemoryType, Module, SectionId, TypeSection,
+        CodeSection, EntityType, ExportKind, ExportSection, Function, FunctionSection, ImportSection, MemorySection,
+        MemoryType, Module, SectionId, TypeSection,
     };
     use wasmparser::{Export, FunctionBody, Imports, Operator};
 
     use super::*;
 
-    /// Returns a module with the table of CRC-32, two imports, and three functions. The first and the third are
+    /// Returns a module with two imports and three functions. The first and the third are
     /// similar. The second is exported and calls the third.
     fn example() -> Sections {
         let mut types = TypeSection::new();
@@ -86,19 +85,9 @@ mod tests {
         });
         let mut exports = ExportSection::new();
         exports.export("run", ExportKind::Func, 3);
-        let mut data = DataSection::new();
-        data.active(
-            0,
-            &ConstExpr::i32_const(64),
-            [b"head", &crc_table::table()[..], b"tail"].concat(),
-        );
         let mut module = Module::new();
         module.section(&types).section(&imports).section(&functions);
-        module
-            .section(&memories)
-            .section(&exports)
-            .section(&code)
-            .section(&data);
+        module.section(&memories).section(&exports).section(&code);
         Sections::parse(&module.finish()).unwrap()
     }
 
@@ -122,15 +111,5 @@ mod tests {
         assert_eq!(calls, [0, 1, 3].map(|function_index| Operator::Call { function_index }));
         let export = module.items::<Export>(SectionId::Export).unwrap().into_iter().next();
         assert_eq!(export.unwrap().unwrap().index, 4);
-    }
-
-    #[test]
-    fn a_start_function_replaces_the_table() {
-        let mut module = example();
-        crc_table::compute_at_start(&mut module).unwrap();
-        wasmparser::validate(&module.encode()).unwrap();
-        assert_eq!(module.content(SectionId::Start).unwrap(), &[5]);
-        let emptied = [b"head", &vec![0; crc_table::table().len()][..], b"tail"].concat();
-        assert!(module.content(SectionId::Data).unwrap().ends_with(&emptied));
     }
 }

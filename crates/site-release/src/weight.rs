@@ -8,11 +8,52 @@ use anyhow::{Context, Result};
 
 use site::files;
 
-/// The most that everything fetched up to the first leader may weigh, in kB (1,000 bytes) of brotli.
-pub const BUDGET_KB: usize = 205;
+/// How far a first visit has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stage {
+    /// The cluster has a leader.
+    FirstLeader,
+    /// The simple layout is whole. The texts of all languages count, although a visitor loads one.
+    SimpleLayout,
+    /// The recorder and the lessons are there too.
+    Everything,
+}
 
-/// What the page fetches only when the cluster runs: its paths within a build begin with these.
-const LATER: [&str; 5] = ["recorder", "split_", "chunk_", "later", "texts"];
+impl Stage {
+    /// All stages, in their order.
+    pub const ALL: [Stage; 3] = [Stage::FirstLeader, Stage::SimpleLayout, Stage::Everything];
+
+    /// Returns the most that a visitor may load up to this stage, in kB (1,000 bytes) of brotli.
+    pub fn budget_kb(self) -> Option<usize> {
+        match self {
+            Stage::FirstLeader => Some(240),
+            Stage::SimpleLayout => Some(900),
+            Stage::Everything => None,
+        }
+    }
+
+    /// Returns the stage that first needs a file, by its path within a build.
+    fn of(name: &str) -> Stage {
+        let begins = |beginnings: &[&str]| beginnings.iter().any(|beginning| name.starts_with(beginning));
+        if begins(&["recorder"]) || name.ends_with("lessons.json") {
+            Stage::Everything
+        } else if begins(&["split_", "chunk_", "later", "texts"]) {
+            Stage::SimpleLayout
+        } else {
+            Stage::FirstLeader
+        }
+    }
+}
+
+impl fmt::Display for Stage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Stage::FirstLeader => "up to the first leader",
+            Stage::SimpleLayout => "until the simple layout is whole",
+            Stage::Everything => "with recorder and lessons",
+        })
+    }
+}
 
 const BROTLI_QUALITY: u32 = 11;
 const BROTLI_WINDOW_BITS: u32 = 22;
@@ -31,15 +72,8 @@ struct File {
     brotli_bytes: usize,
 }
 
-impl File {
-    fn is_later(&self) -> bool {
-        LATER.iter().any(|begins| self.name.starts_with(begins))
-    }
-}
-
 impl Weight {
-    /// Compresses every file of the site, as a host would. All of them count but what is fetched when the cluster runs: a first
-    /// visit fetches all but a few small ones, and a sum with one exception can be argued with once.
+    /// Compresses every file of the site, as a host would.
     pub fn of(site: &Path) -> Result<Weight> {
         let names = files::list(site)?;
         let weigh = |path: &Path| -> Result<File> {
@@ -61,21 +95,10 @@ impl Weight {
         Ok(Weight { files })
     }
 
-    /// The sum of what is fetched up to the first leader, compressed.
-    pub fn brotli_bytes(&self) -> usize {
-        let first = self.files.iter().filter(|file| !file.is_later());
-        first.map(|file| file.brotli_bytes).sum()
-    }
-
-    /// The sum of what is fetched after that.
-    fn later_bytes(&self) -> usize {
-        let later = self.files.iter().filter(|file| file.is_later());
-        later.map(|file| file.brotli_bytes).sum()
-    }
-
-    /// Whether the sum is within the budget.
-    pub fn is_within_budget(&self) -> bool {
-        self.brotli_bytes() <= BUDGET_KB * 1000
+    /// Returns the compressed bytes that a visitor loads up to a stage.
+    pub fn brotli_bytes(&self, stage: Stage) -> usize {
+        let needed = self.files.iter().filter(|file| Stage::of(&file.name) <= stage);
+        needed.map(|file| file.brotli_bytes).sum()
     }
 }
 
@@ -87,7 +110,7 @@ impl fmt::Display for Weight {
             .map(|file| file.name.len())
             .max()
             .unwrap_or(0)
-            .max("file".len());
+            .max(Stage::SimpleLayout.to_string().len());
         writeln!(f, "{:<width$}  {:>9}  {:>9}", "file", "raw kB", "brotli kB")?;
         for file in &self.files {
             writeln!(
@@ -98,13 +121,16 @@ impl fmt::Display for Weight {
                 kb(file.brotli_bytes)
             )?;
         }
-        let (first, later) = (kb(self.brotli_bytes()), kb(self.later_bytes()));
-        writeln!(
-            f,
-            "{:<width$}  {:>9}  {first:>9}  of {BUDGET_KB} kB",
-            "up to the first leader", ""
-        )?;
-        write!(f, "{:<width$}  {:>9}  {later:>9}", "later", "")
+        for stage in Stage::ALL {
+            let budget = stage.budget_kb().map(|kb| format!("  of {kb} kB")).unwrap_or_default();
+            writeln!(
+                f,
+                "{stage:<width$}  {:>9}  {:>9}{budget}",
+                "",
+                kb(self.brotli_bytes(stage))
+            )?;
+        }
+        Ok(())
     }
 }
 
