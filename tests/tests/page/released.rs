@@ -9,18 +9,24 @@ use tests::{Page, drive, eventually};
 
 use crate::time::past;
 
-/// What release e68f273 stored. The `README.md` of that folder describes each file.
-const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/released/e68f273");
-/// The programs that were written for that release.
-const CONSOLE: &str = include_str!("../../released/e68f273/programs/console.js");
-const ADDRESSES: &str = include_str!("../../released/e68f273/programs/addresses.js");
+/// What the releases stored, and programs for them. The `README.md` in the folder of each describes its files.
+const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/released");
+const RELEASES: [&str; 2] = ["e68f273", "e1f0757"];
 
 /// The longest time until an opened page shows the effect of something, in seconds.
 const SECONDS_MAX: f64 = 20.0;
 
+fn read(release: &str, name: &str) -> String {
+    fs::read_to_string(Path::new(RELEASED).join(release).join(name)).unwrap()
+}
+
+fn read_json(release: &str, name: &str) -> Value {
+    serde_json::from_str(&read(release, name)).unwrap()
+}
+
 /// Returns the browser's private files of a cluster, with their names.
-fn private_files() -> Vec<(String, Vec<u8>)> {
-    let folder = Path::new(RELEASED).join("opfs/ftqueue/cluster-0-n5");
+fn private_files(release: &str) -> Vec<(String, Vec<u8>)> {
+    let folder = Path::new(RELEASED).join(release).join("opfs/ftqueue/cluster-0-n5");
     let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let file = |path: PathBuf| {
         (
@@ -49,19 +55,23 @@ fn store(page: &Page, cluster: &str, files: &[(String, Vec<u8>)]) {
     ));
 }
 
-/// Checks that the cluster continues from the files of [`private_files`].
-fn has_every_queue(page: &Page) {
+/// Checks that the cluster continues from the files of [`private_files`], in which these voters had reached a term and a log index.
+fn has_every_queue(page: &Page, voters: [u8; 5], (term, index): (u64, u64)) {
     page.leader_within(SECONDS_MAX);
     let answers = ["qsize 1", "top 1", "qsize 2"].map(|command| page.value_of(command));
     assert_eq!(answers, [26, 6, 2]);
     let status = page.status();
     assert_eq!(status.storage, "opfs");
-    // Two nodes have voted in term 3, and the log has 42 entries.
-    assert!(status.term >= 3 && status.commit_index > 42, "{status:?}");
-    eventually(SECONDS_MAX, "every node has every entry", || {
+    assert!(status.term >= term && status.commit_index > index, "{status:?}");
+    assert_eq!(
+        page.eval("return (await ftqueue.status()).configuration.voters"),
+        json!(voters)
+    );
+    eventually(SECONDS_MAX, "every voter has every entry", || {
         let status = page.status();
         let has_all = |node: &tests::Node| node.error.is_none() && node.commit_index == status.commit_index;
-        (status.nodes.len() == 5 && status.nodes.iter().all(has_all)).then_some(())
+        (status.nodes.len() == usize::from(voters[4]) && voters.iter().all(|id| has_all(status.node(*id))))
+            .then_some(())
     });
 }
 
@@ -69,7 +79,8 @@ fn has_every_queue(page: &Page) {
 fn the_cluster_that_a_browser_stored_with_release_e68f273_continues() {
     // Another cluster than the stored one, so that the page does not create the files itself.
     drive("?nodes=1&start=none", |page| {
-        let mut files = private_files();
+        let has_every_queue = |page| has_every_queue(page, [1, 2, 3, 4, 5], (3, 42));
+        let mut files = private_files("e68f273");
         store(page, "cluster-0-n5", &files);
         page.go("?nodes=5&snapshot=10");
         has_every_queue(page);
@@ -87,15 +98,36 @@ fn the_cluster_that_a_browser_stored_with_release_e68f273_continues() {
     });
 }
 
-/// `past.json` is what a script saw at the instant of the link, in the release that made it.
 #[test]
-fn a_link_of_release_e68f273_shows_what_it_showed() {
-    let read = |name: &str| fs::read_to_string(Path::new(RELEASED).join(name)).unwrap();
-    let link = read("link.txt");
-    let (_, query) = link.trim_end().split_once('?').unwrap();
-    let expected: Value = serde_json::from_str(&read("past.json")).unwrap();
-    let expected = &expected["past"];
-    drive(&format!("?{query}"), |page| {
+fn the_cluster_that_a_browser_stored_with_release_e1f0757_continues_with_its_members() {
+    drive("?nodes=1&start=none", |page| {
+        store(page, "cluster-0-n5", &private_files("e1f0757"));
+        let keys = read_json("e1f0757", "local-storage.json");
+        page.eval(&format!(
+            "for (const [key, text] of Object.entries({keys})) localStorage.setItem(key, text);
+             await (await navigator.storage.getDirectory()).getFileHandle('ftqueue-first%2F', {{ create: true }});"
+        ));
+        page.go("?snapshot=10");
+        has_every_queue(page, [1, 3, 4, 5, 6], (2, 47));
+        // The page may add lines, but it loses none.
+        for (key, text) in keys.as_object().unwrap() {
+            let stored = page.eval(&format!("return localStorage.getItem('{key}')"));
+            let is_kept = |line| stored.as_str().is_some_and(|stored| stored.contains(line));
+            assert!(text.as_str().unwrap().lines().all(is_kept), "{key}: {stored}");
+        }
+    });
+}
+
+#[test]
+fn a_link_of_each_release_shows_what_it_showed() {
+    RELEASES.into_iter().for_each(open_link);
+}
+
+/// `past.json` is what a script saw at the instant of the link, in the release that made it.
+fn open_link(release: &str) {
+    let link = read(release, "link.txt");
+    let expected = &read_json(release, "past.json")["past"];
+    drive(link[link.find(['?', '#']).unwrap()..].trim_end(), |page| {
         let shown = eventually(SECONDS_MAX, "the run of the link", || {
             Some(past(page)).filter(|past| !past.is_null())
         });
@@ -108,22 +140,32 @@ fn a_link_of_release_e68f273_shows_what_it_showed() {
             // These two have texts for people.
             let fields = expected.as_object().unwrap().iter();
             for (field, value) in fields.filter(|(field, _)| !["arriving", "changed"].contains(&field.as_str())) {
-                assert_eq!(&node[field], value, "{field} of node {}", expected["id"]);
+                assert_eq!(&node[field], value, "{release}: {field} of node {}", expected["id"]);
             }
         }
     });
 }
 
 #[test]
-fn a_script_for_release_e68f273_runs() {
+fn scripts_for_each_release_run() {
     drive("?nodes=3", |page| {
         page.leader_within(SECONDS_MAX);
-        page.eval(CONSOLE);
+        for release in RELEASES {
+            page.eval(&read(release, "programs/console.js"));
+        }
+        // The list has the names of the earlier release, too.
+        let missing = page.eval(&format!(
+            "const status = await ftqueue.status();
+             const now = {{ functions: ftqueue, status, node: status.nodes[0], submit: await ftqueue.submit('get_qid 7') }};
+             return Object.entries({}).flatMap(([of, names]) => names.filter(name => !(name in now[of])));",
+            read("e1f0757", "console.json")
+        ));
+        assert_eq!(missing, json!([]));
     });
 }
 
 #[test]
-fn addresses_for_release_e68f273_open_with_their_settings() {
+fn addresses_for_each_release_open_with_their_settings() {
     /// Returns the settings of an address, such as `nodes=3`, that the page names in a notice because it refuses them.
     fn refused<'a>(page: &Page, address: &'a str) -> Vec<&'a str> {
         let notices = page.text(".notices");
@@ -139,17 +181,19 @@ fn addresses_for_release_e68f273_open_with_their_settings() {
             (refused(page, unknown) == ["heartbeats=50"]).then_some(())
         });
 
-        let addresses = page.eval(&format!("{ADDRESSES}\nreturn addresses.map(([address]) => address);"));
-        for (place, address) in addresses.as_array().unwrap().iter().enumerate() {
-            let address = address.as_str().unwrap();
-            // That script recognizes lost messages by rising terms, which pre-vote prevents.
-            let more = if address.contains("loss=100") { "&prevote=0" } else { "" };
-            page.go(&format!("{address}{more}"));
-            assert_eq!(refused(page, address), Vec::<&str>::new());
-            eventually(SECONDS_MAX, address, || {
-                let takes_effect = page.eval(&format!("{ADDRESSES}\nreturn await addresses[{place}][1]();"));
-                (takes_effect == true).then_some(())
-            });
+        for program in RELEASES.map(|release| read(release, "programs/addresses.js")) {
+            let addresses = page.eval(&format!("{program}\nreturn addresses.map(([address]) => address);"));
+            for (place, address) in addresses.as_array().unwrap().iter().enumerate() {
+                let address = address.as_str().unwrap();
+                // That script recognizes lost messages by rising terms, which pre-vote prevents.
+                let more = if address.contains("loss=100") { "&prevote=0" } else { "" };
+                page.go(&format!("{address}{more}"));
+                assert_eq!(refused(page, address), Vec::<&str>::new());
+                eventually(SECONDS_MAX, address, || {
+                    let takes_effect = page.eval(&format!("{program}\nreturn await addresses[{place}][1]();"));
+                    (takes_effect == true).then_some(())
+                });
+            }
         }
     });
 }

@@ -2,7 +2,6 @@
 //! these releases run unchanged.
 
 use std::fs::{self, File};
-use std::io::Write as _;
 use std::net::TcpListener;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -17,12 +16,16 @@ use serde_json::{Value, json};
 use server::config::ClusterConfig;
 use server::store;
 
-use crate::http::{addresses, front};
+use crate::http::{addresses, front, post};
 use crate::servers::{Servers, WITHIN, eventually};
 
-/// What release e68f273 stored, and programs for it. The `README.md` of that folder describes each file.
-fn released() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released/e68f273")
+const RELEASES: [&str; 2] = ["e68f273", "e1f0757"];
+
+/// Returns the folder with what a release stored, and with programs for it. Its `README.md` describes each file.
+fn released(release: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../../tests/released")
+        .join(release)
 }
 
 /// Copies a folder and unpacks what is compressed in it.
@@ -49,16 +52,27 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Returns the cluster of a stored folder, in a copy. No node runs yet.
+/// Returns the cluster of a folder of release e68f273, in a copy. No node runs yet.
 pub(crate) fn stored_cluster(folder: &str) -> Servers {
-    let mut servers = Servers::new(3);
-    copy(&released().join(folder), servers.folder());
-    // The ports of the file may be in use. Hosts and ports may change, as long as all nodes have the same file.
-    let file = servers.file();
-    let mut text = fs::read_to_string(&file).unwrap();
-    for (node, port) in servers.config.nodes.iter().zip(9_721..) {
+    let folder = released("e68f273").join(folder);
+    let servers = Servers::new(3);
+    copy(&folder, servers.folder());
+    configured_like(servers, &folder)
+}
+
+/// Gives a cluster the `cluster.toml` of a folder, with its own addresses: those of the file may be in use. Hosts and ports
+/// may change, as long as all nodes have the same file.
+fn configured_like(mut servers: Servers, folder: &Path) -> Servers {
+    let (file, stored) = (servers.file(), folder.join("cluster.toml"));
+    let mut text = fs::read_to_string(&stored).unwrap();
+    for (node, stored) in servers
+        .config
+        .nodes
+        .iter()
+        .zip(ClusterConfig::read(&stored).unwrap().nodes)
+    {
         let place = |host: &str, port: u16| format!("host = \"{host}\"\nport = {port}\n");
-        let stored = place("127.0.0.1", port);
+        let stored = place(&stored.host, stored.port);
         assert!(text.contains(&stored), "{text}");
         text = text.replace(&stored, &place(&node.host, node.port));
     }
@@ -103,25 +117,19 @@ fn the_data_of_nodes_of_release_e68f273_is_read_completely() {
     }
 }
 
+/// Returns what `ftq client` prints for these lines.
+fn answers(servers: &Servers, operations: &str) -> String {
+    let output = servers.ftq(&[], operations);
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
 #[test]
 fn clusters_of_release_e68f273_continue() {
     for folder in ["sqlite", "log"] {
         let servers = stored_cluster(folder).start_all();
-        let mut client = Command::new(env!("CARGO_BIN_EXE_ftq"))
-            .args(["client", "--patience", "60", "--config"])
-            .arg(servers.file())
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let operations = b"qsize 1\ntop 1\nqsize 2\nget_qid 4294967295\npush 1 61\nqsize 1\n";
-        client.stdin.take().unwrap().write_all(operations).unwrap();
-        let output = client.wait_with_output().unwrap();
-        assert_eq!(
-            String::from_utf8(output.stdout).unwrap(),
-            "55\n6\n2\n2\nok\n56\n",
-            "{folder}"
-        );
+        let operations = "qsize 1\ntop 1\nqsize 2\nget_qid 4294967295\npush 1 61\nqsize 1\n";
+        assert_eq!(answers(&servers, operations), "55\n6\n2\n2\nok\n56\n", "{folder}");
         eventually(WITHIN, "every node has the whole log", || {
             let states = servers.states();
             let last = states.iter().map(|state| state.last_index).max()?;
@@ -131,16 +139,59 @@ fn clusters_of_release_e68f273_continue() {
     }
 }
 
+/// Checks the queues of a cluster of release e1f0757, whose first queue has so many items.
+#[track_caller]
+fn assert_has_every_queue(servers: &Servers, size: u32) {
+    assert_eq!(
+        answers(servers, "qsize 1\ntop 1\nget_qid 1110\ntop 1012\n"),
+        format!("{size}\n6\n1012\n{}\n", i64::MIN)
+    );
+}
+
+/// One founder and the node that joined are a majority only of the changed members.
 #[test]
-fn simulations_of_release_e68f273_replay() {
-    for (file, code, violated) in [
-        ("sim.ftq", 0, None),
-        ("failure.ftq", 1, Some("Recovered Whole")),
-        ("failure.original.ftq", 1, Some("Recovered Whole")),
+fn clusters_of_release_e1f0757_continue_with_their_members_and_keys() {
+    for folder in ["sqlite", "log"] {
+        // The logs name the addresses of the members, so these cannot change.
+        let mut servers = Servers::new(3);
+        copy(&released("e1f0757").join(folder), servers.folder());
+        servers.config = Arc::new(ClusterConfig::read(&servers.file()).unwrap());
+        for id in [2, 4].map(NodeId) {
+            servers.supervisor.start(id).unwrap();
+        }
+        assert_has_every_queue(&servers, 57);
+        let push = json!({ "items": [61] });
+        let answer = post(&addresses(&servers)[1], "/v1/queues/1/items", Some("kept"), &push);
+        assert_eq!(answer, (201, json!({ "pushed": 1 })), "{folder}");
+        assert_has_every_queue(&servers, 57);
+    }
+}
+
+#[test]
+fn backups_of_release_e1f0757_are_restored_to_the_founders() {
+    for folder in ["sqlite", "log"] {
+        let servers = configured_like(Servers::new(3), &released("e1f0757").join(folder));
+        let backup = servers.folder().join("backup");
+        copy(&released("e1f0757").join(format!("{folder}-backup")), &backup);
+        let (code, printed) = servers.store(&["restore", "--from", backup.to_str().unwrap()]);
+        assert_eq!(code, 0, "{folder}: {printed}");
+        assert_has_every_queue(&servers.start_all(), 56);
+    }
+}
+
+#[test]
+fn simulations_of_each_release_replay() {
+    for (release, file, code, violated) in [
+        ("e68f273", "sim.ftq", 0, None),
+        ("e68f273", "failure.ftq", 1, Some("Recovered Whole")),
+        ("e68f273", "failure.original.ftq", 1, Some("Recovered Whole")),
+        ("e1f0757", "sim.ftq", 0, None),
+        ("e1f0757", "failure.ftq", 1, Some("State Machine Safety")),
+        ("e1f0757", "failure.original.ftq", 1, Some("State Machine Safety")),
     ] {
         let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
             .args(["replay", "--json"])
-            .arg(released().join(file))
+            .arg(released(release).join(file))
             .output()
             .unwrap();
         let run: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -153,7 +204,7 @@ fn simulations_of_release_e68f273_replay() {
 fn a_simulation_of_commit_e3649d1_has_the_same_events() {
     let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
         .args(["replay", "--json"])
-        .arg(released().join("../e3649d1/faults.ftq"))
+        .arg(released("e3649d1").join("faults.ftq"))
         .output()
         .unwrap();
     let run: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -170,8 +221,8 @@ struct Program {
 }
 
 impl Program {
-    /// Starts a shell script in this folder, with `ftq` on the PATH.
-    fn start(name: &str, arguments: &[String], folder: &Path) -> Program {
+    /// Starts a shell script of a release in this folder, with `ftq` on the PATH.
+    fn start(release: &str, name: &str, arguments: &[String], folder: &Path) -> Program {
         let ftq = Path::new(env!("CARGO_BIN_EXE_ftq")).parent().unwrap();
         let path = std::env::var("PATH").unwrap();
         let output = folder.join(name).with_extension("txt");
@@ -180,7 +231,7 @@ impl Program {
         let child = Command::new("sh")
             // Prints each command, so that the output shows where the script stopped.
             .arg("-x")
-            .arg(released().canonicalize().unwrap().join("programs").join(name))
+            .arg(released(release).canonicalize().unwrap().join("programs").join(name))
             .args(arguments)
             .current_dir(folder)
             .env("PATH", format!("{}:{path}", ftq.display()))
@@ -219,13 +270,17 @@ impl Drop for Program {
 }
 
 #[test]
-fn a_script_with_every_command_and_flag_of_release_e68f273_runs() {
+fn scripts_with_every_command_and_flag_of_each_release_run() {
+    RELEASES.into_iter().for_each(run_commands);
+}
+
+fn run_commands(release: &str) {
     let folder = tempfile::tempdir().unwrap();
     for file in ["sim.ftq", "failure.ftq"] {
-        fs::copy(released().join(file), folder.path().join(file)).unwrap();
+        fs::copy(released(release).join(file), folder.path().join(file)).unwrap();
     }
     // `ftq health` asks the first node at 127.0.0.1. No other test takes ports from this range.
-    let mut ports = 20_000 + (std::process::id() % 10_000) as u16..;
+    let mut ports = 20_000 + (std::process::id() % 7_000) as u16..;
     let port = ports
         .find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok())
         .unwrap();
@@ -237,11 +292,36 @@ fn a_script_with_every_command_and_flag_of_release_e68f273_runs() {
         .iter()
         .map(|node| format!("{}:{}", node.host, node.port));
     let places: Vec<String> = [format!("127.0.0.1:{port}")].into_iter().chain(others).collect();
-    Program::start("commands.sh", &places, folder.path()).succeeds();
+    Program::start(release, "commands.sh", &places, folder.path()).succeeds();
+}
+
+/// The list has those of the earlier release, too.
+#[test]
+fn the_help_has_every_command_and_flag_of_release_e1f0757() {
+    let list = fs::read_to_string(released("e1f0757").join("commands.txt")).unwrap();
+    let mut help = String::new();
+    // Each command stands before its flags.
+    for line in list.lines() {
+        if let Some((_, flag)) = line.split_once(" --") {
+            let mut words = help.split(|letter: char| !letter.is_alphanumeric() && letter != '-');
+            assert!(
+                words.any(|word| word.strip_prefix("--") == Some(flag)),
+                "{line}: {help}"
+            );
+        } else {
+            let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
+                .args(line.split_whitespace().skip(1))
+                .arg("--help")
+                .output()
+                .unwrap();
+            assert!(output.status.success(), "{line}: {output:?}");
+            help = String::from_utf8(output.stdout).unwrap();
+        }
+    }
 }
 
 #[test]
-fn a_script_with_every_http_route_of_release_e68f273_runs() {
+fn scripts_with_every_http_route_of_each_release_run() {
     let folder = tempfile::tempdir().unwrap();
     let servers = Servers::started(3);
     servers.leader_within(WITHIN);
@@ -250,16 +330,21 @@ fn a_script_with_every_http_route_of_release_e68f273_runs() {
     for (server, more) in [(&node, &["7", "/health", "/metrics"][..]), (&front, &["8", "/health"])] {
         let arguments = [&[server.as_str()], more].concat();
         let arguments: Vec<String> = arguments.into_iter().map(str::to_owned).collect();
-        Program::start("http.sh", &arguments, folder.path()).succeeds();
+        Program::start("e68f273", "http.sh", &arguments, folder.path()).succeeds();
     }
-    let then: Value = serde_json::from_slice(&fs::read(released().join("openapi.json")).unwrap()).unwrap();
+    // A node that never starts: only its address is used.
+    let spare = addresses(&Servers::new(1)).remove(0).replace("http://", "");
+    Program::start("e1f0757", "http.sh", &[node.clone(), spare], folder.path()).succeeds();
     let now: Value = ureq::get(format!("{node}/openapi.json"))
         .call()
         .unwrap()
         .body_mut()
         .read_json()
         .unwrap();
-    assert_eq!(missing(&then, &now), Vec::<String>::new());
+    for release in RELEASES {
+        let then: Value = serde_json::from_slice(&fs::read(released(release).join("openapi.json")).unwrap()).unwrap();
+        assert_eq!(missing(&then, &now), Vec::<String>::new(), "{release}");
+    }
 }
 
 /// Returns what programs can rely on in the OpenAPI document `then` and do not find in `now`: routes, parameters, statuses and

@@ -7,12 +7,10 @@ use cluster::{Epoch, Replica};
 use ftqueue::{Answer, QueueId, Read};
 use raft_core::{HardState, LogIndex, Machine as _, NodeId, Payload, Rules, Term};
 
-/// Reads the files that a node of the browser's cluster stored with release e68f273.
-fn recovered(node: u8) -> Recovered {
-    let folder = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../tests/released/e68f273/opfs/ftqueue/cluster-0-n5"
-    );
+/// Reads the files that a node of the browser's cluster stored with a release.
+fn recovered(release: &str, node: u8) -> Recovered {
+    let released = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released");
+    let folder = format!("{released}/{release}/opfs/ftqueue/cluster-0-n5");
     let identity = Identity {
         node: NodeId(node),
         members: 5,
@@ -29,7 +27,8 @@ fn applied(recovered: &Recovered) -> (LogIndex, Replica) {
         .snapshot
         .as_ref()
         .expect("the run had a snapshot every 10 entries");
-    let mut replica = Replica::new(&Rules::default()).restored(&snapshot.data).unwrap();
+    let (_, state) = snapshot.contents().unwrap();
+    let mut replica = Replica::new(&Rules::default()).restored(state).unwrap();
     let mut index = snapshot.last_included_index;
     for entry in &recovered.log {
         index = LogIndex(index.0 + 1);
@@ -41,23 +40,29 @@ fn applied(recovered: &Recovered) -> (LogIndex, Replica) {
 }
 
 #[test]
-fn the_browser_s_files_of_release_e68f273_have_every_vote_entry_and_queue() {
-    // Node 2 lacks the last push and the last two terms, and nodes 1 and 3 lack the last term.
-    for (node, term, voted_for, last_index, size) in [
-        (1, 2, 1, 42, 26),
-        (2, 1, 2, 40, 25),
-        (3, 2, 1, 42, 26),
-        (4, 3, 4, 42, 26),
-        (5, 3, 4, 42, 26),
+fn the_browser_s_files_of_each_release_have_every_vote_entry_and_queue() {
+    for (release, node, term, voted_for, last_index, size) in [
+        // Node 2 lacks the last push and the last two terms, and nodes 1 and 3 lack the last term.
+        ("e68f273", 1, 2, Some(1), 42, 26),
+        ("e68f273", 2, 1, Some(2), 40, 25),
+        ("e68f273", 3, 2, Some(1), 42, 26),
+        ("e68f273", 4, 3, Some(4), 42, 26),
+        ("e68f273", 5, 3, Some(4), 42, 26),
+        // Node 2 was removed, and node 6 was added after the election.
+        ("e1f0757", 1, 1, Some(4), 47, 26),
+        ("e1f0757", 3, 1, Some(4), 47, 26),
+        ("e1f0757", 4, 1, Some(4), 47, 26),
+        ("e1f0757", 5, 1, Some(4), 47, 26),
+        ("e1f0757", 6, 1, None, 47, 26),
     ] {
-        let recovered = recovered(node);
+        let recovered = recovered(release, node);
         let hard_state = HardState {
             term: Term(term),
-            voted_for: Some(NodeId(voted_for)),
+            voted_for: voted_for.map(NodeId),
         };
-        assert_eq!(recovered.hard_state, hard_state, "node {node}");
+        assert_eq!(recovered.hard_state, hard_state, "{release}, node {node}");
         let (last, replica) = applied(&recovered);
-        assert_eq!(last, LogIndex(last_index), "node {node}");
+        assert_eq!(last, LogIndex(last_index), "{release}, node {node}");
         let answers = [
             Read::Qsize { qid: QueueId(1) },
             Read::Top { qid: QueueId(1) },
@@ -67,7 +72,7 @@ fn the_browser_s_files_of_release_e68f273_have_every_vote_entry_and_queue() {
         assert_eq!(
             answers,
             [Ok(Answer::Size(size)), Ok(Answer::Item(6)), Ok(Answer::Size(2))],
-            "node {node}"
+            "{release}, node {node}"
         );
     }
 }

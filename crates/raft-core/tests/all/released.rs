@@ -9,3 +9,12 @@ mod e68f273 {
         main().unwrap();
     }
 }
+
+mod e1f0757 {
+    include!("../../../../tests/released/e1f0757/programs/raft_core.rs");
+
+    #[test]
+    fn the_program_for_release_e1f0757_runs() {
+        main().unwrap();
+    }
+}

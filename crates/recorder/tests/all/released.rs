@@ -7,18 +7,27 @@ use ftqueue::{Command, Label, QueueId, Sequence, SessionId, Write};
 use raft_core::{Entry, NodeId, Payload, Term};
 use recorder::ReplayedRun;
 use serde_json::{Value, json};
-use trace::protocol::{Shown, ShownNode};
+use trace::protocol::{ExportKind, Shown, ShownNode};
 
 use crate::page::{Page, notices, shown};
 
-/// Returns a file that was saved with release e68f273. The `README.md` of that folder describes each.
+/// Returns a file that was saved with a release. The `README.md` in the folder of the release describes each.
 fn saved(name: &str) -> Vec<u8> {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released/e68f273");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released");
     fs::read(format!("{folder}/{name}")).unwrap()
 }
 
 fn saved_json(name: &str) -> Value {
     serde_json::from_slice(&saved(name)).unwrap()
+}
+
+/// Opens a saved file, or the link in a text file.
+fn open(page: &mut Page, name: &str) {
+    let bytes = saved(name);
+    match str::from_utf8(&bytes).ok().and_then(|text| text.split_once("#run=")) {
+        Some((_, letters)) => page.open_link(letters.trim_end()),
+        None => page.open(name, bytes),
+    }
 }
 
 /// Returns the instant that a page shows after `open`, which must not cause any notice.
@@ -41,9 +50,13 @@ fn as_script_sees(node: &ShownNode) -> Value {
             "items": queue.items,
         })
     };
+    let role = match status.configuration.member(node.id) {
+        Some(_) => format!("{:?}", status.role).to_lowercase(),
+        None => "removed".to_owned(),
+    };
     json!({
         "id": node.id,
-        "role": format!("{:?}", status.role).to_lowercase(),
+        "role": role,
         "up": node.runs,
         "term": status.term,
         "voted_for": status.voted_for,
@@ -60,7 +73,7 @@ fn as_script_sees(node: &ShownNode) -> Value {
     })
 }
 
-/// Returns the first entries of the log in `page-run.ftqr`: a client creates two queues, and pushes 1, 2, 3 and so on to the
+/// Returns the first entries of the log in `e68f273/page-run.ftqr`: a client creates two queues, and pushes 1, 2, 3 and so on to the
 /// first.
 fn log_of_the_page(entries: u64) -> Vec<Entry<Command>> {
     let nonce = 11_656_149_159_104_739_742;
@@ -93,22 +106,22 @@ fn log_of_the_page(entries: u64) -> Vec<Entry<Command>> {
 
 /// The file and the link were saved at the same instant, and `past.json` is what a script saw there.
 #[test]
-fn a_file_and_a_link_of_release_e68f273_show_what_they_showed() {
-    let link = String::from_utf8(saved("link.txt")).unwrap();
-    let (_, letters) = link.trim_end().split_once("#run=").unwrap();
-    let from_file = opened(|page| page.open("page-run.ftqr", saved("page-run.ftqr")));
-    let from_link = opened(|page| page.open_link(letters));
-    let past = &saved_json("past.json")["past"];
-    for shown in [from_file, from_link] {
+fn a_file_and_a_link_of_each_release_show_what_they_showed() {
+    let names = ["e68f273", "e1f0757"].map(|release| ["page-run.ftqr", "link.txt"].map(|name| (release, name)));
+    for (release, name) in names.concat() {
+        let shown = opened(|page| open(page, &format!("{release}/{name}")));
+        let past = &saved_json(&format!("{release}/past.json"))["past"];
         assert_eq!(json!(shown.at), past["at_us"]);
         assert_eq!(json!(format!("{:016x}", shown.hash)), past["hash"]);
         assert_eq!(shown.nodes.len(), past["nodes"].as_array().unwrap().len());
         for (node, expected) in shown.nodes.iter().zip(past["nodes"].as_array().unwrap()) {
             for (field, value) in as_script_sees(node).as_object().unwrap() {
-                assert_eq!(value, &expected[field], "{field} of {}", node.id);
+                assert_eq!(value, &expected[field], "{release}/{name}: {field} of {}", node.id);
             }
-            let last = node.status.as_ref().unwrap().last_index;
-            assert_eq!(node.log.entries, log_of_the_page(last.0), "the log of {}", node.id);
+            if release == "e68f273" {
+                let last = node.status.as_ref().unwrap().last_index;
+                assert_eq!(node.log.entries, log_of_the_page(last.0), "the log of {}", node.id);
+            }
         }
     }
 }
@@ -116,7 +129,7 @@ fn a_file_and_a_link_of_release_e68f273_show_what_they_showed() {
 /// `ftq cluster` saved these runs when it ended, and `state/` is what its nodes reported last.
 #[test]
 fn runs_of_server_processes_of_release_e68f273_open() {
-    for folder in ["sqlite", "log"] {
+    for folder in ["e68f273/sqlite", "e68f273/log"] {
         let name = format!("{folder}/run.ftq");
         let run = ReplayedRun::of(&saved(&name)).unwrap();
         assert_eq!(run.violations(), Vec::<String>::new());
@@ -144,6 +157,29 @@ fn runs_of_server_processes_of_release_e68f273_open() {
             };
             assert_eq!((first.size, first.items[0]), (55, 6), "{name}");
             assert_eq!((second.label, second.size), (Label(4_294_967_295), 2), "{name}");
+        }
+    }
+}
+
+/// Returns the hash of all nodes at an instant of the shown run, and when each listed call was answered.
+fn seen(page: &mut Page, us: u64) -> Value {
+    let shown = page.look(us);
+    let answered: Vec<_> = shown.calls.iter().map(|(_, answered)| answered).collect();
+    json!({ "at_us": shown.at, "hash": format!("{:016x}", shown.hash), "answered_us": answered })
+}
+
+/// That release dropped the calls and requests that were in progress at the start of a branch.
+#[test]
+fn branches_of_release_e1f0757_show_what_they_showed_also_when_they_are_saved_again() {
+    for (name, instants) in saved_json("e1f0757/branches/shown.json").as_object().unwrap() {
+        let (mut page, mut again) = (Page::new(3, 0), Page::new(3, 0));
+        open(&mut page, &format!("e1f0757/branches/{name}"));
+        again.open(name, page.make(ExportKind::File));
+        for page in [&mut page, &mut again] {
+            assert_eq!(notices(&page.frame()), [""; 0], "{name}");
+            for expected in instants.as_array().unwrap() {
+                assert_eq!(&seen(page, expected["at_us"].as_u64().unwrap()), expected, "{name}");
+            }
         }
     }
 }
