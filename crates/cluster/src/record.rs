@@ -4,8 +4,8 @@
 //! the inputs that followed reproduce the node after any step, to the last random number.
 //!
 //! The host sends a [`TapeSegment`] to the recorder before any message or reply that results from it leaves the node, and before the
-//! node writes to its disk. So no message lacks its cause, and the next boot finds nothing on the disk that the recorder does not
-//! know of. A Worker that is terminated loses only inputs without any visible effect, since its last report.
+//! node writes to its disk. So, if all segments arrive, no message lacks its cause, and the next boot finds nothing on the disk that
+//! the recorder does not know of. A Worker that is terminated has sent all inputs that had a visible effect.
 
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};

@@ -8,6 +8,7 @@ mod deleted_runs;
 mod elections;
 mod exports;
 mod found_futures;
+mod gaps;
 mod gestures;
 mod learning;
 mod lesson_runs;
@@ -92,6 +93,7 @@ pub struct Recorder {
     judgements: u32,
     /// The number of such calls for which the live run has waited for the inputs of an unknown node.
     waits_for_node: u32,
+    segment_counts: gaps::SegmentCounts,
     view: View,
     timeline: TimelineControl,
     playback: playback::Playback,
@@ -139,6 +141,7 @@ impl Recorder {
             bytes_max,
             judgements: 0,
             waits_for_node: 0,
+            segment_counts: BTreeMap::new(),
             view: View::default(),
             timeline: TimelineControl::new(),
             playback: playback::Playback::default(),
@@ -207,6 +210,7 @@ impl Recorder {
         boot: u32,
         record: impl FnOnce(&mut CheckedRun) -> Result<(), BeginError>,
     ) {
+        self.segment_counts.entry((node, boot)).or_default().arrived += 1;
         let Some(run) = self.run_of(node, boot) else { return };
         let (id, recorded) = (run.id, record(&mut run.chronicle));
         if let Err(why) = recorded {
@@ -262,9 +266,12 @@ impl Recorder {
         match message {
             ToRecorder::Begin { .. } | ToRecorder::Attach { .. } => {}
             ToRecorder::Timeline(gesture) => self.gesture(gesture),
+            ToRecorder::Posted { node, boot, segments } => self.expect_segments(node, boot, segments),
             ToRecorder::Ended { node, boot, at } => {
+                self.check_for_gap(node, boot, at);
                 self.pending.ended(node, boot);
                 self.piece(node, boot, TapeSegment::Ended { at });
+                self.segment_counts.remove(&(node, boot));
             }
             ToRecorder::Stopped { boots } => self.stopped(boots),
             ToRecorder::Wiped { node, at } => {

@@ -25,6 +25,8 @@ use crate::task::{self, Yielder};
 
 /// The name of the live run.
 pub(crate) const LIVE_NAME: &str = "Live";
+/// The start of the key of a fault that stands for a gap in the recording.
+pub(crate) const GAP: &str = "gap ";
 /// The maximum number of events of a scenario that are run: an hour of most scenarios.
 const EVENTS_MAX: u64 = 6_000_000;
 /// The memory limit of a scenario, in bytes, and the part of it for the timeline. It is low because the simulated world takes memory, too.
@@ -293,6 +295,9 @@ impl Run {
             }
         };
         let more = (0..steps_max).all(|_| self.chronicle.replay_next(&mut record_event));
+        if let Some((node, at)) = self.chronicle.take_found_gap() {
+            self.record_gap(node, at, at);
+        }
         self.enforce_limit();
         more
     }
@@ -381,6 +386,14 @@ impl Run {
     pub(crate) fn fault(&mut self, at: Instant, key: String, text: Option<String>) {
         let changes = self.faults.set(key, text).into_iter();
         self.record_external(changes.map(|what| RunEvent { at, what }));
+    }
+
+    /// Records that inputs of a node are missing between two instants. As a fault, the gap is on the timeline, in exports and in files.
+    pub(crate) fn record_gap(&mut self, node: NodeId, from: Instant, until: Instant) {
+        let (key, text) = (format!("{GAP}{}", node.0), CheckedRun::describe_gap(node));
+        self.chronicle.note_gap(from, text.clone());
+        self.fault(from, key.clone(), Some(text));
+        self.fault(until, key, None);
     }
 
     /// Records events that no node reports.

@@ -56,6 +56,8 @@ const JUDGE_EVERY_MS: i32 = 1_000;
 /// milliseconds.
 const LAST_INPUTS_TURNS: u32 = 10;
 const LAST_INPUTS_MS: i32 = 30;
+/// The most turns that it waits for inputs that the Worker is known to have posted.
+const POSTED_INPUTS_TURNS: u32 = 100;
 
 /// Starts the recorder in its Worker.
 #[wasm_bindgen]
@@ -173,7 +175,7 @@ impl Host {
             ToRecorder::Ended { node, boot, at } => {
                 self.with(|recorder| recorder.ends_soon(node, boot, at));
                 self.ending.borrow_mut().push((node, boot));
-                self.end_after_turns(LAST_INPUTS_TURNS, (node, boot), message);
+                self.end_after_turns(1, (node, boot), message);
             }
             ToRecorder::Ask {
                 number,
@@ -208,12 +210,13 @@ impl Host {
         });
     }
 
-    /// Ends a boot after this number of turns of the event loop. By then, all inputs that were posted before the end have arrived, however long the
-    /// recorder was busy. After that, it records the inputs of later boots that had to wait.
-    fn end_after_turns(self: &Rc<Self>, turns: u32, life: (NodeId, u32), ended: ToRecorder) {
+    /// Ends a boot when its last inputs have had their turns of the event loop, however long the recorder was busy. `turn` counts from 1. After
+    /// that, it records the inputs of later boots that had to wait.
+    fn end_after_turns(self: &Rc<Self>, turn: u32, life: (NodeId, u32), ended: ToRecorder) {
         self.after(LAST_INPUTS_MS, move |host| {
-            if turns > 1 {
-                return host.end_after_turns(turns - 1, life, ended);
+            let awaits = host.recorded(|recorder| recorder.awaits_segments(life.0, life.1)) == Some(true);
+            if turn < LAST_INPUTS_TURNS || awaits && turn < POSTED_INPUTS_TURNS {
+                return host.end_after_turns(turn + 1, life, ended);
             }
             host.pass_on(ended);
             host.ending.borrow_mut().retain(|known| *known != life);

@@ -4,6 +4,7 @@
 //! serves for all of them. It replays the inputs, passes each event to its caller as a [`RunEvent`], and checks Raft's
 //! guarantees and the clients' answers.
 
+mod gaps;
 mod losses;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,6 +39,7 @@ pub struct CheckedRun {
     checker: Checker,
     /// Since when, and why, the run cannot be judged.
     unjudged: Option<(Instant, String)>,
+    gaps: gaps::Gaps,
     has_started: bool,
     /// Members that have run.
     known: BTreeSet<NodeId>,
@@ -112,6 +114,7 @@ impl CheckedRun {
             audit: HistoryChecker::watched(),
             checker: Checker::new(last),
             unjudged: None,
+            gaps: gaps::Gaps::default(),
             has_started: false,
             known: BTreeSet::new(),
             out_of_sight: BTreeSet::new(),
@@ -137,7 +140,7 @@ impl CheckedRun {
 
     fn why_unjudged(&self) -> Option<&(Instant, String)> {
         let majority_lost = self.majority_lost.as_ref().filter(|_| self.violations.is_empty());
-        self.unjudged.as_ref().or(majority_lost)
+        self.unjudged.as_ref().or(self.gaps.first.as_ref()).or(majority_lost)
     }
 
     /// Makes this run continue `before` from an instant, with `members` in their states of that instant, running or
@@ -176,10 +179,11 @@ impl CheckedRun {
         self.returned = self.audit.judged().calls;
     }
 
-    /// Takes over which members had lost their data by an instant of `before`, which rules were off and which
+    /// Takes over what was lost by an instant of `before` (data of members, or recorded inputs), which rules were off and which
     /// writes were answered by then, because that may have consequences here.
     pub fn inherit_losses(&mut self, before: &CheckedRun, at: Instant) {
         self.tape.ablations.add(before.tape.ablations.until(at));
+        self.gaps.first = before.gaps.first.clone().filter(|(since, _)| *since <= at);
         self.lacking.clone_from(&before.lacking);
         self.lacking.retain(|_, (since, _)| *since <= at);
         self.losses.clone_from(&before.losses);
@@ -200,6 +204,7 @@ impl CheckedRun {
         self.audit.history.reported = Some(Vec::new());
         self.checker = before.checker.clone();
         self.unjudged.clone_from(&before.unjudged);
+        self.gaps.first.clone_from(&before.gaps.first);
         self.known.clone_from(&before.known);
         (self.lacking, self.losses) = (before.lacking.clone(), before.losses.clone());
         (self.violations, self.linearizable) = (before.violations.clone(), before.linearizable);
@@ -294,6 +299,7 @@ impl CheckedRun {
 
     /// Checks what happened, and passes committed commands to the checker of the clients' answers.
     fn check_turn(&mut self, turn: &Turn, facts: &mut Vec<(Instant, Fact)>, on_event: &mut impl FnMut(RunEvent)) {
+        self.stop_at_gap(turn.at, facts);
         let is_of_clients = |known: &Violation| known.property == Property::Linearizable;
         if self.unjudged.is_some() || !self.violations.iter().all(is_of_clients) {
             return;
@@ -466,7 +472,7 @@ impl CheckedRun {
         let covered = Instant(covered.0.saturating_sub(CLOCKS_DIFFER.0));
         self.search_lost_writes(covered, on_event);
         let has_lost_its_log = self.majority_lost.is_some() || self.cause.is_some();
-        if self.unjudged.is_some() || !self.linearizable || has_lost_its_log {
+        if self.unjudged.is_some() || self.gaps.first.is_some() || !self.linearizable || has_lost_its_log {
             return;
         }
         let judged = self.audit.judge(at, covered);

@@ -64,6 +64,15 @@ pub enum ToRecorder {
         /// The number of its boot.
         boot: u32,
     },
+    /// Says, just before [`ToRecorder::Ended`], how many segments a Worker has posted at least. If fewer arrive, the recording has a gap.
+    Posted {
+        /// The node.
+        node: NodeId,
+        /// The number of its boot.
+        boot: u32,
+        /// The number of segments.
+        segments: u32,
+    },
     /// Reports that a node's Worker has ended.
     Ended {
         /// The node.

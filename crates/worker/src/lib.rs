@@ -70,6 +70,8 @@ fn listen(host: Rc<Host>) {
 
 fn send(batch: &Batch<FromNode>) {
     let parcel = port::parcel(&cluster::codec::encode(batch));
+    // A browser can drop what a terminated Worker has posted to a port. With this number, the recorder notices that.
+    let _ = js_sys::Reflect::set(&parcel, &"segments".into(), &platform::segments_posted().into());
     // While the Worker is being terminated, its page may be gone. The message is not needed then.
     let _ = scope::global().post_message(&parcel);
 }

@@ -1,5 +1,7 @@
 //! The environment of a node in a Worker, as the run loop sees it.
 
+use std::cell::Cell;
+
 use cluster::pump::{Platform, WholeState};
 use cluster::record::TapeSegment;
 use raft_core::NodeId;
@@ -9,6 +11,15 @@ use crate::port::{self, Ports};
 use crate::scope;
 use crate::storage::Disk;
 use crate::whole_state;
+
+thread_local! {
+    static SEGMENTS_POSTED: Cell<u32> = const { Cell::new(0) };
+}
+
+/// Returns how many segments this Worker has posted to the recorder.
+pub fn segments_posted() -> u32 {
+    SEGMENTS_POSTED.get()
+}
 
 /// The Worker's clock, the ports to the other nodes, and the port to the recorder.
 pub struct WorkerPlatform {
@@ -41,6 +52,7 @@ impl Platform for WorkerPlatform {
     fn record(&mut self, piece: &TapeSegment) {
         if let Some(tape) = &self.tape {
             port::post(tape, piece);
+            SEGMENTS_POSTED.set(segments_posted().saturating_add(1));
         }
     }
 

@@ -66,6 +66,7 @@ const WORKER_TESTS_SECONDS_MAX: &str = "300";
 const IN_FIREFOX: &[&str] = &[
     "back::a_tab_that_closes_in_the_middle_leaves_one_epoch_or_the_other",
     "back::two_pushes_at_once_after_going_back_are_two",
+    "causes::a_leader_that_crashes_before_the_recorder_runs_is_recorded",
     "causes::no_effect_stands_before_its_cause",
     "delivery::an_open_page_goes_on_with_its_own_build_after_a_deploy",
     "delivery::what_is_not_the_site_is_not_taken_for_it",

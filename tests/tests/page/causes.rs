@@ -69,6 +69,72 @@ fn no_effect_stands_before_its_cause() {
     });
 }
 
+/// Keeps the recorder from starting until the page posts to the channel `gate`.
+const LATE_RECORDER: &str =
+    r#"await new Promise(go => { (self.gate = new BroadcastChannel("gate")).onmessage = go; });"#;
+
+/// The first inputs of a node wait in a port that the recorder gets later. If the Worker at the other end has ended by then,
+/// Firefox hands over an empty port.
+#[test]
+fn a_leader_that_crashes_before_the_recorder_runs_is_recorded() {
+    let site = Site::with_scripts("late-recorder", &[("recorder.js", LATE_RECORDER)]);
+    drive_site(&site, "?nodes=3", |page| {
+        page.leader_within(20.0);
+        page.value_of("create_queue 7");
+        push_and_crash_the_leader(page);
+        eventually(20.0, "the recorder judges all calls", || {
+            page.eval("new BroadcastChannel('gate').postMessage('')");
+            let verdict = page.text(".verdict");
+            assert!(!verdict.contains("not judged"), "{verdict}");
+            verdict.contains("3 calls").then_some(())
+        });
+        let text = export(page);
+        let is_request = |line: &str| line.contains("Requested") && line.contains("push 1 42");
+        assert!(text.lines().any(is_request), "no node has received the push");
+    });
+}
+
+/// Drops what a node posts to the recorder, after the page has posted to the channel `lose`.
+const LOSING_NODES: &str = r#"{
+  let tape, loses;
+  self.addEventListener("message", ({ data }) => { tape ??= data.port; });
+  (self.lose = new BroadcastChannel("lose")).onmessage = ({ data }) => {
+    if (data === self.name) self.lose.postMessage(loses = true);
+  };
+  const own = MessagePort.prototype.postMessage;
+  MessagePort.prototype.postMessage = function (...all) { if (!loses || this !== tape) own.apply(this, all); };
+}"#;
+
+#[test]
+fn inputs_that_never_reach_the_recorder_leave_a_named_gap() {
+    drive_site(&Site::with_worker_script("losing", LOSING_NODES), "?nodes=3", |page| {
+        page.leader_within(20.0);
+        page.value_of("create_queue 7");
+        eventually(20.0, "the recorder judges the call", || {
+            page.text(".verdict").contains("1 call").then_some(())
+        });
+        let leader = page.leader_within(20.0);
+        page.eval(&format!(
+            "const lose = new BroadcastChannel('lose');
+             await new Promise(done => {{ lose.onmessage = done; lose.postMessage('Node {leader}'); }});"
+        ));
+        page.value_of("push 1 42");
+        page.crash(leader);
+        let gap = format!("the recording lacks the last inputs of Node {leader}");
+        eventually(20.0, "the verdict names the gap", || {
+            page.text(".verdict").contains(&gap).then_some(())
+        });
+        assert!(export(page).contains(&gap));
+    });
+}
+
+/// Pushes an item, crashes the leader, and pushes another one.
+fn push_and_crash_the_leader(page: &Page) {
+    page.value_of("push 1 42");
+    page.crash(page.leader_within(20.0));
+    page.value_of("push 1 43");
+}
+
 /// Returns how far virtual time is ahead of the page's own clock, in milliseconds.
 fn ahead_ms(page: &Page) -> f64 {
     page.eval("return (await ftqueue.status()).now_ms - performance.now()")

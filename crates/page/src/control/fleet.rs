@@ -55,6 +55,8 @@ struct NodeSlot {
     id: NodeId,
     /// The number of its latest boot.
     boot: u32,
+    /// How many segments that boot had posted to the recorder when it sent its last message.
+    segments: Rc<Cell<u32>>,
     running: Option<Running>,
     /// Promises that settle when the node has started, or cannot.
     waiting: Vec<Deferred>,
@@ -147,6 +149,8 @@ impl Fleet {
         slot.boot += 1;
         let boot = Rc::new(Cell::new(slot.boot));
         let (boot_of_message, boot_of_error) = (Rc::clone(&boot), Rc::clone(&boot));
+        slot.segments = Rc::default();
+        let segments = Rc::clone(&slot.segments);
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         options.set_name(&id.to_string());
@@ -157,7 +161,9 @@ impl Fleet {
             )
         })?;
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
-            forward_message(id, boot_of_message.get(), FromWorker::Message(event.data()));
+            let data = event.data();
+            segments.set(browser::get(&data, "segments").as_f64().unwrap_or_default() as u32);
+            forward_message(id, boot_of_message.get(), FromWorker::Message(data));
         });
         let on_error = Closure::<dyn FnMut(ErrorEvent)>::new(move |event: ErrorEvent| {
             event.prevent_default();
@@ -215,6 +221,11 @@ impl Fleet {
     /// Returns the number of the node's latest boot.
     pub(crate) fn boot_number(&self, id: NodeId) -> u32 {
         self.slot(id).map_or(0, |slot| slot.boot)
+    }
+
+    /// Returns how many segments the node's latest boot is known to have posted to the recorder. Server processes do not say.
+    pub(crate) fn segments_posted(&self, id: NodeId) -> u32 {
+        self.slot(id).map_or(0, |slot| slot.segments.get())
     }
 
     /// Starts the node in a Worker whose code runs, and connects it to all others that are ready.
@@ -382,6 +393,7 @@ impl NodeSlot {
         NodeSlot {
             id,
             boot: 0,
+            segments: Rc::default(),
             running: None,
             waiting: Vec::new(),
         }

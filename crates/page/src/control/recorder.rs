@@ -11,7 +11,7 @@ use raft_core::{Instant, NodeId};
 use trace::ClientEvent;
 use trace::protocol::{Answer, FromRecorder, Question, ToRecorder};
 use wasm_bindgen::prelude::*;
-use web_sys::{ErrorEvent, MessageEvent, Worker, WorkerOptions, WorkerType};
+use web_sys::{ErrorEvent, MessageChannel, MessageEvent, MessagePort, Worker, WorkerOptions, WorkerType};
 
 use super::browser;
 use super::deferred::Deferred;
@@ -28,6 +28,8 @@ pub(crate) struct RecorderLink {
     /// Why there is no recorder, if there is none.
     failed: Option<&'static str>,
     waiting: Vec<(Object, Array)>,
+    /// The running nodes whose ports wait, each with its place in `waiting`.
+    waiting_ports: Vec<(NodeId, usize)>,
     client_events: Vec<(Instant, u16, ClientEvent)>,
     questions: Vec<PendingQuestion>,
     next_question: u32,
@@ -87,6 +89,7 @@ impl RecorderLink {
         self.is_ready = true;
         self.send(begin, canvas.map(|canvas| ("canvas", canvas)));
         let waiting = std::mem::take(&mut self.waiting);
+        self.waiting_ports.clear();
         if let Some(worker) = &self.worker {
             for (parcel, list) in waiting {
                 let _ = worker.post_message_with_transfer(&parcel, &list);
@@ -131,8 +134,33 @@ impl RecorderLink {
             Some(worker) => {
                 let _ = worker.post_message_with_transfer(&parcel, &list);
             }
-            None => self.waiting.push((parcel, list)),
+            None => {
+                match *message {
+                    ToRecorder::Attach { node, .. } => self.waiting_ports.push((node, self.waiting.len())),
+                    ToRecorder::Ended { node, .. } => self.replace_waiting_port(node),
+                    _ => {}
+                }
+                self.waiting.push((parcel, list));
+            }
         }
+    }
+
+    /// Moves the inputs of an ended node from its waiting port into a new one. If the other end of a port has closed, Firefox
+    /// transfers the port without its messages.
+    fn replace_waiting_port(&mut self, node: NodeId) {
+        let Some(found) = self.waiting_ports.iter().position(|(of, _)| *of == node) else {
+            return;
+        };
+        let (parcel, list) = &self.waiting[self.waiting_ports.swap_remove(found).1];
+        let Ok(channel) = MessageChannel::new() else { return };
+        let (old, new): (MessagePort, _) = (list.get(0).unchecked_into(), channel.port2());
+        let forward = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
+            let _ = channel.port1().post_message(&event.data());
+        });
+        old.set_onmessage(Some(forward.as_ref().unchecked_ref()));
+        forward.forget();
+        let _ = Reflect::set(parcel, &"port".into(), &new);
+        list.set(0, new.into());
     }
 
     /// Stores what clients did until the next [`RecorderLink::send_client_events`]. Returns whether nothing was waiting

@@ -12,7 +12,7 @@ use trace::tape::TAPE_BYTES_MAX;
 
 use super::{Recorder, cut};
 use crate::UNKNOWN_BUILD;
-use crate::run::Run;
+use crate::run::{GAP, Run};
 use crate::run_file::{self, BRANCHES_MAX, CHECKING, Head, Opened, Part, Root, RunFileError, SavedBranch, SavedRun};
 use crate::task::Yielder;
 
@@ -91,6 +91,8 @@ impl Recorder {
             })
         });
         let within = root.left().max(from)..=until;
+        // The consequences of a gap can come later.
+        let is_saved = |at: &Instant, key: &str| within.contains(at) || key.starts_with(GAP) && *at <= until;
         let scenario = root
             .scenario
             .as_ref()
@@ -107,7 +109,7 @@ impl Recorder {
             head: Head {
                 members,
                 name: root.name.clone(),
-                faults: root.fault_events().filter(|(at, ..)| within.contains(at)).collect(),
+                faults: root.fault_events().filter(|(at, key, _)| is_saved(at, key)).collect(),
                 notes: root.notes.clone().into_iter().collect(),
                 branches: branches.collect(),
                 shown: place(shown),
@@ -164,6 +166,11 @@ pub(super) async fn rebuild_first_run(
     if let Some((before, at)) = before {
         run.branched_from = Some((before.id, at));
         run.continue_from(before, at);
+    }
+    for (at, key, text) in &head.faults {
+        if let Some(text) = text.as_ref().filter(|_| key.starts_with(GAP)) {
+            run.chronicle.note_gap(*at, cut(text));
+        }
     }
     for (part, read) in opened.parts() {
         match part {

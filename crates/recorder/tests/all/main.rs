@@ -6,6 +6,7 @@ mod coming;
 mod deleting;
 mod exports;
 mod futures;
+mod gaps;
 mod german;
 mod going_back;
 mod learning;

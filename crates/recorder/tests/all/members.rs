@@ -29,7 +29,7 @@ pub(crate) fn transfer(to: u8) -> UserAction {
     Admin(AdminRequest::TransferLeadership(Some(NodeId(to))))
 }
 
-fn submit(operation: &str) -> UserAction {
+pub(crate) fn submit(operation: &str) -> UserAction {
     UserAction::Submit(operation.parse().unwrap())
 }
 
@@ -73,7 +73,7 @@ fn status(shown: &Shown, id: usize) -> &Status {
 }
 
 /// Returns the configuration of the leader in words.
-fn configuration(shown: &Shown) -> String {
+pub(crate) fn configuration(shown: &Shown) -> String {
     let mut all = shown.nodes.iter().filter_map(|node| node.status.as_ref());
     all.find(|status| status.role == Role::Leader)
         .expect("a node leads")
@@ -81,7 +81,7 @@ fn configuration(shown: &Shown) -> String {
         .to_string()
 }
 
-fn verdict(page: &mut Page) -> Verdict {
+pub(crate) fn verdict(page: &mut Page) -> Verdict {
     page.judge();
     page.frame();
     let verdict = page.panel().iter().find_map(|part| match part {
@@ -92,14 +92,14 @@ fn verdict(page: &mut Page) -> Verdict {
 }
 
 #[track_caller]
-fn assert_clean(page: &mut Page) {
+pub(crate) fn assert_clean(page: &mut Page) {
     let verdict = verdict(page);
     assert_eq!((verdict.violation, verdict.unjudged), (None, None));
 }
 
 /// Checks that a file and a link give the shown instant again.
 #[track_caller]
-fn assert_reopens(page: &mut Page, us: u64) {
+pub(crate) fn assert_reopens(page: &mut Page, us: u64) {
     let here = page.look(us);
     assert_eq!(opened_elsewhere(page).hash, here.hash, "the file at {us}");
     let mut other = Page::new(3, 0);

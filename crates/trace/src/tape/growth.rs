@@ -1,7 +1,8 @@
-//! Nodes that are added to a run while it is recorded.
+//! Nodes that are added to a run while it is recorded, and inputs that never arrive.
 //!
 //! A node exists from the instant of its first segment on. So no earlier instant, and no earlier hash, depends on it.
 
+use cluster::host::MessageId;
 use raft_core::{Instant, MEMBERS_MAX, NodeId};
 
 use super::{NodeSlot, Tape};
@@ -26,6 +27,15 @@ impl Tape {
         let awaited = self.awaited_node();
         self.unrecorded.extend(awaited);
         awaited.is_some()
+    }
+
+    /// Reports whether a message is missing in the replay of its sender, although that boot is replayed to its end.
+    pub fn lacks_cause_of(&self, message: MessageId) -> bool {
+        let mut boots = self
+            .known_slot(message.from)
+            .into_iter()
+            .flat_map(|slot| &slot.incarnations);
+        boots.any(|one| one.boot() == message.boot && one.is_over() && one.messages_sent() < message.number)
     }
 
     /// Notes that a node exists at an instant. Ids have no gaps, so all nodes with lower ids exist, too.

@@ -167,6 +167,14 @@ impl App {
         }
         self.end_lane(id, now);
         let boot = self.fleet.borrow().boot_number(id);
+        let segments = self.fleet.borrow().segments_posted(id);
+        if segments > 0 {
+            self.send_to_recorder(&ToRecorder::Posted {
+                node: id,
+                boot,
+                segments,
+            });
+        }
         self.send_to_recorder(&ToRecorder::Ended {
             node: id,
             boot,
