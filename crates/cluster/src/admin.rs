@@ -51,6 +51,11 @@ impl Admin {
         self.waiting.push_back(request);
     }
 
+    /// Waits for the reply to a request that another client has sent, instead of sending the oldest request of this one.
+    pub fn take_over(&mut self, now: Instant, node: NodeId, request: RequestId) {
+        (self.asked, self.is_open, self.next_at) = ((node, request), true, now + self.timeout);
+    }
+
     /// Returns the requests that have not ended, oldest first.
     pub fn waiting(&self) -> impl Iterator<Item = &AdminRequest> {
         self.waiting.iter()

@@ -3,6 +3,8 @@
 //! Each write has a number within a session that the cluster stores. The client can therefore send it any number of times, and the
 //! cluster applies it once. A read needs no number, because it changes nothing.
 
+mod take_over;
+
 use std::collections::BTreeSet;
 use std::fmt;
 

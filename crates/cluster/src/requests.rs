@@ -24,6 +24,11 @@ impl Requests {
         ticket
     }
 
+    /// Returns the open requests, oldest first.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (RequestId, &Request)> {
+        self.open.values().map(|(request, body)| (*request, body))
+    }
+
     /// Returns a new ticket. Unless it belongs to a request, its outcome gets no reply.
     pub(crate) fn next_ticket(&mut self) -> Ticket {
         self.opened += 1;

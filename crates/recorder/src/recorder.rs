@@ -285,6 +285,7 @@ impl Recorder {
                 }
                 self.update_confirmation();
             }
+            ToRecorder::Requests { at, added, waiting } => self.live_mut().follow_requests(at, added, waiting as usize),
             ToRecorder::Clock(setting) => {
                 self.set_clock(setting);
                 self.rate = setting.rate;

@@ -4,8 +4,11 @@
 //! run from its file. A branch gets them from a simulated [`World`] that continues from an instant of another run. A scenario gets them from a
 //! world, too, which has its own checkers.
 
+mod events;
 mod external_event;
+mod in_progress;
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -16,12 +19,13 @@ use sim::{Outcome, Scenario, World};
 use timeline::EventIndex;
 use trace::protocol::{LIVE, RunId, Verdict};
 use trace::tape::{InFlightFrame, NodeSegment, TAPE_BYTES_MAX, TapeSegment};
-use trace::{ClientEvent, Faults, RunEvent, SimulatedFault, UserAction};
+use trace::{CallNumber, ClientEvent, Faults, InProgress, RunEvent, RunEventKind, SimulatedFault, UserAction};
 
-use self::external_event::ExternalEvent;
-use crate::event_stream::{EventStream, Section, Source, TapeReplay};
+pub(crate) use self::events::events_since;
+use self::external_event::{ExternalEvent, lasting};
+pub(crate) use self::in_progress::MadeRequest;
 use crate::packed_log::PackedLog;
-use crate::task::{self, Yielder};
+use crate::task::Yielder;
 
 /// The name of the live run.
 pub(crate) const LIVE_NAME: &str = "Live";
@@ -59,6 +63,10 @@ pub(crate) struct Run {
     pub(crate) branch: Option<Branch>,
     /// The events that no node reports. A replay of the tape does not produce them, so they are stored for files and exports.
     off_tape: PackedLog<ExternalEvent>,
+    /// The calls of a scenario, for its branches. Files and exports get them from its world.
+    scenario_calls: PackedLog<ExternalEvent>,
+    /// The requests about the members or the leader, oldest first, unless the run is a branch.
+    pub(crate) requests: Vec<MadeRequest>,
     pub(crate) notes: BTreeMap<Instant, String>,
     /// The verdict of the simulated world in which a scenario ran. Such a run is not checked a second time.
     pub(crate) judged_elsewhere: Option<Verdict>,
@@ -92,10 +100,14 @@ fn verdict_of(outcome: Outcome) -> Verdict {
     }
 }
 
-/// The simulated part of a branch. `frames`, `seed` and `acts` are enough to rebuild it.
+/// The simulated part of a branch. `frames`, `in_progress`, `seed` and `acts` are enough to rebuild it.
 pub(crate) struct Branch {
     /// The messages in flight at its start, as far as the recorder knew them when it created the branch.
     pub(crate) frames: Vec<InFlightFrame>,
+    /// What it continues. `None` in branches of earlier versions, which dropped all that.
+    pub(crate) in_progress: Option<InProgress>,
+    /// The calls of `in_progress` that earlier runs have reported: their clients and numbers.
+    call_numbers: BTreeMap<u16, CallNumber>,
     pub(crate) seed: u64,
     /// The hash of all nodes at its start, as far as the recorder knew them when it created the branch.
     pub(crate) start_hash: u64,
@@ -141,6 +153,8 @@ impl Run {
             record,
             branch: None,
             off_tape: PackedLog::default(),
+            scenario_calls: PackedLog::default(),
+            requests: Vec::new(),
             notes: BTreeMap::new(),
             judged_elsewhere: None,
             scenario: None,
@@ -201,11 +215,22 @@ impl Run {
         let mut run = Run::new(members, id, name, SCENARIO_BYTES_MAX);
         run.judged_elsewhere = Some(Verdict::default());
         run.chronicle.disable_checks();
+        let of_clients = RefCell::new(Vec::new());
         let outcome = sim::run_recorded_async(
             &scenario,
             EVENTS_MAX,
-            |happening| record.happen(&happening),
-            async |segments, progress| {
+            |happening| {
+                record.happen(&happening);
+                if let RunEventKind::Invoked { .. } | RunEventKind::Returned { .. } | RunEventKind::GaveUp { .. } =
+                    happening.what
+                {
+                    of_clients.borrow_mut().push(happening);
+                }
+            },
+            async |segments, sent, progress| {
+                for (at, what) in ExternalEvent::merged(of_clients.take(), sent) {
+                    run.scenario_calls.push(at, what);
+                }
                 run.record_all(segments);
                 while run.work(1 << 16) {}
                 let events = progress.events as f64 / EVENTS_MAX as f64;
@@ -228,8 +253,15 @@ impl Run {
     }
 
     /// Creates a branch that continues from an instant of `parent`. `frames` are the messages in flight at that instant. The recorder can learn
-    /// of more of them later, so a branch is always rebuilt with the frames of the first time.
-    pub(crate) fn branch(parent: &Run, id: RunId, at: Instant, frames: Vec<InFlightFrame>, seed: u64) -> Run {
+    /// of more of them later, so a branch is always rebuilt with the frames of the first time. The same holds for `in_progress`.
+    pub(crate) fn branch(
+        parent: &Run,
+        id: RunId,
+        at: Instant,
+        frames: Vec<InFlightFrame>,
+        in_progress: Option<InProgress>,
+        seed: u64,
+    ) -> Run {
         let tape = &parent.chronicle.tape;
         let members = tape.members_at(at);
         let name = format!("Branch {}", id.0);
@@ -246,8 +278,21 @@ impl Run {
             .map_or(Vec::new(), |branch| branch.slow_disks_at(at));
         let mut world = World::from_tape_after(tape, at, frames.clone(), seed, parent.links(), &inherited);
         world.inherit_faults(parent.faults(), run.record.open_faults());
+        let call_numbers = in_progress
+            .as_ref()
+            .map(|work| parent.numbers_of(&work.calls, at))
+            .unwrap_or_default();
+        for (client, call) in &call_numbers {
+            run.record.continue_call(*client, *call);
+        }
+        if let Some(work) = &in_progress {
+            let done = world.take_over(work, |client| call_numbers.get(&client).copied());
+            debug_assert!(done.is_ok(), "{CHECKED_ON_TAPE}");
+        }
         run.branch = Some(Branch {
             frames,
+            in_progress,
+            call_numbers,
             seed,
             start_hash: tape.cluster_at(at).hash(),
             acts: Vec::new(),
@@ -331,6 +376,9 @@ impl Run {
         if kept_from > before || kept_from > self.record.kept_from() {
             self.record.forget_before(kept_from);
             self.off_tape.forget_before(kept_from, lasting);
+            self.scenario_calls.forget_before(kept_from, lasting);
+            self.requests
+                .retain(|made| made.ended.is_none_or(|ended| ended >= kept_from));
             let known: BTreeSet<usize> = self.record.faults().collect();
             self.faults.forget_all_but(|fault| known.contains(&fault));
         }
@@ -356,10 +404,13 @@ impl Run {
         debug_assert!(done.is_ok(), "{CHECKED_ON_TAPE}");
         let segments = branch.world.take_segments();
         let happened: Vec<RunEvent> = branch.world.take_events().collect();
-        let history = branch.world.history().clone();
+        let (sent, history) = (branch.world.take_sent_writes(), branch.world.history().clone());
         self.record_all(segments);
         while self.work(1 << 16) {}
-        self.record_external(happened);
+        happened.iter().for_each(|happening| self.show_external(happening));
+        for (at, what) in ExternalEvent::merged(happened, sent) {
+            self.off_tape.push(at, what);
+        }
         self.record.reach(until);
         self.chronicle.set_history(&history);
         self.judge();
@@ -399,12 +450,16 @@ impl Run {
     /// Records events that no node reports.
     fn record_external(&mut self, happenings: impl IntoIterator<Item = RunEvent>) {
         for happening in happenings {
-            self.past.iter_mut().for_each(|past| past.note(&happening));
-            self.record.happen(&happening);
+            self.show_external(&happening);
             if let Some(what) = ExternalEvent::of(happening.what) {
                 self.off_tape.push(happening.at, what);
             }
         }
+    }
+
+    fn show_external(&mut self, happening: &RunEvent) {
+        self.past.iter_mut().for_each(|past| past.note(happening));
+        self.record.happen(happening);
     }
 
     /// Returns the events of all client calls, in order, with the number of the client.
@@ -484,96 +539,6 @@ impl Run {
     pub(crate) fn hides(&self, at: Instant) -> bool {
         self.hidden.as_ref().is_some_and(|(last, _)| at > *last)
     }
-
-    /// Returns the events between two instants, as a section of an [`EventStream`].
-    pub(crate) fn section(&self, from: Instant, until: Instant) -> Section {
-        let (of, ends) = match &self.scenario {
-            // The page can have run only its beginning, but the section contains all of it.
-            Some(scenario) => (
-                Source::World(Box::new(scenario.clone())),
-                Instant(scenario.settings.duration.0),
-            ),
-            None => (self.tape_replay(from, until), self.end()),
-        };
-        Section {
-            from,
-            until,
-            ends: until.min(ends),
-            of,
-        }
-    }
-
-    /// Returns a replay of the tape between two instants.
-    pub(crate) fn tape_replay(&self, from: Instant, until: Instant) -> Source {
-        let members = self.chronicle.tape.members_at(from);
-        let off_tape = self.off_tape.iter().filter(|(at, _)| (from..=until).contains(at));
-        let off_tape = off_tape.filter_map(|(at, what)| Some(RunEvent { at, what: what.what()? }));
-        let reader = self.chronicle.tape.reader(from, until);
-        Source::Tape(Box::new(TapeReplay::new(&members, reader, off_tape.collect())))
-    }
-
-    /// Returns the events at one instant. It replays only the tape, which is fast.
-    pub(crate) fn happened_at(&self, at: Instant) -> Vec<RunEvent> {
-        let from = Instant(at.0.saturating_sub(1));
-        let of = self.tape_replay(from, at);
-        let events = EventStream::of(vec![Section {
-            from: at,
-            until: at,
-            ends: at,
-            of,
-        }]);
-        let (mut all, yielder) = (Vec::new(), Yielder::default());
-        // The closure never fails.
-        let _ = task::run_to_completion(events.replay(&yielder, |happening| {
-            all.push(happening.clone());
-            Ok(())
-        }));
-        all
-    }
-}
-
-/// Returns the events of a history from an instant on. `lineage` has its runs, latest first, each with its last instant.
-pub(crate) fn events_since<'a>(lineage: impl Iterator<Item = (&'a Run, Instant)>, from: Instant) -> EventStream {
-    let runs = lineage.filter(|(_, until)| *until >= from);
-    let sections = runs.map(|(run, until)| {
-        // A replay starts from the states after an instant.
-        let from = Instant(from.max(run.left()).0.saturating_sub(1));
-        Section {
-            from,
-            until,
-            ends: until,
-            of: run.tape_replay(from, until),
-        }
-    });
-    let mut sections: Vec<Section> = sections.collect();
-    sections.reverse();
-    EventStream::of(sections)
-}
-
-/// Selects the dropped events that later ones still depend on: calls that have not returned and faults that have not ended. Violated guarantees
-/// stay, too.
-fn lasting(gone: Vec<(Instant, ExternalEvent)>) -> Vec<(Instant, ExternalEvent)> {
-    let (mut calls, mut faults, mut lasts) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
-    for (at, what) in gone {
-        match &what {
-            ExternalEvent::Invoked(client, ..) => drop(calls.insert(*client, vec![(at, what)])),
-            ExternalEvent::OfCall(client, _) => {
-                // If a write was sent more than once, its last session and number count.
-                if let Some(call) = calls.get_mut(client) {
-                    call.truncate(1);
-                    call.push((at, what));
-                }
-            }
-            ExternalEvent::Returned(client, ..) | ExternalEvent::GaveUp(client, _) => drop(calls.remove(client)),
-            ExternalEvent::FaultBegan(fault, _) => drop(faults.insert(*fault, (at, what))),
-            ExternalEvent::FaultEnded(fault) => drop(faults.remove(fault)),
-            ExternalEvent::Violated(_) => lasts.push((at, what)),
-            ExternalEvent::Lost(_) => {}
-        }
-    }
-    lasts.extend(calls.into_values().flatten().chain(faults.into_values()));
-    lasts.sort_by_key(|(at, _)| *at);
-    lasts
 }
 
 /// Why the world of a branch never reports a violation.

@@ -30,12 +30,13 @@ use raft_core::{Instant, MEMBERS_MAX, NodeId, Rule};
 use serde::{Deserialize, Serialize};
 use trace::protocol::RunId;
 use trace::tape::{InFlightFrame, NodeSegment, Origin, TAPE_BYTES_MAX, TapeReader, TapeSegment};
-use trace::{ClientEvent, UserAction};
+use trace::{ClientEvent, InProgress, UserAction};
 
 pub use self::error::RunFileError;
 use self::frames::{FrameReader, FrameWriter};
 pub(crate) use self::link_text::{from_letters, to_letters};
 use crate::BUILD;
+use crate::run::MadeRequest;
 use crate::task::{self, Yielder};
 
 /// The maximum length of a file that is opened, in bytes. The page checks it before it reads the file.
@@ -64,6 +65,8 @@ const STATE_MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
 pub(crate) const BRANCHES_MAX: usize = 31;
 const ACTS_MAX: usize = 4_096;
 const CALLS_MAX: usize = 1_000_000;
+/// The maximum number of calls that a branch continues: more than a page has clients.
+const OPEN_CALLS_MAX: usize = 1_024;
 /// The maximum length of a request to change the members, in bytes.
 const CHANGE_BYTES_MAX: usize = 1_024;
 /// How many steps and how many client calls are written in one part.
@@ -75,7 +78,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 9: the revision of the core that takes snapshots by size;
+/// - version 10: what was in progress at the start of each branch, and the requests of the first run;
+/// - version 9: also the revision of the core that takes snapshots by size;
 /// - version 8: also the raised limit of queues;
 /// - version 7: also the extension `quiet_commit`;
 /// - version 6: also the extensions of Raft with their actions, and nodes that are added during a run;
@@ -84,7 +88,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 10;
+const VERSION: u8 = 11;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
 const WITHOUT_COMPARISON: u8 = 2;
@@ -98,6 +102,16 @@ pub(crate) struct SavedRun {
     pub(crate) client_events: Vec<(Instant, u16, ClientEvent)>,
     /// The rules that were off in the first run or before it, each with its first such instant.
     pub(crate) ablations: Vec<(Rule, Instant)>,
+    pub(crate) unanswered: Unanswered,
+}
+
+/// What branches continue.
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Unanswered {
+    /// For each branch, what was in progress at its start. `None` or missing if an earlier version has created the branch.
+    pub(crate) branches: Vec<Option<InProgress>>,
+    /// The requests about the members or the leader in the first run, for new branches.
+    pub(crate) requests: Vec<MadeRequest>,
 }
 
 /// The first part of a file: everything except the node inputs and client calls of the first run.
@@ -166,7 +180,7 @@ pub(crate) struct SavedBranch {
 /// A part of a file after its head.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Part {
-    /// The bytes of a scenario file: the first run. It is the only part then.
+    /// The bytes of a scenario file: the first run. No part follows it.
     Scenario(Vec<u8>),
     /// Inputs of a node.
     Pieces(NodeSegment),
@@ -174,6 +188,8 @@ pub(crate) enum Part {
     ClientEvents(Vec<(Instant, u16, ClientEvent)>),
     /// The rules that were off, each with its first such instant. That can be before the first input of the file.
     Ablations(Vec<(Rule, Instant)>),
+    /// What branches continue. It comes first, if the file has it.
+    Unanswered(Unanswered),
 }
 
 /// A file that passed all checks of the first pass.
@@ -182,6 +198,7 @@ pub(crate) struct Opened<'a> {
     pub(crate) head: Head,
     /// The build that saved it, or `unknown`.
     pub(crate) build: String,
+    pub(crate) unanswered: Unanswered,
     packed: &'a [u8],
 }
 
@@ -214,6 +231,13 @@ pub(crate) async fn write_in_steps(saved: SavedRun, yielder: &Yielder, part: f64
     }
     let mut frames = FrameWriter::new();
     frames.put(&saved.head)?;
+    let mut unanswered = saved.unanswered;
+    unanswered
+        .requests
+        .drain(..unanswered.requests.len().saturating_sub(ACTS_MAX));
+    if unanswered != Unanswered::default() {
+        frames.put(&Part::Unanswered(unanswered))?;
+    }
     match saved.root {
         Root::Scenario(bytes) => frames.put(&Part::Scenario(bytes))?,
         Root::Pieces(mut reader) => {
@@ -363,6 +387,7 @@ async fn read_in<'a>(bytes: &'a [u8], yielder: &Yielder, part: f64) -> Result<Op
     Ok(Opened {
         head,
         build: build.to_owned(),
+        unanswered: seen.unanswered.unwrap_or_default(),
         packed,
     })
 }
@@ -403,12 +428,31 @@ fn check_head(head: &Head) -> Result<(), RunFileError> {
     let mut acts = head.branches.iter().flat_map(|branch| &branch.acts);
     acts.try_for_each(|(_, act)| match act {
         UserAction::SetTiming(timing) => timing.check().map_err(RunFileError::Timing),
-        // Each retry copies the request.
-        UserAction::Admin(AdminRequest::ChangeMembers(change)) if codec::encode(change).len() > CHANGE_BYTES_MAX => {
-            Err(RunFileError::TooLarge)
-        }
+        UserAction::Admin(request) if is_too_long(request) => Err(RunFileError::TooLarge),
         _ => Ok(()),
     })
+}
+
+/// Reports whether a request exceeds its limit. Each retry copies it.
+fn is_too_long(request: &AdminRequest) -> bool {
+    matches!(request, AdminRequest::ChangeMembers(change) if codec::encode(change).len() > CHANGE_BYTES_MAX)
+}
+
+fn check_unanswered(unanswered: &Unanswered) -> Result<(), RunFileError> {
+    let branches = || unanswered.branches.iter().flatten();
+    let is_large =
+        |work: &InProgress| work.calls.len() > OPEN_CALLS_MAX || work.queued.len() + work.requests.len() > ACTS_MAX;
+    let made = unanswered.requests.iter().map(|made| &made.request);
+    if unanswered.requests.len() > ACTS_MAX
+        || branches().any(is_large)
+        || branches().flat_map(|work| &work.requests).chain(made).any(is_too_long)
+    {
+        return Err(RunFileError::TooLarge);
+    }
+    if !branches().all(|work| work.calls.is_sorted_by(|one, next| one.client < next.client)) {
+        return Err(RunFileError::Wrong("a part of it cannot be read"));
+    }
+    Ok(())
 }
 
 /// Counts the contents of a file during the first pass, to apply the limits.
@@ -422,6 +466,7 @@ struct Seen {
     highest: u8,
     /// The number of founders in the first state.
     founders: Option<usize>,
+    unanswered: Option<Unanswered>,
 }
 
 impl Seen {
@@ -434,7 +479,7 @@ impl Seen {
             Part::Scenario(bytes) => {
                 self.is_scenario = true;
                 let scenario = sim::file::read(&bytes).map_err(RunFileError::Scenario)?;
-                if self.parts > 1 || scenario.settings.nodes != head.members {
+                if self.parts > 1 + usize::from(self.unanswered.is_some()) || scenario.settings.nodes != head.members {
                     return Err(RunFileError::Wrong("the scenario has another number of nodes"));
                 }
             }
@@ -463,6 +508,10 @@ impl Seen {
             }
             Part::ClientEvents(some) => self.calls += some.len(),
             Part::Ablations(_) => {}
+            Part::Unanswered(unanswered) => {
+                check_unanswered(&unanswered)?;
+                self.unanswered = Some(unanswered);
+            }
         }
         self.check_limits()
     }
@@ -535,6 +584,7 @@ mod tests {
             root: Root::Pieces(pieces.into_iter().collect()),
             client_events: vec![CLIENT_EVENT],
             ablations: Vec::new(),
+            unanswered: Unanswered::default(),
         };
         task::run_to_completion(write_in_steps(saved, &Yielder::default(), 1.0)).unwrap()
     }

@@ -7,6 +7,7 @@ use cluster::client::{Client, Failure};
 use cluster::host::{Request, RequestId};
 use ftqueue::{Operation, Sequence, SessionId};
 use raft_core::{Instant, NodeId};
+use trace::OpenCall;
 
 use crate::check::{CallId, History};
 
@@ -25,7 +26,7 @@ const WAITING_MAX: usize = 1024;
 pub(crate) struct SimClient {
     pub(crate) client: Client,
     members: Vec<NodeId>,
-    number: u16,
+    pub(crate) number: u16,
     waiting: VecDeque<Operation>,
     call: Option<(CallId, Operation)>,
     /// The session and number of the present call's write, once it was sent.
@@ -144,6 +145,18 @@ impl SimClient {
             history.sent(again, key);
         }
         self.call = Some((again, operation));
+    }
+
+    /// Continues a call of another run, which is `call` in the history of this one. A node may still work on its request `open`.
+    pub(crate) fn take_over(&mut self, now: Instant, call: CallId, of: &OpenCall, open: Option<(NodeId, RequestId)>) {
+        if self.client.take_over(now, of.operation.clone(), of.key, open).is_ok() {
+            (self.call, self.key) = (Some((call, of.operation.clone())), of.key);
+        }
+    }
+
+    /// Returns the session and number of the present call's write, once it was sent.
+    pub(crate) fn key(&self) -> Option<(SessionId, Sequence)> {
+        self.key
     }
 
     /// Returns the call that the client waits for.

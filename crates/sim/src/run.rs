@@ -19,7 +19,7 @@ use crate::coverage::Coverage;
 use crate::leader_time::LeaderTime;
 use crate::plan::Scenario;
 use crate::settings::Settings;
-use crate::world::World;
+use crate::world::{SentWrite, World};
 
 /// The shortest time that a cluster gets to agree and to answer its clients after the last fault.
 const CONVERGES_WITHIN: Duration = Duration::from_millis(30_000);
@@ -377,16 +377,16 @@ pub fn run_recorded(
         scenario,
         events_max,
         on_event,
-        async |segments, _| save(segments),
+        async |segments, _, _| save(segments),
     ))
 }
 
-/// Carries out a scenario like [`run_recorded`], with a `save` that may pause.
+/// Carries out a scenario like [`run_recorded`], with a `save` that may pause and also gets the writes that clients have sent.
 pub async fn run_recorded_async(
     scenario: &Scenario,
     events_max: u64,
     on_event: impl FnMut(RunEvent),
-    mut save: impl AsyncFnMut(Vec<NodeSegment>, Progress),
+    mut save: impl AsyncFnMut(Vec<NodeSegment>, Vec<SentWrite>, Progress),
 ) -> Outcome {
     let mut world = started(World::watched(scenario));
     world.record_inputs();
@@ -394,13 +394,13 @@ pub async fn run_recorded_async(
         &mut world,
         async |world: &mut World<'_>| {
             let progress = Progress::of(world);
-            save(world.take_segments(), progress).await;
+            save(world.take_segments(), world.take_sent_writes(), progress).await;
             progress.events < events_max
         },
         on_event,
     )
     .await;
     let progress = Progress::of(&world);
-    save(world.take_segments(), progress).await;
+    save(world.take_segments(), world.take_sent_writes(), progress).await;
     outcome
 }

@@ -19,6 +19,7 @@ mod due;
 mod effects;
 mod events;
 mod faults;
+mod in_progress;
 mod leadership;
 mod members;
 mod nodes;
@@ -41,6 +42,7 @@ use trace::tape::NodeSegment;
 use trace::{Faults, RunEvent};
 
 use self::events::Event;
+pub use self::in_progress::SentWrite;
 use crate::agenda::EventQueue;
 use crate::check::{Call, Checker, Conduct, ConfigurationKey, History, HistoryChecker, Violation};
 use crate::clients::SimClient;
@@ -125,6 +127,8 @@ pub struct World<'a> {
     reports_nodes: bool,
     /// Node inputs since the last [`World::take_segments`], if they are recorded.
     segments: Option<Vec<NodeSegment>>,
+    /// The writes that clients sent since the last [`World::take_sent_writes`], if inputs are recorded.
+    sent_writes: Vec<SentWrite>,
     /// The node that the last event touched.
     touched: Option<NodeId>,
     requests: Vec<(NodeId, RequestId, Request)>,
@@ -256,6 +260,7 @@ impl<'a> World<'a> {
             reported: None,
             reports_nodes: true,
             segments: None,
+            sent_writes: Vec::new(),
             touched: None,
             requests: Vec::new(),
             trace: Hash::new(),

@@ -254,6 +254,18 @@ impl EventIndex {
         index
     }
 
+    /// Lets the latest unanswered call of a client wait for its answer under this number, because the run continues that call.
+    pub fn continue_call(&mut self, client: u16, call: CallNumber) {
+        let of_client = self.waiting.iter().filter(|(_, operation)| operation.client == client);
+        let latest = of_client
+            .max_by_key(|(_, operation)| operation.invoked)
+            .map(|(number, _)| *number);
+        if let Some(mut operation) = latest.and_then(|number| self.waiting.remove(&number)) {
+            operation.outcome = Outcome::Waits;
+            self.waiting.insert(call, operation);
+        }
+    }
+
     /// Returns the first instant of which the index has anything.
     pub fn first(&self) -> Instant {
         self.first.unwrap_or_default()

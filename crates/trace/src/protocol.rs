@@ -13,7 +13,7 @@ mod timeline;
 
 use cluster::Epoch;
 use cluster::clock::ClockSetting;
-use cluster::host::{Resume, ToNode};
+use cluster::host::{AdminRequest, Resume, ToNode};
 use raft_core::{Instant, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 
@@ -105,6 +105,15 @@ pub enum ToRecorder {
     },
     /// Reports the events of the live cluster's clients, in order.
     ClientEvents(Vec<(Instant, u16, ClientEvent)>),
+    /// Reports a change of the live cluster's unanswered requests about the members or the leader. They end in their order.
+    Requests {
+        /// The time of the change.
+        at: Instant,
+        /// The request that a person has made, if there is a new one.
+        added: Option<AdminRequest>,
+        /// How many requests are unanswered now.
+        waiting: u32,
+    },
     /// Changes how virtual time runs.
     Clock(ClockSetting),
     /// Carries out a person's request.
@@ -230,6 +239,8 @@ pub enum FromRecorder {
         epoch: Epoch,
         /// All nodes from now on. They can be more or fewer than before.
         nodes: Vec<Resumed>,
+        /// The requests about the members or the leader that were unanswered at that instant. The page makes them again.
+        requests: Vec<AdminRequest>,
     },
     /// Reports that the rollback failed and the old epoch is still in force. The page starts the stopped Workers again.
     Stays {

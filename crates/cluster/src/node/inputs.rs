@@ -96,6 +96,15 @@ impl Node {
         }
     }
 
+    /// Returns the requests that the node has received and not answered, oldest first.
+    pub fn open_requests(&self) -> impl Iterator<Item = (RequestId, &Request)> {
+        let deferred = self.deferred.iter().filter_map(|input| match input {
+            NodeInput::Request { request, body } => Some((*request, body)),
+            _ => None,
+        });
+        self.requests.iter().chain(deferred)
+    }
+
     /// Keeps a request until the node is no longer paused.
     pub(super) fn defer_request(&mut self, request: RequestId, body: Request, out: &mut NodeOutbox) {
         if self.deferred.len() < PENDING_REQUESTS_MAX {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use sim::World;
 use trace::protocol::RunId;
 use trace::tape::{InFlightFrame, TAPE_BYTES_MAX, Tape, TapeSegment};
-use trace::{CallNumber, RunEvent, RunEventKind, SimulatedFault};
+use trace::{CallNumber, InProgress, RunEvent, RunEventKind, SimulatedFault};
 
 /// The place at which a future leaves a run.
 #[derive(Clone, Serialize, Deserialize)]
@@ -18,6 +18,7 @@ pub(crate) struct Fork {
     /// The hash of all nodes there.
     pub(crate) hash: u64,
     pub(crate) frames: Vec<InFlightFrame>,
+    pub(crate) in_progress: InProgress,
 }
 
 /// An instant of a run, as it travels to the searching Workers.
@@ -108,6 +109,10 @@ impl Ground {
             slow_disks,
             ..
         } = &self.start;
-        World::from_tape_after(&self.tape, fork.at, fork.frames.clone(), seed, *links, slow_disks)
+        let mut world = World::from_tape_after(&self.tape, fork.at, fork.frames.clone(), seed, *links, slow_disks);
+        // The world reports the calls as new ones, so the goal can be about them.
+        let done = world.take_over(&fork.in_progress, |_| None);
+        debug_assert!(done.is_ok(), "a world without a checker finds no violation");
+        world
     }
 }

@@ -107,13 +107,14 @@ impl Recorder {
         if !is_last || hangs || self.is_lesson_run(id) {
             return false;
         }
-        let (frames, seed, end) = (branch.frames.clone(), branch.seed, run.end());
+        let (frames, in_progress) = (branch.frames.clone(), branch.in_progress.clone());
+        let (seed, end) = (branch.seed, run.end());
         let mut acts = branch.acts.clone();
         acts.push((at, act.clone()));
         let Some(parent) = self.runs.get(&parent).filter(|parent| parent.first() <= left) else {
             return false;
         };
-        let mut rebuilt = Run::branch(parent, id, left, frames, seed);
+        let mut rebuilt = Run::branch(parent, id, left, frames, in_progress, seed);
         for (at, act) in &acts {
             rebuilt.extend(*at);
             rebuilt.act(act);
@@ -141,7 +142,7 @@ impl Recorder {
         let branch = RunId(self.next_run);
         let seed = at.0 ^ (u64::from(branch.0) << 48);
         let frames = parent.chronicle.tape.frames_in_flight(at);
-        let mut run = Run::branch(parent, branch, at, frames, seed);
+        let mut run = Run::branch(parent, branch, at, frames, Some(parent.in_progress(at)), seed);
         run.extend(at);
         self.next_run += 1;
         self.runs.insert(branch, run);

@@ -1,7 +1,6 @@
 //! Collects a learner's actions in a challenge, judges them, and keeps the best solution.
 //!
-//! All actions go into the challenge's own run, which is built again after each. A branch for each action would lose
-//! the calls in progress.
+//! All actions go into the challenge's own run, which is built again after each.
 
 use lessons::{Simulation, count_actions, judge_attempt};
 use netem::LinkSettings;

@@ -56,6 +56,7 @@ impl Recorder {
                 at,
                 hash: cluster.hash(),
                 frames: tape.frames_in_flight(at),
+                in_progress: run.in_progress(at),
             },
             members: tape.members_at(at),
             segments,
@@ -84,7 +85,13 @@ impl Recorder {
     /// Returns the latest writes that had succeeded by an instant.
     fn answered_writes(&self, run: &Run, at: Instant) -> Vec<(Operation, ftqueue::Answer)> {
         let latest_first = self.lineage(run, at).flat_map(|(run, until)| {
-            let (mut open, mut answered) = (BTreeMap::new(), Vec::new());
+            let continued = run
+                .branch
+                .iter()
+                .flat_map(|branch| &branch.in_progress)
+                .flat_map(|work| &work.calls);
+            let mut open: BTreeMap<_, _> = continued.map(|call| (call.client, call.operation.clone())).collect();
+            let mut answered = Vec::new();
             for (_, client, event) in run.client_events().filter(|(at, ..)| *at <= until) {
                 match event {
                     ClientEvent::Invoked(operation) => drop(open.insert(client, operation)),
@@ -146,6 +153,7 @@ impl Recorder {
             id,
             fork.at,
             fork.frames.clone(),
+            Some(fork.in_progress.clone()),
             *seed,
         );
         run.extend(fork.at);

@@ -5,9 +5,9 @@
 
 use lessons::{Lesson, Setup};
 use raft_core::Instant;
-use trace::UserAction;
 use trace::protocol::{LIVE, RunId};
 use trace::tape::TAPE_BYTES_MAX;
+use trace::{InProgress, UserAction};
 
 use super::{Recorder, cut};
 use crate::run::Run;
@@ -126,7 +126,14 @@ pub(super) fn scripted_run(
     actions: &[(Instant, UserAction)],
     end: Instant,
 ) -> Run {
-    let mut run = Run::branch(start, id, Instant(0), Vec::new(), lesson.setup.seed);
+    let mut run = Run::branch(
+        start,
+        id,
+        Instant(0),
+        Vec::new(),
+        Some(InProgress::default()),
+        lesson.setup.seed,
+    );
     run.name = cut(&lesson.about.title);
     for (at, action) in actions {
         run.extend(*at);

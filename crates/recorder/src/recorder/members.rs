@@ -13,7 +13,7 @@ use crate::run::Run;
 const WAITS_MAX: u32 = 5;
 
 /// A request in a branch: when a person made it, and when and how it ended.
-type AdminCall<'a> = (Instant, &'a AdminRequest, Option<(Instant, Result<(), Refusal>)>);
+type AdminCall = (Instant, AdminRequest, Option<(Instant, Result<(), Refusal>)>);
 
 impl Recorder {
     /// Sets how many nodes founded the page's cluster. Without this call, all nodes of [`Recorder::new`] did.
@@ -48,6 +48,22 @@ impl Recorder {
             .unwrap_or(assumed) as u8
     }
 
+    /// Returns the requests that the page has to make again if the live cluster continues from an instant of a run.
+    pub(super) fn requests_to_repeat(&self, run: &Run, at: Instant) -> Vec<AdminRequest> {
+        let run = self.run_at(run, at);
+        let mut requests = run.open_requests(at);
+        let nodes = run.chronicle.tape.cluster_at(at).nodes;
+        let hands_over = nodes
+            .iter()
+            .filter_map(|(_, node)| node.as_ref())
+            .any(|node| node.view().transfer_to.is_some());
+        // This transfer continues by itself. A second request would make the next leader hand over, too.
+        if hands_over && requests.first() == Some(&AdminRequest::TransferLeadership(None)) {
+            requests.remove(0);
+        }
+        requests
+    }
+
     /// Lets the live run continue without a node whose inputs do not arrive, such as a process that joined from outside.
     pub(super) fn skip_unrecorded_node(&mut self) {
         let waits = self.live().chronicle.tape.awaited_node().is_some();
@@ -79,7 +95,7 @@ impl Recorder {
     pub(super) fn report_refusal(&mut self, act: &UserAction) {
         if let UserAction::Admin(request) = act
             && let Some((_, last, Some((_, Err(refusal))))) = self.run_shown().admin_calls().pop()
-            && last == request
+            && last == *request
         {
             self.notify(format!("The request “{request}” failed: {refusal}."));
         }
@@ -87,17 +103,13 @@ impl Recorder {
 }
 
 impl Run {
-    fn admin_calls(&self) -> Vec<AdminCall<'_>> {
+    fn admin_calls(&self) -> Vec<AdminCall> {
         let Some(branch) = &self.branch else { return Vec::new() };
-        // Requests end in their order.
-        let mut results = branch.world.admin_results().iter();
-        let calls = branch.acts.iter().filter_map(|(at, act)| match act {
-            UserAction::Admin(request) => {
-                Some((*at, request, results.next().map(|(ended, _, result)| (*ended, *result))))
-            }
-            _ => None,
-        });
-        calls.collect()
+        let mut results = branch.world.admin_results().iter().map(|(.., result)| *result);
+        let calls = self.made_requests().into_iter();
+        calls
+            .map(|made| (made.at, made.request, made.ended.zip(results.next())))
+            .collect()
     }
 
     /// Describes the last operations and requests up to an instant, oldest first, each with the instant of its answer.

@@ -256,7 +256,7 @@ pub(super) async fn runs_of_file(
     let head = &opened.head;
     check_room(1 + head.branches.len(), room)?;
     let mut runs = vec![rebuild_first_run(opened, before, yielder).await?];
-    let is_cut = rebuild_branches(&mut runs, head, yielder).await;
+    let is_cut = rebuild_branches(&mut runs, opened, yielder).await;
     Ok(OpenedRuns {
         runs,
         at: head.at,

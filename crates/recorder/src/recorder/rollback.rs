@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use cluster::Epoch;
 use cluster::clock::{Clock, ClockSetting};
 use cluster::epoch_record::EpochRecord;
-use cluster::host::Resume;
+use cluster::host::{AdminRequest, Resume};
 use cluster::node::{Node, NodeConfig, NodeOutbox};
 use raft_core::{COMPACT_AFTER_ENTRIES, Config, Instant, NodeId, Options, Rules, Timing};
 use trace::protocol::{ConfirmableAction, Confirmation, FromRecorder, LIVE, OtherCluster, Resumed, RunId};
@@ -124,6 +124,8 @@ struct Transition {
     /// The run from which the cluster continues, and its name; `None` for an undo.
     from: Option<(RunId, String)>,
     nodes: Vec<Resumed>,
+    /// The requests that the page has to make again.
+    requests: Vec<AdminRequest>,
 }
 
 impl RollbackState {
@@ -204,7 +206,14 @@ impl Recorder {
             nodes.push(resumed);
         }
         let from = Some((id, name.clone()));
-        self.rollback.transition = Some(Transition { to, at, from, nodes });
+        let requests = self.requests_to_repeat(&self.runs[&id], at);
+        self.rollback.transition = Some(Transition {
+            to,
+            at,
+            from,
+            nodes,
+            requests,
+        });
         if is_own {
             self.prepare(to, logs);
         } else {
@@ -367,6 +376,7 @@ impl Recorder {
             at: transition.at,
             epoch: transition.to.present,
             nodes: transition.nodes,
+            requests: transition.requests,
         });
         self.tidy();
     }
@@ -495,6 +505,7 @@ impl Recorder {
             at,
             from: None,
             nodes,
+            requests: Vec::new(),
         });
         self.out.push(FromRecorder::Stop { to: at });
     }

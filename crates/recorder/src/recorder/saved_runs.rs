@@ -13,7 +13,9 @@ use trace::tape::TAPE_BYTES_MAX;
 use super::{Recorder, cut};
 use crate::UNKNOWN_BUILD;
 use crate::run::{GAP, Run};
-use crate::run_file::{self, BRANCHES_MAX, CHECKING, Head, Opened, Part, Root, RunFileError, SavedBranch, SavedRun};
+use crate::run_file::{
+    self, BRANCHES_MAX, CHECKING, Head, Opened, Part, Root, RunFileError, SavedBranch, SavedRun, Unanswered,
+};
 use crate::task::Yielder;
 
 /// The maximum number of events that are run for all branches of a file together.
@@ -100,6 +102,11 @@ impl Recorder {
         let frames = runs[1..]
             .iter()
             .filter_map(|run| Some(run.branch.as_ref()?.frames.clone()));
+        let in_progress = runs[1..]
+            .iter()
+            .filter_map(|run| Some(run.branch.as_ref()?.in_progress.clone()));
+        let mut requests = root.made_requests();
+        requests.retain(|made| made.at <= until && made.ended.is_none_or(|ended| ended >= from));
         let is_shown = runs.iter().find(|run| run.id == shown).copied().unwrap_or(root);
         let members = match root.scenario.as_ref().filter(|_| scenario.is_some()) {
             Some(scenario) => scenario.settings.nodes,
@@ -122,6 +129,10 @@ impl Recorder {
             root: scenario.map_or_else(|| Root::Pieces(root.chronicle.tape.reader(from, until)), Root::Scenario),
             ablations: root.chronicle.tape.ablations.until(until),
             client_events: root.client_events().filter(|(at, ..)| within.contains(at)).collect(),
+            unanswered: Unanswered {
+                branches: in_progress.collect(),
+                requests,
+            },
         }
     }
 
@@ -181,6 +192,7 @@ pub(super) async fn rebuild_first_run(
             Part::Pieces(segment) => run
                 .replay_next(segment)
                 .map_err(|what| RunFileError::Wrong(what).in_file_of(&opened.build))?,
+            Part::Unanswered(unanswered) => run.requests = unanswered.requests,
             Part::Ablations(rules) => run.chronicle.tape.ablations.add(rules),
             Part::ClientEvents(some) => {
                 run.open();
@@ -205,7 +217,8 @@ pub(super) async fn rebuild_first_run(
 
 /// Rebuilds the branches of a file and appends them to its first run. Returns whether the end of a branch is missing, because all together
 /// have more than [`BRANCH_EVENTS_MAX`] events.
-pub(super) async fn rebuild_branches(runs: &mut Vec<Run>, head: &Head, yielder: &Yielder) -> bool {
+pub(super) async fn rebuild_branches(runs: &mut Vec<Run>, opened: &Opened<'_>, yielder: &Yielder) -> bool {
+    let head = &opened.head;
     let branches = &head.branches;
     let mut events_left = BRANCH_EVENTS_MAX;
     let mut is_cut = false;
@@ -213,7 +226,8 @@ pub(super) async fn rebuild_branches(runs: &mut Vec<Run>, head: &Head, yielder: 
         let (id, parent) = (RunId(place as u32 + 1), &runs[saved.branched_from.0 as usize]);
         let frames = head.frames.get(place).cloned();
         let frames = frames.unwrap_or_else(|| parent.chronicle.tape.frames_in_flight(saved.at));
-        let mut run = Run::branch(parent, id, saved.at, frames, saved.seed);
+        let in_progress = opened.unanswered.branches.get(place).cloned().flatten();
+        let mut run = Run::branch(parent, id, saved.at, frames, in_progress, saved.seed);
         run.limit(BRANCHES_BYTES_MAX / branches.len());
         let acts = saved.acts.iter().map(|(at, act)| (*at, Some(act)));
         for (at, act) in acts.chain([(saved.end, None)]) {

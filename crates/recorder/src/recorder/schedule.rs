@@ -12,7 +12,7 @@ use raft_core::{Duration, Instant, NodeId, Options, Rule, Rules};
 use sim::Scenario;
 use trace::protocol::RunId;
 use trace::tape::{InFlightFrame, NodeSegment, Origin, TapeSegment};
-use trace::{ClientEvent, UserAction};
+use trace::{ClientEvent, InProgress, UserAction};
 
 use super::Recorder;
 use crate::run::Run;
@@ -39,8 +39,8 @@ pub(super) struct Schedule {
 
 #[derive(Clone)]
 enum Start {
-    /// The first leg branches from this run, with these messages in flight.
-    Run(RunId, Vec<InFlightFrame>),
+    /// The first leg branches from this run, with these messages in flight and this work in progress.
+    Run(RunId, Vec<InFlightFrame>, Option<InProgress>),
     /// A scenario of this name runs first.
     Scenario(String, Box<Scenario>),
 }
@@ -52,6 +52,8 @@ struct Leg {
     from: Instant,
     until: Instant,
     seed: u64,
+    /// Whether it continues what was in progress. Branches of earlier versions do not.
+    takes_over: bool,
     acts: Vec<(Instant, UserAction)>,
 }
 
@@ -79,18 +81,23 @@ impl Recorder {
                     .filter(|at| legs.is_empty() && *at > run.first());
                 let leg = recorded_leg(run, violated.map_or(until, |at| until.min(at + AFTERMATH)));
                 let frames = run.chronicle.tape.frames_in_flight(leg.from);
+                let in_progress = Some(run.in_progress(leg.from));
                 legs.push(leg);
-                break (Start::Run(run.id, frames), false);
+                break (Start::Run(run.id, frames, in_progress), false);
             };
             legs.push(Leg {
                 name: run.name.clone(),
                 from,
                 until,
                 seed: branch.seed,
+                takes_over: branch.in_progress.is_some(),
                 acts: branch.acts.iter().filter(|(at, _)| *at <= until).cloned().collect(),
             });
             if parent.rules_off(from).is_empty() {
-                break (Start::Run(parent.id, branch.frames.clone()), true);
+                break (
+                    Start::Run(parent.id, branch.frames.clone(), branch.in_progress.clone()),
+                    true,
+                );
             }
             (run, until) = (parent, from);
         };
@@ -119,14 +126,17 @@ impl Recorder {
                 scenario.settings.rules = restore(scenario.settings.rules);
                 (Some((name, scenario)), None)
             }
-            Start::Run(id, frames) => {
+            Start::Run(id, frames, in_progress) => {
                 let leg = legs.first_mut()?;
                 let parent = self.runs.get(&id).filter(|parent| parent.first() <= leg.from)?;
                 let rules = self.rules_at(parent, &parent.chronicle.tape.cluster_at(leg.from));
                 if restore(rules) != rules {
                     leg.acts.insert(0, (leg.from, UserAction::SetRules(restore(rules))));
                 }
-                (None, Some(Run::branch(parent, RunId(0), leg.from, frames, leg.seed)))
+                (
+                    None,
+                    Some(Run::branch(parent, RunId(0), leg.from, frames, in_progress, leg.seed)),
+                )
             }
         };
         Some(async move |yielder: Rc<Yielder>| {
@@ -138,7 +148,8 @@ impl Recorder {
             for leg in &legs {
                 let next = runs.last().map(|parent| {
                     let frames = parent.chronicle.tape.frames_in_flight(leg.from);
-                    Run::branch(parent, RunId(0), leg.from, frames, leg.seed)
+                    let in_progress = leg.takes_over.then(|| parent.in_progress(leg.from));
+                    Run::branch(parent, RunId(0), leg.from, frames, in_progress, leg.seed)
                 });
                 let Some(mut run) = first.take().or(next) else { break };
                 yielder.continue_from(yielder.done());
@@ -243,6 +254,7 @@ fn recorded_leg(run: &Run, until: Instant) -> Leg {
         from,
         until,
         seed: from.0,
+        takes_over: true,
         acts,
     }
 }

@@ -1,9 +1,12 @@
 //! The events of a run that a replay of its tape does not produce.
 
+use std::collections::BTreeMap;
+
 use ftqueue::{Answer, Operation, QueueError};
-use raft_core::NodeId;
+use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
-use trace::{CallNumber, ClientEvent, RunEventKind};
+use sim::SentWrite;
+use trace::{CallNumber, ClientEvent, RunEvent, RunEventKind};
 
 /// An event that no node reports: of a client call, a fault or a violated guarantee.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -36,6 +39,22 @@ impl ExternalEvent {
             RunEventKind::Violated { text } => ExternalEvent::Violated(text),
             RunEventKind::Fact { .. } | RunEventKind::Started { .. } | RunEventKind::Crashed { .. } => return None,
         })
+    }
+
+    /// Merges the events of a simulated world with the writes that its clients sent. A write follows the call of the same instant.
+    pub(super) fn merged(
+        events: impl IntoIterator<Item = RunEvent>,
+        sent: Vec<SentWrite>,
+    ) -> Vec<(Instant, ExternalEvent)> {
+        let events = events
+            .into_iter()
+            .filter_map(|event| Some((event.at, ExternalEvent::of(event.what)?)));
+        let sent = sent.into_iter().map(|(at, client, (session, sequence))| {
+            (at, ExternalEvent::OfCall(client, ClientEvent::Sent(session, sequence)))
+        });
+        let mut all: Vec<_> = events.chain(sent).collect();
+        all.sort_by_key(|(at, _)| *at);
+        all
     }
 
     /// Returns the event as the timeline and exports show it, or `None` if they do not show it.
@@ -72,4 +91,30 @@ impl ExternalEvent {
             _ => None,
         }
     }
+}
+
+/// Selects the dropped events that later ones still depend on: calls that have not returned and faults that have not ended. Violated guarantees
+/// stay, too.
+pub(super) fn lasting(gone: Vec<(Instant, ExternalEvent)>) -> Vec<(Instant, ExternalEvent)> {
+    let (mut calls, mut faults, mut lasts) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+    for (at, what) in gone {
+        match &what {
+            ExternalEvent::Invoked(client, ..) => drop(calls.insert(*client, vec![(at, what)])),
+            ExternalEvent::OfCall(client, _) => {
+                // If a write was sent more than once, its last session and number count.
+                if let Some(call) = calls.get_mut(client) {
+                    call.truncate(1);
+                    call.push((at, what));
+                }
+            }
+            ExternalEvent::Returned(client, ..) | ExternalEvent::GaveUp(client, _) => drop(calls.remove(client)),
+            ExternalEvent::FaultBegan(fault, _) => drop(faults.insert(*fault, (at, what))),
+            ExternalEvent::FaultEnded(fault) => drop(faults.remove(fault)),
+            ExternalEvent::Violated(_) => lasts.push((at, what)),
+            ExternalEvent::Lost(_) => {}
+        }
+    }
+    lasts.extend(calls.into_values().flatten().chain(faults.into_values()));
+    lasts.sort_by_key(|(at, _)| *at);
+    lasts
 }

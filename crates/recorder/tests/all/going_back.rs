@@ -3,6 +3,7 @@
 use cluster::Epoch;
 use cluster::clock::ClockSetting;
 use cluster::epoch_record::EpochRecord;
+use cluster::host::AdminRequest;
 use cluster::node::{Node, NodeInput};
 use cluster::record::{Durability, Origin, Step, TapeSegment};
 use cluster::wal::{self, Identity};
@@ -102,11 +103,22 @@ pub(crate) struct Resume {
     at: Instant,
     epoch: Epoch,
     pub(crate) nodes: Vec<Resumed>,
+    pub(crate) requests: Vec<AdminRequest>,
 }
 
 fn resumed(said: Vec<FromRecorder>) -> Option<Resume> {
     said.into_iter().find_map(|message| match message {
-        FromRecorder::Resume { at, epoch, nodes } => Some(Resume { at, epoch, nodes }),
+        FromRecorder::Resume {
+            at,
+            epoch,
+            nodes,
+            requests,
+        } => Some(Resume {
+            at,
+            epoch,
+            nodes,
+            requests,
+        }),
         _ => None,
     })
 }

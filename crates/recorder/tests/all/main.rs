@@ -9,6 +9,7 @@ mod futures;
 mod gaps;
 mod german;
 mod going_back;
+mod in_progress;
 mod learning;
 mod long;
 mod making_exports;

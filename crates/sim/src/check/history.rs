@@ -128,15 +128,20 @@ impl History {
 
     /// Adds a call.
     pub fn invoke(&mut self, client: u16, operation: Operation, at: Instant) -> CallId {
-        self.order += 1;
-        let id = CallId(self.next);
         let call = CallNumber(self.next as u64);
         self.report(at, || RunEventKind::Invoked {
             client,
             call,
             operation: operation.clone(),
         });
-        self.next += 1;
+        self.take_over(call, client, operation, at)
+    }
+
+    /// Adds a call that another history has reported under this number. The numbers must ascend.
+    pub(crate) fn take_over(&mut self, call: CallNumber, client: u16, operation: Operation, at: Instant) -> CallId {
+        self.order += 1;
+        let id = CallId(self.next.max(call.0 as usize));
+        self.next = id.0 + 1;
         self.calls.push(Call {
             id,
             client,

@@ -12,7 +12,11 @@ const CLIENT_DELAY_US_MAX: u64 = 2_000;
 impl World<'_> {
     pub(super) fn client_works(&mut self, client: usize) {
         let mut requests = std::mem::take(&mut self.requests);
+        let known = self.callers[client].key();
         self.answered += self.callers[client].work(self.now, &mut self.audit.history, &mut requests);
+        if self.segments.is_some() && self.callers[client].key() != known {
+            self.note_sent_write(client);
+        }
         if let (Some(reported), Some(of_clients)) = (&mut self.reported, &mut self.audit.history.reported) {
             reported.append(of_clients);
         }

@@ -162,7 +162,16 @@ impl<'a> World<'a> {
 
     /// Returns the index of the client that sent a request.
     pub(super) fn caller_of(&self, request: RequestId) -> usize {
-        (request.0 >> 40) as usize % self.callers.len()
+        let number = number_of(request);
+        let place = usize::from(number) % self.callers.len();
+        if self.callers[place].number == number {
+            return place;
+        }
+        // A branch also has the clients whose calls it continues.
+        self.callers
+            .iter()
+            .position(|caller| caller.number == number)
+            .unwrap_or(place)
     }
 
     fn happen(&mut self, event: Event) -> Result<(), Violation> {

@@ -11,6 +11,7 @@ use js_sys::Promise;
 use leptos::prelude::*;
 use raft_core::{Change, EmptyDisk, NodeId, Standing};
 use trace::UserAction;
+use trace::protocol::ToRecorder;
 
 use super::acts::crash_key;
 use super::{App, app};
@@ -31,6 +32,8 @@ pub(super) struct Changes {
     open: RefCell<Vec<OpenRequest>>,
     /// The replies of nodes that were not handled yet.
     pub(super) replies: RefCell<Vec<(NodeId, RequestId, Reply)>>,
+    /// The requests that were unanswered at the instant to which the cluster was rolled back, until its nodes have reported.
+    pub(super) to_repeat: RefCell<Vec<AdminRequest>>,
     /// The removed nodes whose Workers were ended.
     retired: RefCell<Vec<NodeId>>,
     /// Called after each message from a node. Running nodes report at each timer, so retries need no timer of their own.
@@ -50,6 +53,7 @@ impl Default for Changes {
             admin: RefCell::new(Admin::new(browser::seed())),
             open: RefCell::default(),
             replies: RefCell::default(),
+            to_repeat: RefCell::default(),
             retired: RefCell::default(),
             after_message: Cell::new(|_| {}),
         }
@@ -88,6 +92,7 @@ impl App {
     /// Starts to send requests, and to keep a Worker for each member of the live cluster.
     pub(crate) fn follow_members(&self) {
         self.changes.after_message.set(|app| {
+            app.repeat_requests();
             app.serve_admin();
             if browser::processes().is_none() {
                 app.start_unknown_members();
@@ -97,6 +102,8 @@ impl App {
         self.on_rollback(|| {
             let changes = &app().changes;
             changes.admin.borrow_mut().cancel();
+            app().record_requests(None);
+            changes.to_repeat.take();
             changes.retired.take();
             changes.give_up("The cluster was rolled back.", &|_| true);
         });
@@ -145,6 +152,7 @@ impl App {
             self.changes.retired.borrow_mut().retain(|retired| *retired != id);
         }
         self.changes.admin.borrow_mut().submit(request.clone());
+        self.record_requests(Some(request.clone()));
         self.changes.open.borrow_mut().push(OpenRequest {
             request,
             is_accepted: false,
@@ -199,6 +207,7 @@ impl App {
     pub(crate) fn cancel_change(self: &Rc<Self>) {
         if !self.shows_past() {
             self.changes.admin.borrow_mut().cancel();
+            self.record_requests(None);
             self.changes
                 .give_up("The change was cancelled.", &|open| !open.is_accepted);
         }
@@ -207,6 +216,21 @@ impl App {
             self.act(UserAction::Admin(AdminRequest::ChangeMembers(change)));
         }
         self.touch();
+    }
+
+    /// Tells the recorder which requests are unanswered, so that branches and rollbacks can continue them.
+    fn record_requests(&self, added: Option<AdminRequest>) {
+        let (at, waiting) = (self.now(), self.changes.admin.borrow().waiting().count() as u32);
+        self.send_to_recorder(&ToRecorder::Requests { at, added, waiting });
+    }
+
+    /// Makes the requests again that a rollback has interrupted, as soon as a report shows which nodes are members.
+    fn repeat_requests(&self) {
+        if !self.changes.to_repeat.borrow().is_empty() && self.live.borrow().nodes().any(|node| node.status.is_some()) {
+            for request in self.changes.to_repeat.take() {
+                self.report(self.administer(request, Rc::default()));
+            }
+        }
     }
 
     /// Handles replies, sends the request that is due, and ends the requests that have taken effect.
@@ -237,6 +261,7 @@ impl App {
         let Some((request, result)) = changes.admin.borrow_mut().receive(self.now(), from, request, reply) else {
             return;
         };
+        self.record_requests(None);
         if result.is_ok() {
             changes.give_up("A later change has replaced this one.", &|earlier| {
                 earlier.is_accepted

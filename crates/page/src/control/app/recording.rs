@@ -195,7 +195,15 @@ impl App {
             FromRecorder::Notice(text) => self.notify(text),
             FromRecorder::Tell(node, message) => self.fleet.borrow().send(node, message),
             FromRecorder::Stop { to } => self.stop_for_rollback(to),
-            FromRecorder::Resume { at, epoch, nodes } => self.resume(at, epoch, nodes),
+            FromRecorder::Resume {
+                at,
+                epoch,
+                nodes,
+                requests,
+            } => {
+                self.resume(at, epoch, nodes);
+                *self.changes.to_repeat.borrow_mut() = requests;
+            }
             FromRecorder::Stays { why } => self.cancel_rollback(why),
             FromRecorder::Open { cluster, down, states } => {
                 if let Some(states) = &states {

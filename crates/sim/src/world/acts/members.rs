@@ -12,12 +12,19 @@ use crate::check::Violation;
 impl World<'_> {
     /// Starts the nodes that a request adds, unless they have run before, and sends the request to the leader.
     pub(super) fn administer(&mut self, request: AdminRequest) -> Result<(), Violation> {
+        self.start_nodes_of(&request)?;
+        self.submit_admin(request);
+        Ok(())
+    }
+
+    /// Starts the nodes that a request adds, unless they have run before.
+    pub(in crate::world) fn start_nodes_of(&mut self, request: &AdminRequest) -> Result<(), Violation> {
         // If the members are fixed, the leader refuses the request, and no node is needed.
         let can_grow = self
             .slots
             .iter()
             .any(|slot| slot.config.options.features.change_members);
-        if let (AdminRequest::ChangeMembers(change), true) = (&request, can_grow) {
+        if let (AdminRequest::ChangeMembers(change), true) = (request, can_grow) {
             for &(id, _) in change.goals.iter().filter(|(_, goal)| *goal != Standing::Outside) {
                 self.add_nodes_up_to(id)?;
                 if self.member(id).is_some_and(|place| self.slots[place].boot == 0) {
@@ -25,7 +32,6 @@ impl World<'_> {
                 }
             }
         }
-        self.submit_admin(request);
         Ok(())
     }
 
