@@ -57,7 +57,7 @@ fn recorder_runs(page: &Page) {
 }
 
 /// Starts a rollback to an instant, without waiting for it.
-fn asks_to_go_back(page: &Page, at_us: u64) {
+pub(crate) fn asks_to_go_back(page: &Page, at_us: u64) {
     look(page, at_us);
     presses(page, "go-live");
     presses(page, "go-live now");

@@ -128,6 +128,11 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
             page.tap(&format!(".node[data-node='{node}']"));
         }
         says(page, ".lesson", "Your best: 3");
+        // The challenge would refuse it.
+        assert_eq!(
+            page.eval("return document.querySelector('[data-do=add-node]:not([hidden])') === null"),
+            true
+        );
         page.tap("[data-do=lesson-undo]");
         says(page, ".availability", "3 of 5 run");
         page.tap("[data-do=best-run]");

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tests::{Page, drive, eventually};
 
-use crate::back::{epoch, goes_back, instant};
+use crate::back::{asks_to_go_back, epoch, goes_back, instant};
 use crate::fitting::is_whole;
 use crate::lifecycle::{answers_go_on, begin_clients, end_clients};
 use crate::opening::recorder_is_there;
@@ -81,6 +81,25 @@ fn three_become_five_and_three_again_under_load_with_a_crash() {
         shows(page, ".status", "3 of 3 run, 2 needed");
         answers_go_on(page);
         end_clients(page);
+        is_judged_safe(page);
+    });
+}
+
+/// Without a leader, no node knows of the request.
+#[test]
+fn a_rollback_continues_to_add_a_node() {
+    drive("?nodes=3", |page| {
+        recorder_is_there(page);
+        let leader = page.leader_within(20.0);
+        let down = [leader, leader % 3 + 1];
+        down.into_iter().for_each(|id| page.crash(id));
+        page.click(ADD);
+        becomes(page, 4, "joining");
+        instant(page);
+        asks_to_go_back(page, instant(page));
+        eventually(20.0, "another epoch", || (epoch(page) > 0).then_some(()));
+        down.into_iter().for_each(|id| page.restart(id));
+        has_voters(page, &[1, 2, 3, 4]);
         is_judged_safe(page);
     });
 }

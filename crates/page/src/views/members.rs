@@ -7,12 +7,14 @@ use js_sys::Math;
 use leptos::prelude::*;
 use raft_core::{Feature, NodeId, Standing};
 use trace::UserAction;
+use trace::protocol::Score;
 
 use super::dialog::{close, open};
 use super::ring_geometry::{ASPECT, node_radius, place};
 use super::widgets::{act, flag, text};
 use crate::control::app::app;
 use crate::control::browser;
+use crate::control::learning::learning;
 
 const DIALOG: &str = "fixed-dialog";
 
@@ -21,11 +23,25 @@ thread_local! {
     static ASKED: Cell<Option<(NodeId, Standing)>> = const { Cell::new(None) };
 }
 
-/// Gives a node a goal. If the members of the shown run are fixed, offers to switch changes on first.
+/// Reports whether the page shows a challenge that refuses some action.
+fn challenge_refuses(allows: fn(&Score) -> bool) -> bool {
+    learning().lesson.with(|lesson| {
+        let task = lesson
+            .as_ref()
+            .filter(|lesson| !lesson.is_elsewhere)
+            .and_then(|lesson| lesson.task.as_ref());
+        task.and_then(|task| task.score.as_ref())
+            .is_some_and(|score| !allows(score))
+    })
+}
+
+/// Gives a node a goal. If the members of the shown run are fixed, offers to switch changes on first, where that is possible.
 pub(super) fn change(id: NodeId, goal: Standing) {
     let app = app();
     // The page cannot switch anything on in server processes. Their leader refuses by itself.
-    if app.options().features.change_members || (browser::processes().is_some() && !app.shows_past()) {
+    let cannot_switch = (browser::processes().is_some() && !app.shows_past())
+        || untrack(|| challenge_refuses(|score| score.allows_members && score.allows_extensions));
+    if app.options().features.change_members || cannot_switch {
         return app.set_standing(id, goal);
     }
     ASKED.set(Some((id, goal)));
@@ -40,11 +56,12 @@ pub(super) fn add(goal: Standing) {
 /// The buttons in the corners of the ring.
 #[component]
 pub(crate) fn AddButtons() -> impl IntoView {
+    let is_refused = || challenge_refuses(|score| score.allows_members);
     view! {
         <button class="add-node on" data-do="add-node" title="Start another node. It catches up, and then votes."
-            on:click=act(|| add(Standing::Voter))>"Add node"</button>
+            hidden=is_refused on:click=act(|| add(Standing::Voter))>"Add node"</button>
         <button class="add-node as-learner" data-do="add-learner" title="Start a node that receives the log, but does not vote."
-            on:click=act(|| add(Standing::Learner))>"Add learner"</button>
+            hidden=is_refused on:click=act(|| add(Standing::Learner))>"Add learner"</button>
     }
 }
 

@@ -43,6 +43,8 @@ pub(crate) struct Goal {
     /// Whether a mere heartbeat can make it true.
     pub(super) needs_every_instant: bool,
     pub(crate) needs_earlier_writes: bool,
+    /// The numbers of the nodes that it names.
+    pub(crate) nodes: Vec<i64>,
 }
 
 impl Goal {
@@ -54,8 +56,21 @@ impl Goal {
             needs_checkers: lower.contains("guarantee"),
             needs_every_instant: lower.contains("flight") || lower.contains("time"),
             needs_earlier_writes: lower.contains("lost"),
+            nodes: named_nodes(&lower),
         })
     }
+}
+
+/// Returns the numbers that follow the word "node" or "nodes".
+fn named_nodes(sentence: &str) -> Vec<i64> {
+    let (mut nodes, mut follows_node) = (Vec::new(), false);
+    for word in sentence.replace([',', '.'], " ").split_whitespace() {
+        match word.parse() {
+            Ok(number) if follows_node => nodes.push(number),
+            _ => follows_node = matches!(word, "node" | "nodes"),
+        }
+    }
+    nodes
 }
 
 /// A [`Start`] from which worlds can be created.

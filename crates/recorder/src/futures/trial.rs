@@ -124,6 +124,17 @@ impl<'a> Trial<'a> {
         self.ground.start.members.iter().map(member).collect()
     }
 
+    /// Reports whether a node is in the latest configuration that any node has.
+    fn is_member(&self, id: NodeId) -> bool {
+        let views = self
+            .members()
+            .into_iter()
+            .filter_map(|member| member.node)
+            .map(Node::view);
+        let latest = views.max_by_key(|view| view.configuration_index);
+        latest.is_none_or(|view| view.configuration.member(id).is_some())
+    }
+
     /// Moves to the next instant at which something happens, but not beyond `until`. Returns false if it cannot move.
     pub(super) fn advance(&mut self, until: Instant) -> bool {
         self.cues.clear();
@@ -149,7 +160,9 @@ impl<'a> Trial<'a> {
             let mut links = members.iter().find(|member| member.id == from)?.node?.links();
             links.find_map(|(peer, link)| (peer == to).then_some(link))
         });
-        if self.is_over() || actions.is_empty() {
+        // A person cannot start a node that is no member, either.
+        let is_possible = !matches!(change, Change::Restart(id) if !self.is_member(id));
+        if self.is_over() || actions.is_empty() || !is_possible {
             return;
         }
         for action in actions {

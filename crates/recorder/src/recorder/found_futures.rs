@@ -38,6 +38,10 @@ impl Recorder {
         }
         let tape = &run.chronicle.tape;
         let cluster = tape.cluster_at(at);
+        let count = cluster.nodes.len() as i64;
+        if let Some(id) = goal.nodes.iter().find(|id| !(1..=count).contains(*id)) {
+            return Err(format!("there is no node {id}; nodes are numbered from 1 to {count}"));
+        }
         let mut segments = Vec::new();
         for (id, node) in &cluster.nodes {
             if let Some(node) = node {

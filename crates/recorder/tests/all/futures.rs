@@ -219,3 +219,47 @@ fn futures_start_with_the_nodes_and_members_of_their_instant() {
         assert!(!is_violated(&page));
     }
 }
+
+#[test]
+fn a_goal_about_a_node_that_does_not_exist_is_refused_at_once() {
+    let mut page = calm(Rules::default());
+    for (goal, node) in [
+        ("Node 9 leads.", 9),
+        ("a node follows nodes 1, 6", 6),
+        ("node 0 is down", 0),
+    ] {
+        let why = start(&mut page, goal).unwrap_err();
+        assert!(why.contains(&format!("there is no node {node};")), "{why}");
+    }
+    assert!(start(&mut page, "node 5 has 9 entries for 100 ms").is_ok());
+}
+
+#[test]
+fn a_future_restarts_a_member_and_no_removed_node() {
+    let mut page = calm(Rules::default());
+    page.act(make([5], Standing::Outside));
+    page.look(2_500_000);
+    page.act(UserAction::Crash(NodeId(4)));
+    page.act(UserAction::Crash(NodeId(5)));
+    find(&mut page, "node 4 runs", &[Crash]);
+    assert_eq!(
+        search(&mut page, "node 5 runs", &[Crash], 40).0,
+        FutureOutcome::NotFound
+    );
+}
+
+#[test]
+fn a_future_continues_the_calls_and_requests_of_its_instant() {
+    let create = UserAction::Submit("create_queue 7".parse().unwrap());
+    for (action, goal) in [
+        (create, "create_queue 7 is answered"),
+        (make([6], Standing::Voter), "node 6 is a voter"),
+    ] {
+        let mut page = calm(Rules::default());
+        page.act(action);
+        page.look(1_500_001);
+        let found = find(&mut page, goal, &[]);
+        assert!(found.comes_by_itself, "{goal}");
+        open(&mut page, &found);
+    }
+}

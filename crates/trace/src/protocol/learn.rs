@@ -205,6 +205,10 @@ pub struct Score {
     pub par: u32,
     /// The kinds of actions that count, in words.
     pub allowed: Vec<String>,
+    /// Whether changes of the members count.
+    pub allows_members: bool,
+    /// Whether changes of the extensions count.
+    pub allows_extensions: bool,
     /// Whether there is something to take back.
     pub can_undo: bool,
     /// Why the last action was refused, if it was.
