@@ -310,7 +310,7 @@ impl Node {
 
     /// Returns the queues, shortened for display.
     pub fn queues_summary(&self) -> QueuesSummary {
-        state::queues_summary(self.queues())
+        state::queues_summary(&self.view())
     }
 
     /// Returns the complete state, for a person to save and read.

@@ -1,6 +1,6 @@
 //! Converts the state of a node to the forms that the page shows and saves.
 
-use ftqueue::{Command, FtQueue, QueueView};
+use ftqueue::{Command, QueueId, QueueView, Write};
 use raft_core::{Entry, HardState, Instant, LogIndex, NodeId, Payload, View};
 
 use crate::host::{
@@ -42,15 +42,49 @@ pub(crate) fn status(view: &View<'_, Replica>, paused: bool, disk_bytes: u64, ba
 }
 
 /// Returns the queues, shortened for display.
-pub(crate) fn queues_summary(queues: &FtQueue) -> QueuesSummary {
-    let all = queues.queues();
+pub(crate) fn queues_summary(view: &View<'_, Replica>) -> QueuesSummary {
+    let machine = view.machine.queues();
+    let count = machine.queues().len() as u64;
+    let later = later_queues(view, count)
+        .into_iter()
+        .filter_map(|qid| machine.queue(qid));
+    let shown = machine.queues().take(QUEUES_SHOWN_MAX).chain(later);
     QueuesSummary {
-        count: all.len() as u64,
-        queues: all
-            .take(QUEUES_SHOWN_MAX)
-            .map(|queue| queue_summary(queue, ITEMS_SHOWN_MAX))
-            .collect(),
+        count,
+        queues: shown.map(|queue| queue_summary(queue, ITEMS_SHOWN_MAX)).collect(),
     }
+}
+
+/// Returns, in ascending order, the queues after the first ones that a person is likely to look for: the newest, and
+/// those that the last applied entries write to.
+fn later_queues(view: &View<'_, Replica>, count: u64) -> Vec<QueueId> {
+    const NEWEST: usize = 4;
+    const LATER_MAX: usize = 12;
+    /// Bounds the work for each report.
+    const ENTRIES_MAX: usize = 256;
+    let ids = QUEUES_SHOWN_MAX as u64 + 1..=count;
+    let mut later: Vec<QueueId> = Vec::new();
+    if ids.is_empty() {
+        return later;
+    }
+    let applied = view.last_applied.0.saturating_sub(view.snapshot_index().0) as usize;
+    let entries = view.log[..applied.min(view.log.len())].iter().rev().take(ENTRIES_MAX);
+    let written = entries.filter_map(|entry| match &entry.payload {
+        Payload::Command(Command::Write {
+            write: Write::Push { qid, .. } | Write::PushAll { qid, .. } | Write::Pop { qid },
+            ..
+        }) => Some(*qid),
+        _ => None,
+    });
+    for qid in ids.clone().rev().take(NEWEST).map(QueueId).chain(written) {
+        if later.len() < LATER_MAX
+            && ids.contains(&qid.0)
+            && let Err(place) = later.binary_search(&qid)
+        {
+            later.insert(place, qid);
+        }
+    }
+    later
 }
 
 /// Returns the log from `from` on.

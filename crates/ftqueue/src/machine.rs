@@ -117,6 +117,16 @@ impl FtQueue {
         })
     }
 
+    /// Returns the queue with this id, if there is one.
+    pub fn queue(&self, qid: QueueId) -> Option<QueueView<'_>> {
+        let Queue { label, items, .. } = self.queues.get(qid).ok()?;
+        Some(QueueView {
+            qid,
+            label: *label,
+            items,
+        })
+    }
+
     /// Reports whether the machine has applied [`Command::RaiseQueueLimit`].
     pub fn is_queue_limit_raised(&self) -> bool {
         self.limits.queues_max == QUEUES_MAX

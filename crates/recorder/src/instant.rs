@@ -137,7 +137,9 @@ pub(crate) fn differences(one: Option<&ShownNode>, other: Option<&ShownNode>) ->
     }
     for queue in &other.queues.queues {
         let same = one.queues.queues.iter().find(|known| known.qid == queue.qid);
-        if same != Some(queue) {
+        // A summary leaves most later queues out, although they exist.
+        let is_left_out = same.is_none() && queue.qid.0 <= one.queues.count;
+        if same != Some(queue) && !is_left_out {
             let items = |items: &[i64], size: u64| match items {
                 [] => "empty".to_owned(),
                 items => {

@@ -69,7 +69,7 @@ pub struct Status {
 pub struct QueuesSummary {
     /// The number of all queues.
     pub count: u64,
-    /// The first [`QUEUES_SHOWN_MAX`] queues by id.
+    /// By id: the first [`QUEUES_SHOWN_MAX`] queues, and a few of the others: the newest, and those written to last.
     pub queues: Vec<QueueSummary>,
 }
 
@@ -86,7 +86,7 @@ pub struct QueueSummary {
     pub items: Vec<i64>,
 }
 
-/// The largest number of queues in a summary.
+/// The number of the first queues, which a summary always has.
 pub const QUEUES_SHOWN_MAX: usize = 50;
 /// The largest number of items of one queue in a summary.
 pub const ITEMS_SHOWN_MAX: usize = 24;

@@ -103,6 +103,21 @@ fn reports_add_up_to_the_state() {
 }
 
 #[test]
+fn a_summary_has_the_newest_queues_and_those_written_to_last() {
+    let mut world = World::running(3, 1);
+    let client = world.client();
+    for label in 1..=70 {
+        world.answer(client, &format!("create_queue {label}"));
+    }
+    world.answer(client, "push 55 42");
+    let leader = world.wait_for_leader();
+    let summary = world.node(leader).queues_summary();
+    let ids: Vec<u64> = summary.queues.iter().map(|queue| queue.qid.0).collect();
+    assert_eq!(ids, Vec::from_iter((1..=50).chain([55, 67, 68, 69, 70])));
+    assert_eq!((summary.count, &summary.queues[50].items[..]), (70, &[42][..]));
+}
+
+#[test]
 fn a_quiet_node_reports_nothing() {
     let mut world = World::new(3, 1);
     world.start(NODE).unwrap();

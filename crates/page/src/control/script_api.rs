@@ -257,7 +257,16 @@ fn node_object(cluster: &Cluster, node: &Node) -> JsValue {
         ("bad_frames", number(status.map_or(0, |status| status.bad_frames))),
         ("error", or_null(error, JsValue::from)),
         ("lacks_room", or_null(node.lacks_room.as_deref(), JsValue::from)),
-        ("queues", list(node.queues.queues.iter().map(queue))),
+        (
+            "queues",
+            list(
+                node.queues
+                    .queues
+                    .iter()
+                    .take(cluster::host::QUEUES_SHOWN_MAX)
+                    .map(queue),
+            ),
+        ),
         ("arriving", list(node.arriving.iter().map(arriving))),
         (
             "changed",

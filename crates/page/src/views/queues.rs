@@ -1,7 +1,7 @@
 //! The queues as one node has applied them: their items, the items of entries that are not applied yet, and the nodes
 //! with the same items.
 
-use cluster::host::QueueSummary;
+use cluster::host::{QUEUES_SHOWN_MAX, QueueSummary};
 use ftqueue::{Command, QueueId, Write};
 use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId, Payload};
@@ -105,13 +105,15 @@ impl Shown {
             coming: coming(node, summary.qid),
             nodes: cluster
                 .members_only()
-                .map(|other| (other.id, holds(other, summary)))
+                .map(|other| (other.id, holds(other, node, summary)))
                 .collect(),
             summary: summary.clone(),
         };
+        // The later queues are those in use. Below all the first ones, nobody would see them.
+        let (first, later) = (node.queues.queues).split_at(node.queues.queues.len().min(QUEUES_SHOWN_MAX));
         Shown {
             note: (!node.is_up()).then_some("This node is down. It had these queues."),
-            queues: node.queues.queues.iter().map(queue).collect(),
+            queues: later.iter().chain(first).map(queue).collect(),
             more: node.queues.count.saturating_sub(node.queues.queues.len() as u64),
         }
     }
@@ -152,10 +154,14 @@ fn coming(node: &Node, queue: QueueId) -> Vec<(i64, LogIndex)> {
     pushes.take(SHOWN_MAX).collect()
 }
 
-fn holds(node: &Node, queue: &QueueSummary) -> Holds {
+fn holds(node: &Node, source: &Node, queue: &QueueSummary) -> Holds {
+    // After a snapshot, a node may list other later queues than the source. The same entries give the same items.
+    let applied = |node: &Node| node.status.as_ref().map(|status| status.last_applied);
+    let is_left_out = queue.qid.0 <= node.queues.count && node.queues.queues.iter().all(|own| own.qid != queue.qid);
     match node {
         node if !node.is_up() => Holds::Nothing,
         node if node.queues.queues.contains(queue) => Holds::Same,
+        node if is_left_out && applied(node) == applied(source) => Holds::Same,
         _ => Holds::Other,
     }
 }
