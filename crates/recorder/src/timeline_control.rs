@@ -283,7 +283,11 @@ impl TimelineControl {
         let is_later = later && self.scene.playhead.is_some();
         if let Some(subject) = self.scene.jump(record, jump, from, is_later) {
             if jump == Jump::Election {
-                self.zoom_to_votes(subject.at(), record, now);
+                let began = match &subject {
+                    Subject::Mark(mark) => record.campaign_start(mark.node, mark.at),
+                    other => other.at(),
+                };
+                self.zoom_to_votes(began, subject.at(), record, now);
             }
             return self.choose(subject, now);
         }
@@ -308,8 +312,8 @@ impl TimelineControl {
         ))]
     }
 
-    /// Zooms in on an election until its messages lie apart. Never zooms out.
-    fn zoom_to_votes(&mut self, at: Instant, record: &EventIndex, now: Instant) {
+    /// Zooms in on an election until its messages lie apart, with its first requests at `began`. Never zooms out.
+    fn zoom_to_votes(&mut self, began: Instant, at: Instant, record: &EventIndex, now: Instant) {
         /// How many message delays are displayed on each side.
         const DELAYS: u64 = 6;
         /// The least time on each side, in microseconds. It leaves room for the flushes.
@@ -320,6 +324,8 @@ impl TimelineControl {
             }
             _ => SIDE_US_MIN,
         };
+        // The labels of the requests stand left of them.
+        let side_us = side_us.max(at.since(began).0 * 4 / 3);
         let viewport = &mut self.scene.viewport;
         let side_us = side_us.min(viewport.end().since(viewport.start()).0 / 2);
         let from = at.0.saturating_sub(side_us);

@@ -358,6 +358,16 @@ impl EventIndex {
             .find(|span| span.from <= at && span.until.is_none_or(|until| until > at))
     }
 
+    /// Returns when the node that wins an election at this instant began to ask for its pre-votes or votes.
+    pub fn campaign_start(&self, node: NodeId, won: Instant) -> Instant {
+        [Role::Candidate, Role::PreCandidate]
+            .into_iter()
+            .fold(won, |from, role| {
+                let before = self.span_at(node, Instant(from.0.saturating_sub(1)));
+                before.filter(|span| span.role == role).map_or(from, |span| span.from)
+            })
+    }
+
     /// Returns the leader at an instant, with its term. If there are two leaders, it is the one of the higher term.
     pub fn leader(&self, at: Instant) -> Option<(Term, NodeId)> {
         let led = self.members().iter().flat_map(|&node| {

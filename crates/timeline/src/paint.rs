@@ -8,6 +8,7 @@ mod labels;
 mod marks;
 mod messages;
 mod names;
+mod playhead;
 mod runs;
 mod shapes;
 
@@ -22,7 +23,7 @@ use crate::causes::{self, Cone};
 use crate::event_index::{EventIndex, Flight, Mark, MarkKind, Span};
 use crate::layout::{CLIENT_ROW, Layout, OVERVIEW, RIGHT, left_in};
 use crate::scene::{Outline, Scene};
-use crate::subject::{Subject, seconds};
+use crate::subject::Subject;
 use crate::surface::{Line, Palette, Pen, Surface};
 
 /// The most client operations in view that are drawn one by one.
@@ -136,7 +137,7 @@ pub fn paint_beside(
     painter.marks();
     painter.draw_diamonds();
     painter.labels();
-    if let Some(playhead) = painter.scene.playhead {
+    if let Some(playhead) = painter.drawn_playhead() {
         let x = painter.x(playhead).round();
         painter
             .surface
@@ -274,7 +275,7 @@ impl<'a, S: Surface> Painter<'a, S> {
             [start, top + height, end, top + height],
         ];
         self.surface.lines(pen.faded(0.45), &edges);
-        if let Some(playhead) = self.scene.playhead {
+        if let Some(playhead) = self.drawn_playhead() {
             self.surface
                 .rectangle(Pen::new(&palette.accent), [x(playhead) - 0.75, top, 1.5, height]);
         }
@@ -297,12 +298,14 @@ impl<'a, S: Surface> Painter<'a, S> {
     fn axis_lines(&mut self) {
         let palette = self.palette;
         let (top, bottom) = (self.layout.axis, self.layout.height - 4.0);
+        let flag = self.flag().map(|(_, left, width)| (left - 10.0, left + width + 4.0));
         for tick in self.axis.ticks(86.0) {
             let x = self.left + tick.x;
             self.surface
                 .rectangle(Pen::new(&palette.line), [x.round(), top - 4.0, 1.0, bottom - top]);
             let width = tick.label.len() as f64 * 6.0;
-            if x - width / 2.0 > self.left - 30.0 {
+            let is_covered = flag.is_some_and(|(left, right)| x + width / 2.0 > left && x - width / 2.0 < right);
+            if x - width / 2.0 > self.left - 30.0 && !is_covered {
                 self.surface
                     .text(Pen::new(&palette.faint), &tick.label, x - width / 2.0, top - 8.0);
             }
@@ -528,38 +531,5 @@ impl<'a, S: Surface> Painter<'a, S> {
         let around = circle(self.x(mark.at), self.layout.lane(mark.node) - 3.0, 8.0);
         let lines: Vec<Line> = sides(&around).collect();
         self.surface.lines(Pen::new(&self.palette.ink).wide(1.6), &lines);
-    }
-
-    /// Draws the lines of the present and of the shown instant.
-    fn lines_of_time(&mut self) {
-        let palette = self.palette;
-        let (top, height) = (self.layout.axis, self.layout.height);
-        let pointer = |x: f64| [(x - 5.0, top - 8.0), (x + 6.5, top - 8.0), (x + 0.75, top)];
-        let now = self.x(self.now).round();
-        let Some(playhead) = self.scene.playhead else {
-            let pen = Pen::new(&palette.ink);
-            self.surface.rectangle(pen, [now, top - 2.0, 1.5, height - top]);
-            return self.surface.polygons(pen, &[&pointer(now)]);
-        };
-        self.surface
-            .rectangle(Pen::new(&palette.ink).faded(0.35), [now, top - 2.0, 1.5, height - top]);
-        let x = self.x(playhead).round();
-        let pen = Pen::new(&palette.accent);
-        let later = [x + 1.5, top, (self.width - RIGHT - x - 1.5).max(0.0), height - top];
-        self.surface.rectangle(Pen::new(&palette.panel).faded(0.45), later);
-        self.surface.rectangle(pen, [x, top - 2.0, 1.5, height - top]);
-        self.surface.polygons(pen, &[&pointer(x)]);
-        // Without the arrow, a time at the edge would read as a label of the axis.
-        let text = match seconds(playhead) {
-            time if x > self.width - RIGHT + 1.0 => format!("shown: {time} →"),
-            time if x < self.left - 1.0 => format!("← shown: {time}"),
-            time => time,
-        };
-        let text = self.scene.translator.text(&text);
-        let width = text.chars().count() as f64 * 6.5 + 8.0;
-        let left = (x + 9.0).max(self.left + 2.0).min(self.width - RIGHT - width);
-        self.surface
-            .rectangle(Pen::new(&palette.panel), [left - 2.0, top - 18.0, width, 14.0]);
-        self.surface.text(pen, &text, left + 2.0, top - 8.0);
     }
 }

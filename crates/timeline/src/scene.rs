@@ -46,6 +46,8 @@ pub struct Scene {
     pub heartbeats: bool,
     /// The shown instant; `None` while the present is shown.
     pub playhead: Option<Instant>,
+    /// Whether the picture is for a file. It then has no line for the present or the shown instant, and nothing is pale.
+    pub is_for_file: bool,
     /// The instant from which on the guarantees are not checked, if there is one.
     pub unjudged_since: Option<Instant>,
     /// The selection.
@@ -138,6 +140,7 @@ impl Scene {
             client: None,
             heartbeats: false,
             playhead: None,
+            is_for_file: false,
             unjudged_since: None,
             chosen: None,
             hovered: None,

@@ -574,3 +574,23 @@ fn a_lane_begins_with_its_node_and_only_voters_form_a_quorum() {
     };
     assert_eq!(quorum(&record, &commit).len(), 1);
 }
+
+#[test]
+fn a_campaign_starts_with_the_first_request_of_the_winner() {
+    assert_eq!(run().campaign_start(ONE, ms(100)), ms(90));
+    assert_eq!(run().campaign_start(TWO, ms(100)), ms(100), "a follower asked nobody");
+}
+
+#[test]
+fn the_flag_of_the_playhead_covers_no_label_of_the_axis() {
+    let texts = |playhead| {
+        let (mut scene, mut svg) = (Scene::new(), Svg::new(WIDTH, 400.0));
+        scene.viewport.set_width(WIDTH - LEFT);
+        scene.viewport.span(ms(0), ms(1_000), ms(1_000));
+        scene.playhead = Some(playhead);
+        paint(&mut svg, &Palette::default(), &run(), &mut scene, WIDTH, ms(1_000));
+        svg.finish()
+    };
+    assert!(texts(ms(720)).contains(">0.3<"));
+    assert!(!texts(ms(280)).contains(">0.3<"));
+}

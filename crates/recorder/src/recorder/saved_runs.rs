@@ -154,6 +154,7 @@ impl Recorder {
         scene.set_look(self.timeline.scene.look(), end);
         scene.translator = self.timeline.scene.translator.clone();
         scene.height_px = self.timeline.scene.height_px;
+        scene.is_for_file = true;
         let is_past = run.id != LIVE || self.view.at.is_some();
         (scene.playhead, scene.chosen) = (is_past.then_some(at), self.timeline.scene.chosen.clone());
         surface.rectangle(Pen::new(&palette.panel), [0.0, 0.0, width, height]);

@@ -164,7 +164,14 @@ fn pictures_of_the_present_the_past_and_a_branch_have_a_background() {
     let past = picture(&mut page);
     page.act(UserAction::Crash(NodeId(2)));
     let branch = picture(&mut page);
-    assert_ne!(present, past, "the playhead is drawn");
+    assert!(!past.contains(">2.000 s<"), "the playhead has no flag");
+    for picture in [present, past.clone()] {
+        assert_eq!(
+            picture.matches("fill=\"#0d1117\" fill-opacity=\"0.45\"").count(),
+            0,
+            "nothing is pale"
+        );
+    }
     assert_ne!(past, branch, "the branch is drawn");
 }
 
