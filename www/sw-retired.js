@@ -1,5 +1,5 @@
-// During development, this replaces the service worker. A browser that has stored a built site from this address
-// fetches this file and deletes what it has stored.
+// This replaces the service worker during development, and at an address that the site has left. A browser that has
+// stored a built site from this address fetches this file and deletes what it has stored.
 self.addEventListener("install", () => self.skipWaiting());
 self.addEventListener("activate", (event) => event.waitUntil(retire()));
 

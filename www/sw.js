@@ -1,8 +1,8 @@
 // The service worker stores complete builds of the site: its own build for visits without a network, and older builds
 // while one of their pages is open.
 //
-// The page itself comes from the host, if the host answers soon and with a page of this site. All other files are in a
-// folder with the build's name. A stored file is therefore always the right one, and no page mixes two builds.
+// The page itself comes from the host, if the host answers soon and without an error. All other files are in a folder
+// with the build's name. A stored file is therefore always the right one, and no page mixes two builds.
 //
 // The build of the site puts the constants `BUILD` and `FILES` in front of this text.
 
@@ -12,6 +12,8 @@ const PREFIX = `ftqueue ${SCOPE} `;
 const CACHE = PREFIX + BUILD;
 // How long to wait for the host's page if one is stored, in milliseconds.
 const PATIENCE_MS = 3000;
+// The cache has this entry if the host's last answer was another page, or none. See `control/builds.rs`.
+const REPLACED = "replaced";
 
 self.addEventListener("install", (event) => event.waitUntil(keep().then(() => self.skipWaiting())));
 self.addEventListener("activate", (event) => event.waitUntil(forgetUnused().then(() => self.clients.claim())));
@@ -45,12 +47,37 @@ async function isOurs(answer, build) {
   return (await answer.clone().text()).includes(` data-build="${build}`);
 }
 
+/**
+ * Answers with the host's page, or with the stored one if the host fails. If another page or none is at this address,
+ * the stored one opens once more, so that the visitor can save what the site has stored.
+ * @param {Request} request
+ * @returns {Promise<Response>}
+ */
 async function page(request) {
   const asked = fetch(request, { cache: "no-cache" });
   const patience = new Promise((resolve) => setTimeout(resolve, PATIENCE_MS));
-  const isGood = await Promise.race([asked.then((answer) => isOurs(answer, "")).catch(() => false), patience]);
+  const isGood = await Promise.race([asked.then(isToBeShown).catch(() => false), patience]);
   const kept = isGood ? null : await (await caches.open(CACHE)).match("./");
   return kept ?? asked;
+}
+
+/**
+ * Reports whether the visitor gets this answer of the host. Notes whether it has replaced the site.
+ * @param {Response} answer
+ * @returns {Promise<boolean>}
+ */
+async function isToBeShown(answer) {
+  // The host says that the site has moved or is gone.
+  if (answer.type === "opaqueredirect" || answer.status === 410) return true;
+  if (!answer.ok && answer.status !== 404) return false;
+  const cache = await caches.open(CACHE);
+  if (await isOurs(answer, "")) {
+    await cache.delete(REPLACED);
+    return true;
+  }
+  if (await cache.match(REPLACED)) return true;
+  await cache.put(REPLACED, new Response());
+  return false;
 }
 
 async function piece(request) {

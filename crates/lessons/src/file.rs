@@ -215,6 +215,7 @@ impl Reader {
         Ok(Task {
             allowed: ActionKind::usual(),
             live_features,
+            needs_disks: false,
             text: self.caption(line)?,
             demands,
             solution: None,
@@ -236,6 +237,9 @@ impl Reader {
             }
             ("extensions", None) if task.live_features.is_some() => {
                 task.live_features = Some(for_live_cluster(features(&line.text)?));
+            }
+            ("needs", None) if task.live_features.is_some() => {
+                task.needs_disks = one_of(&line.text, &[("disks", true)])?
             }
             ("allow", None) => {
                 let kinds = line.text.split(',').map(|word| one_of(word, &ActionKind::ALL));

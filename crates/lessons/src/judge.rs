@@ -47,6 +47,7 @@ impl Judge {
             text: fill(&task.text),
             goals: goals.collect(),
             hint: task.solution.as_ref().map(|(text, _)| fill(text)),
+            needs_disks: task.needs_disks,
             ..TaskView::default()
         };
         judge

@@ -117,6 +117,8 @@ pub struct Task {
     pub allowed: Vec<ActionKind>,
     /// The extensions that the live cluster uses during the task; `None` in a challenge.
     pub live_features: Option<Features>,
+    /// Whether the task shows something false if the live nodes keep their logs in memory.
+    pub needs_disks: bool,
     pub(crate) text: Caption,
     pub(crate) demands: Vec<Demand>,
     /// One way to reach the goals, in words and as a script.

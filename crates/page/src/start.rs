@@ -6,6 +6,7 @@ use wasm_bindgen::prelude::*;
 
 use crate::control::app::{App, app, link};
 use crate::control::cluster_slot::ClusterSlot;
+use crate::control::learning::Topic;
 use crate::control::{browser, previous_page, stored_settings};
 use crate::views::{lazy_views, ring_canvas};
 
@@ -24,6 +25,8 @@ pub async fn open_page() -> Result<(), JsValue> {
 async fn open() -> Result<(), String> {
     if link().is_some() {
         browser::show_start_message("Opening the shared run…");
+    } else if matches!(Topic::in_address(), Topic::Named(_) | Topic::Linked(_)) {
+        browser::show_start_message("Opening the lesson…");
     }
     let (slot, refused) = ClusterSlot::acquire().await;
     let before = previous_page::how_it_ended(&slot, refused.is_some());

@@ -5,6 +5,10 @@ use std::time::Instant;
 
 use tests::{Page, Site, drive_patiently, drive_site, eventually};
 
+use crate::learning::says;
+use crate::opening::recorder_is_there;
+use crate::policy::{answer_all, serve_text};
+
 /// Waits until the service worker has stored the site and answers for this page.
 fn is_kept(page: &Page) {
     page.eval("await navigator.serviceWorker.ready");
@@ -138,6 +142,45 @@ fn what_is_not_the_site_is_not_taken_for_it() {
             drop(hangs);
         });
     }
+}
+
+#[test]
+fn a_site_that_is_replaced_or_has_moved_gives_way() {
+    let site = Site::copied("replaced");
+    drive_site(&site, "?nodes=1", |page| {
+        is_kept(page);
+        site.gives_only("<!doctype html><p>Another course</p>");
+        page.reload();
+        says(page, ".notices", "you see a stored copy");
+        page.load(page.address());
+        assert_eq!(page.text("body"), "Another course");
+    });
+    let site = Site::copied("moved");
+    drive_site(&site, "?nodes=1", |page| {
+        is_kept(page);
+        let new = serve_text("<p>The new address</p>".to_owned());
+        answer_all(
+            site.hang(),
+            format!(
+                "HTTP/1.1 301 Moved Permanently\r\nLocation: {new}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+            ),
+        );
+        page.load(page.address());
+        assert_eq!(page.text("body"), "The new address");
+    });
+}
+
+/// `ftq open` serves the page without a service worker.
+#[test]
+fn a_node_that_cannot_start_without_the_server_says_what_helps() {
+    let site = Site::without("stopped", "offline.js");
+    drive_site(&site, "?nodes=1", |page| {
+        recorder_is_there(page);
+        site.go_offline();
+        page.crash(1);
+        assert!(page.try_eval("await ftqueue.restart(1)").is_err());
+        says(page, ".notices", "The server of this page may have stopped");
+    });
 }
 
 /// Waits for the page of this build.

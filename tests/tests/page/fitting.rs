@@ -2,6 +2,7 @@
 
 use tests::{Page, drive, drive_with_large_font, eventually};
 
+use crate::learning::says;
 use crate::opening::recorder_is_there;
 use crate::time::{look, now_us};
 
@@ -131,5 +132,44 @@ fn a_phone_shows_whole_texts_and_its_small_ring_takes_taps() {
              return range.getClientRects().length;",
         );
         assert!(lines.as_u64() <= Some(2), "the time stays on one line");
+    });
+}
+
+/// Returns the distance from the bottom of one element down to the top of another, in pixels.
+fn gap_px(page: &Page, upper: &str, lower: &str) -> f64 {
+    let gap = page.eval(&format!(
+        "const box = (selector) => document.querySelector(selector).getBoundingClientRect();
+         return box({lower:?}).top - box({upper:?}).bottom;"
+    ));
+    gap.as_f64().expect("a number")
+}
+
+#[test]
+fn german_texts_nine_logs_the_legend_and_a_zoomed_lesson_fit() {
+    drive("?nodes=9&start=none&lang=de&learn=forgotten-vote", |page| {
+        page.resize(720, 450);
+        says(page, ".lesson", "1 von 4");
+        is_whole(page, ".node, .lesson-foot");
+        page.resize(1024, 768);
+        is_whole(
+            page,
+            ".mode > button, .verdict, .cluster h2 > button, .cluster h2 summary",
+        );
+        assert!(
+            gap_px(page, ".top", ".cluster h2 summary") >= 2.0,
+            "the menu of links has one line"
+        );
+
+        page.resize(1440, 900);
+        page.click(".lesson .close");
+        says(page, ".mode", "Live");
+        eventually(10.0, "nine rows without scrolling", || {
+            let fits = "const logs = document.querySelector('.logs-view');
+                        return logs.scrollHeight > 150 && logs.scrollHeight <= logs.clientHeight";
+            (page.eval(fits) == true).then_some(())
+        });
+        page.click("[data-do=legend]");
+        says(page, "#legend-dialog", "Heartbeat");
+        assert!(gap_px(page, "#legend-dialog", ".timeline-body") >= 0.0);
     });
 }

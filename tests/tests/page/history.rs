@@ -2,6 +2,7 @@
 
 use tests::{Page, drive, eventually};
 
+use crate::learning::says;
 use crate::opening::recorder_is_there;
 use crate::time::{look, makes_link, now_us, presses};
 
@@ -77,5 +78,48 @@ fn a_link_that_was_copied_is_not_what_a_reload_shows() {
         page.leader_within(10.0);
         shows(page, "Live");
         assert_eq!(page.value_of("get_qid 7"), 1);
+    });
+}
+
+#[test]
+fn back_returns_to_the_lesson_before_and_to_the_gallery() {
+    drive("?nodes=1", |page| {
+        let goes = |by: i32| page.eval(&format!("history.go({by})"));
+        let is_hidden =
+            |selector: &str| page.eval(&format!("return document.querySelector({selector:?}).hidden")) == true;
+        let steps = || page.eval("return history.length").as_u64().expect("a number");
+        recorder_is_there(page);
+        let before = steps();
+        page.click(".top .learn");
+        page.click("[data-lesson=when-the-leader-fails]");
+        says(page, ".lesson", "1 of 5");
+        // The second click arrives when the button has become “Show answer”.
+        page.click("[data-do=lesson-next]");
+        says(page, "[data-do=lesson-next]", "Show answer");
+        page.eval("document.querySelector('[data-do=lesson-next]').dispatchEvent(new MouseEvent('click', { bubbles: true, detail: 2 }))");
+        page.click(".answers button");
+        says(page, ".reply", "The run says otherwise");
+
+        page.click(".top .learn");
+        page.click("[data-lesson=forgotten-vote]");
+        says(page, ".lesson", "1 of 4");
+        assert_eq!(steps(), before + 4, "the gallery and each lesson are one step");
+        goes(-2);
+        says(page, ".lesson", "2 of 5");
+        goes(-1);
+        says(page, "#gallery", "2 of 5");
+        assert!(!is_hidden("#gallery"));
+        goes(-1);
+        shows(page, "Live");
+        eventually(10.0, "neither gallery nor lesson", || {
+            (is_hidden("#gallery") && is_hidden(".lesson")).then_some(())
+        });
+        goes(4);
+        says(page, ".lesson", "1 of 4");
+        assert_eq!(
+            page.eval("return new URLSearchParams(location.search).get('learn')"),
+            "forgotten-vote"
+        );
+        assert_eq!(steps(), before + 4);
     });
 }

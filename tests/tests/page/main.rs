@@ -15,6 +15,7 @@ mod explanations;
 mod extensions;
 mod fitting;
 mod folders;
+mod frames;
 mod future;
 mod german;
 mod history;

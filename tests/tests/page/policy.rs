@@ -193,16 +193,21 @@ pub(crate) fn serve_text(document: String) -> String {
     let answer = format!(
         "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{document}"
     );
+    answer_all(listener, answer);
+    format!("http://127.0.0.1:{port}/")
+}
+
+/// Gives every request to this listener the same answer of HTTP.
+pub(crate) fn answer_all(listener: TcpListener, answer: String) {
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
             let answer = answer.clone();
             // Browsers open connections without using them. These must not block the others.
             std::thread::spawn(move || {
-                // Every request gets the same answer. Errors do not matter.
+                // Errors do not matter.
                 let _ = stream.read(&mut [0; 4096]);
                 let _ = stream.write_all(answer.as_bytes());
             });
         }
     });
-    format!("http://127.0.0.1:{port}/")
 }

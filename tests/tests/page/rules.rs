@@ -17,6 +17,17 @@ fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule()
         says(".verdicts", "safe");
         page.click("[data-do=rules]");
         says(".rules-list", "wait for the flush");
+        page.type_into("#rules-dialog [type=search]", "prevote");
+        page.click("[data-extension=pre_vote]");
+        assert!(!page.text(".rules-list").contains("flush"));
+        page.click("[data-do=apply-rules]");
+        assert_eq!(page.eval("return (await ftqueue.status()).features.pre_vote"), false);
+        assert_eq!(
+            page.eval("return document.querySelector('.top > .ablated').hidden"),
+            true
+        );
+
+        page.click("[data-do=rules]");
         page.click(".rules-list [name=wait_for_fsync]");
         page.click("[data-do=apply-rules]");
         says(".runs", "ablated");

@@ -54,3 +54,49 @@ fn a_written_lesson_survives_a_reload_and_its_link_is_answered_elsewhere() {
         });
     });
 }
+
+/// Opens the form of a step at the latest instant, and types its title.
+fn begin_step(page: &Page, title: &str) {
+    look(page, now_us(page));
+    page.click(".editor [data-do=add-step]");
+    page.type_into("[name=step-title]", title);
+}
+
+#[test]
+fn a_draft_survives_a_second_tab_a_reload_and_new_lesson() {
+    drive("?nodes=3&learn=", |page| {
+        page.click("[data-do=write-lesson]");
+        recorder_is_there(page);
+        let first = page.tab();
+        let second = page.open_tab(&format!("{}?nodes=3&learn=", page.address()));
+        page.wait();
+        page.click("[data-do=write-lesson]");
+        page.look_at(&first);
+        begin_step(page, "One");
+        page.click("[data-do=step-save]");
+        wait_for(page, ".draft-steps", "One");
+        page.look_at(&second);
+        page.type_into("[name=lesson-title]", "x");
+        page.close_tab(&first);
+        page.reload();
+        wait_for(page, ".draft-steps", "One");
+
+        page.click("[data-do=draft-new]");
+        page.reload();
+        wait_for(page, ".draft-steps", "One");
+        page.click("[data-do=draft-new]");
+        page.click("[data-do=draft-delete]");
+
+        recorder_is_there(page);
+        begin_step(page, "Two");
+        eventually(20.0, "the stored run of the step", || {
+            let stored = page.eval("return localStorage['ftqueue-draft']");
+            // Only a run has so many letters in a row.
+            let mut words = stored.as_str()?.split(|sign: char| !sign.is_ascii_graphic());
+            words.any(|word| word.len() > 200).then_some(())
+        });
+        page.reload();
+        page.click("[data-do=step-save]");
+        wait_for(page, ".draft-steps", "Two");
+    });
+}

@@ -106,6 +106,14 @@ fn a_number_that_is_refused_is_named_with_its_range() {
             eventually(2.0, "the reason is gone", || refused().is_empty().then_some(()));
             assert_eq!(value_of(page, name), "20");
         }
+        for typed in ["2,5", "1,000"] {
+            enter_field(page, "Delay");
+            page.press(format!("{typed}{TAB}"));
+            assert_eq!(value_of(page, "Delay"), "2.5", "{typed}");
+        }
+        eventually(2.0, "a reason", || {
+            refused().contains("1.000 can mean two numbers").then_some(())
+        });
     });
 }
 

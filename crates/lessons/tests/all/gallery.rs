@@ -36,6 +36,24 @@ fn check_all(kind: LessonKind, at_least: usize) {
     assert!(all.len() >= at_least, "there are only {}", all.len());
 }
 
+/// With their logs in memory, nodes that crash together lose what a majority had stored.
+#[test]
+fn a_live_task_that_crashes_a_majority_needs_disks() {
+    let mut checked = 0;
+    for (name, text, lesson) in gallery() {
+        let task = lesson.steps.iter().find_map(|step| step.task.as_ref());
+        let solution = text.split_once("\nsolution:").map_or("", |(_, solution)| solution);
+        let crashes_many = ["do: crash all", "do: crash three"]
+            .iter()
+            .any(|line| solution.contains(line));
+        if let Some(task) = task.filter(|task| task.live_features.is_some() && crashes_many) {
+            assert!(task.needs_disks, "{name}");
+            checked += 1;
+        }
+    }
+    assert!(checked >= 4, "only {checked} tasks");
+}
+
 #[test]
 fn runs_bear_out_all_situations() {
     check_all(LessonKind::Situation, 34);

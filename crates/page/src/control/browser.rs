@@ -264,6 +264,24 @@ pub(crate) fn is_framed() -> bool {
     window().parent().ok().flatten().as_ref() != Some(&window())
 }
 
+/// Opens another address. In a frame, this adds nothing to the history, which belongs to the page around it.
+pub(crate) fn go_to(address: &str) -> Result<(), JsValue> {
+    let location = window().location();
+    if is_framed() {
+        location.replace(address)
+    } else {
+        location.assign(address)
+    }
+}
+
+/// Removes what follows `#` from the address, without a step in the history.
+pub(crate) fn remove_hash() {
+    let (location, history) = (window().location(), window().history());
+    if let (Ok(address), Ok(history)) = (location.href(), history) {
+        let _ = history.replace_state_with_url(&JsValue::NULL, "", address.split('#').next());
+    }
+}
+
 /// Returns a random seed.
 pub(crate) fn seed() -> u64 {
     let mut bytes = [0; 8];

@@ -32,6 +32,8 @@ pub(crate) struct Learning {
     pub(crate) cards: ArcRwSignal<Vec<Card>>,
     /// The open lesson.
     pub(crate) lesson: ArcRwSignal<Option<LessonView>>,
+    /// Whether a lesson was asked for, and has neither arrived nor failed.
+    pub(crate) is_opening: ArcRwSignal<bool>,
     pub(crate) shows_gallery: ArcRwSignal<bool>,
     /// Whether the shown past instant moves forward by itself.
     pub(crate) is_playing: ArcRwSignal<bool>,
@@ -40,6 +42,8 @@ pub(crate) struct Learning {
 thread_local! {
     static LEARNING: Learning = Learning::default();
     static FILES: RefCell<Vec<LessonFile>> = RefCell::default();
+    /// The name of the lesson that the recorder is opening.
+    static AWAITED: RefCell<String> = RefCell::default();
     /// The names of the lessons from files and links, with the letters of their links.
     static OWN: RefCell<Vec<(String, Option<String>)>> = RefCell::default();
 }
@@ -53,6 +57,7 @@ pub(crate) fn receive(report: LearnReport) {
     let Learning {
         cards,
         lesson,
+        is_opening,
         is_playing,
         ..
     } = learning();
@@ -73,19 +78,24 @@ pub(crate) fn receive(report: LearnReport) {
             if let Some(view) = &view {
                 store_progress(view);
             }
-            name_in_address(
-                view.as_ref()
-                    .map(|view| view.name.as_str())
-                    .filter(|name| file(name).is_some()),
-            );
-            let name = view.as_ref().map(|view| &view.name);
-            if lesson.with_untracked(|before| before.as_ref().map(|view| &view.name) != name) {
-                link_in_address(name.and_then(|name| own_letters(name)).flatten());
+            // The lesson before may still report its steps.
+            if view
+                .as_ref()
+                .is_none_or(|view| AWAITED.with_borrow(|name| *name == view.name))
+            {
+                AWAITED.take();
+                is_opening.set(false);
             }
             lesson.set(view.map(|view| *view));
         }
         LearnReport::Playing(plays) => is_playing.set(plays),
     }
+}
+
+/// Notes that the recorder is opening the lesson with this name.
+pub(crate) fn await_lesson(name: &str) {
+    AWAITED.set(name.to_owned());
+    learning().is_opening.set(true);
 }
 
 /// Returns the files of the gallery, and fetches them the first time. Returns `None` if they do not arrive.
@@ -133,6 +143,70 @@ pub(crate) fn bookmark(name: &str) -> Bookmark {
         .unwrap_or_default()
 }
 
+/// Shows on the cards what another tab has stored.
+pub(crate) fn reload_bookmarks() {
+    for card in learning().cards.get_untracked() {
+        let stored = bookmark(&card.name);
+        if stored != card.bookmark.get_untracked() {
+            card.bookmark.set(stored);
+        }
+    }
+}
+
+/// What the page is about, as far as an address can say it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Topic {
+    /// The cluster or a run.
+    Runs,
+    Gallery,
+    /// The lesson of the gallery with this name.
+    Named(String),
+    /// The lesson with these letters in its link.
+    Linked(String),
+}
+
+impl Topic {
+    /// Returns what the page shows.
+    pub(crate) fn shown() -> Topic {
+        if learning().shows_gallery.get_untracked() {
+            return Topic::Gallery;
+        }
+        Topic::of_open_lesson()
+    }
+
+    /// Returns what the page shows when the gallery is closed.
+    pub(crate) fn of_open_lesson() -> Topic {
+        let letters = || (learning().lesson).with_untracked(|view| own_letters(&view.as_ref()?.name)?);
+        let named = open_name().map(Topic::Named);
+        named.or_else(|| letters().map(Topic::Linked)).unwrap_or(Topic::Runs)
+    }
+
+    /// Returns what the address names.
+    pub(crate) fn in_address() -> Topic {
+        if address().and_then(|address| address.search_params().get(FIELD)) == Some(String::new()) {
+            return Topic::Gallery;
+        }
+        let named = named_in_address().map(Topic::Named);
+        named
+            .or_else(|| linked_in_address().map(Topic::Linked))
+            .unwrap_or(Topic::Runs)
+    }
+
+    /// Replaces the address with one that names this topic.
+    pub(crate) fn put_in_address(&self) {
+        name_in_address(match self {
+            Topic::Gallery => Some(""),
+            Topic::Named(name) => Some(name),
+            Topic::Runs | Topic::Linked(_) => None,
+        });
+        match self {
+            Topic::Linked(letters) => link_in_address(Some(letters.clone())),
+            Topic::Runs => link_in_address(None),
+            Topic::Gallery | Topic::Named(_) => {}
+        }
+    }
+}
+
 /// Returns the lesson that the address names, or an empty text for the gallery. A run in the address has priority.
 pub(crate) fn named_in_address() -> Option<String> {
     address()
@@ -150,7 +224,7 @@ pub(crate) fn link_to_run(letters: &str) -> String {
     })
 }
 
-/// Puts the open lesson into the address, so that a reload keeps it and a teacher can send it.
+/// Puts the open lesson into the address, or an empty name for the gallery, so that a reload keeps it and a teacher can send it.
 pub(crate) fn name_in_address(name: Option<&str>) {
     let (Some(address), Ok(history)) = (address(), browser::window().history()) else {
         return;
@@ -162,7 +236,10 @@ pub(crate) fn name_in_address(name: Option<&str>) {
     fields.delete(FIELD);
     if let Some(name) = name {
         fields.set(FIELD, name);
-        address.set_hash("");
+        // The gallery only covers the run or the lesson of a link.
+        if !name.is_empty() {
+            address.set_hash("");
+        }
     }
     let _ = history.replace_state_with_url(&history.state().unwrap_or_default(), "", Some(&address.href()));
 }
@@ -222,12 +299,14 @@ fn card(name: &str) -> Option<Card> {
 }
 
 fn store_progress(view: &LessonView) {
-    // Another tab may have found a better solution meanwhile.
-    let both = bookmark(&view.name).best.into_iter().chain(view.bookmark.best.clone());
-    let bookmark = Bookmark {
-        best: both.min_by_key(|(actions, _)| *actions),
-        ..view.bookmark.clone()
-    };
+    let stored = bookmark(&view.name);
+    let shown = learning()
+        .lesson
+        .get_untracked()
+        .filter(|shown| shown.name == view.name);
+    // A lesson opens with the stored bookmark.
+    let before = shown.map_or_else(|| stored.clone(), |shown| shown.bookmark);
+    let bookmark = progress::merged(&before, &view.bookmark, stored);
     Store::Local.set(&key(&view.name), &progress::stored(&bookmark));
     if let Some(card) = card(&view.name) {
         card.bookmark.set(bookmark);

@@ -1,12 +1,19 @@
 //! Loads the settings from the last visit and from the address, and stores them for the next visit.
 
+use std::cell::RefCell;
+
 use js_sys::Array;
 use wasm_bindgen::JsValue;
 use web_sys::UrlSearchParams;
 
 use super::browser;
 use super::site_storage::Store;
-use crate::state::settings::Settings;
+use crate::state::settings::{Settings, merged};
+
+thread_local! {
+    /// The fields of this tab when it last loaded or stored them.
+    static KNOWN: RefCell<String> = const { RefCell::new(String::new()) };
+}
 
 /// Returns the settings of the last visit, changed by the settings in the address, and a notice about fields that were
 /// not accepted.
@@ -20,6 +27,7 @@ pub(crate) fn load(key: &str, is_cluster_handled: bool) -> (Settings, Option<Str
     };
     let (settings, _) = default.with(&fields(&stored.unwrap_or_default()), number);
     let (settings, _) = settings.corrected();
+    KNOWN.set(settings.fields());
     let address = fields(&browser::window().location().search().unwrap_or_default());
     let (settings, mut refused) = settings.with(&address, number);
     let (settings, changed) = settings.corrected();
@@ -35,7 +43,17 @@ pub(crate) fn load(key: &str, is_cluster_handled: bool) -> (Settings, Option<Str
 
 /// Stores the settings for the next visit, in the form that an address has. Does nothing if the browser stores nothing.
 pub(crate) fn store(settings: &Settings, key: &str) {
-    Store::Local.set(key, &settings.fields());
+    let now = settings.fields();
+    store_changes(&KNOWN.replace(now.clone()), &now, key);
+}
+
+/// Stores the number of founders for the next visit. The other stored settings stay: they may be another tab's.
+pub(crate) fn store_founders(nodes: usize, key: &str) {
+    store_changes("", &["nodes=", &nodes.to_string()].concat(), key);
+}
+
+fn store_changes(before: &str, now: &str, key: &str) {
+    Store::Local.set(key, &merged(before, now, &Store::Local.get(key).unwrap_or_default()));
 }
 
 /// Reports whether the address contains this field with this value.

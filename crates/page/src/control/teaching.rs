@@ -1,7 +1,10 @@
-//! Keeps the lesson that a teacher is writing, also across reloads.
+//! Keeps the lesson that a teacher is writing, also across reloads. All tabs show and change the same draft.
+
+use std::cell::RefCell;
 
 use leptos::prelude::*;
-use trace::protocol::{Draft, Findings};
+use raft_core::Instant;
+use trace::protocol::{Anchor, Draft, Findings};
 
 use super::browser;
 use super::site_storage::Store;
@@ -23,12 +26,16 @@ pub(crate) struct Editor {
     pub(crate) awaited: ArcRwSignal<Option<StepForm>>,
     /// The draft before each change.
     pub(crate) earlier: ArcRwSignal<Vec<Draft>>,
+    /// Increases when another tab has changed the draft or the unfinished step.
+    pub(crate) other_changes: ArcRwSignal<u32>,
     /// Why the last request was refused.
     pub(crate) refusal: ArcRwSignal<String>,
 }
 
 thread_local! {
     static EDITOR: Editor = Editor::default();
+    /// The stored text when this tab last read or wrote it.
+    static KNOWN: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
 pub(crate) fn editor() -> Editor {
@@ -36,8 +43,9 @@ pub(crate) fn editor() -> Editor {
 }
 
 impl Editor {
-    /// Opens the editor if it was open before a reload.
+    /// Opens the editor if it was open before a reload, and starts to follow other tabs.
     pub(crate) fn resume(&self) {
+        browser::on(&browser::window(), "storage", || editor().catch_up());
         self.set_open(Store::Session.get(IS_OPEN).is_some());
     }
 
@@ -46,13 +54,27 @@ impl Editor {
             Store::Session.remove(IS_OPEN);
         } else if !self.is_open.get_untracked() {
             Store::Session.set(IS_OPEN, "yes");
-            // Another tab may have changed the draft.
-            if let Some((draft, form)) = Store::Local.get(DRAFT).and_then(|text| step_form::restored(&text)) {
-                self.draft.set(draft);
-                self.form.set(form);
-            }
+            self.catch_up();
         }
         self.is_open.set(is_open);
+    }
+
+    /// Loads the stored draft if another tab, or an earlier visit, has changed it.
+    fn catch_up(&self) {
+        let stored = Store::Local.get(DRAFT);
+        if KNOWN.replace(stored.clone()) == stored {
+            return;
+        }
+        let Some((draft, form)) = stored.and_then(|text| step_form::restored(&text)) else {
+            return;
+        };
+        if draft.steps != self.draft.read_untracked().steps {
+            // These drafts lack the other tab's steps.
+            self.earlier.set(Vec::new());
+        }
+        self.draft.set(draft);
+        self.form.set(form);
+        *self.other_changes.write() += 1;
     }
 
     /// Stores the draft and the unfinished step. Call this after each change.
@@ -60,23 +82,37 @@ impl Editor {
         let text = step_form::stored(&self.draft.read_untracked(), self.form.read_untracked().as_ref());
         Store::Local.set(DRAFT, &text);
         let mut refusal = String::new();
-        if Store::Local.get(DRAFT) != Some(text) {
-            // An older draft must not replace this one when the editor opens again.
-            Store::Local.remove(DRAFT);
+        KNOWN.set(Store::Local.get(DRAFT));
+        if KNOWN.with_borrow(|known| *known != Some(text)) {
             refusal += "This browser does not store the draft. Save it as a file before you leave.";
         }
         self.refusal.set(refusal);
     }
 
-    /// Opens the awaited form, if there is one.
-    pub(crate) fn open_form(&self, findings: Findings) {
-        let Some(mut form) = self.awaited.write().take() else {
-            return;
-        };
+    /// Opens the awaited form, if there is one. Returns the draft with its step if the draft's run lacks this instant.
+    pub(crate) fn open_form(&self, findings: Findings) -> Option<Draft> {
+        let mut form = self.awaited.write().take()?;
         form.move_to(findings);
+        let draft = self.draft.get_untracked();
+        let is_new = draft.steps.iter().all(|step| step.anchor != form.step.anchor);
+        let unpacked = is_new.then(|| form.placed_in(draft));
         self.form.set(Some(form));
         self.store();
         browser::focus("[name=step-title]");
+        unpacked
+    }
+
+    /// Stores the run of the unfinished step, unless the step has left this anchor meanwhile.
+    pub(crate) fn store_run(&self, anchor: Anchor, run: (String, Instant)) {
+        if let Some(form) = self.form.write().as_mut().filter(|form| form.step.anchor == anchor) {
+            form.run = Some(run);
+        }
+        // The teacher may be reading why the step was refused.
+        let refusal = self.refusal.get_untracked();
+        self.store();
+        if !refusal.is_empty() {
+            self.refusal.set(refusal);
+        }
     }
 
     pub(crate) fn close_form(&self) {

@@ -22,6 +22,7 @@ pub mod legend;
 pub mod members;
 pub mod message_words;
 pub mod needs;
+pub mod numbers;
 pub mod pace;
 pub mod panel;
 pub mod paper;

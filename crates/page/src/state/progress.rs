@@ -20,6 +20,29 @@ pub fn restored(text: &str) -> Option<Bookmark> {
     postcard::from_bytes(&bytes.collect::<Option<Vec<u8>>>()?).ok()
 }
 
+/// Returns the bookmark to store when this tab's has changed from `before` to `now`. What another tab has stored
+/// meanwhile stays, unless this tab has changed the same thing.
+pub fn merged(before: &Bookmark, now: &Bookmark, stored: Bookmark) -> Bookmark {
+    let solutions = stored.best.iter().chain(&now.best);
+    let best = solutions.min_by_key(|(actions, _)| *actions).cloned();
+    let has_restarted = !now.done.starts_with(&before.done);
+    if stored.script != now.script || has_restarted {
+        return Bookmark { best, ..now.clone() };
+    }
+    let mut merged = Bookmark { best, ..stored };
+    for new in &now.done[before.done.len()..] {
+        merged.done.retain(|(step, _)| *step != new.0);
+        merged.done.push(*new);
+    }
+    if now.step != before.step {
+        merged.step = now.step;
+    }
+    if now.attempt != before.attempt {
+        merged.attempt.clone_from(&now.attempt);
+    }
+    merged
+}
+
 /// Returns the name of a lesson in addresses: that of its file, without the number that orders the gallery.
 pub fn short_name(file: &str) -> &str {
     let numbered = file
@@ -64,6 +87,32 @@ mod tests {
         assert_eq!(stored(&bookmark), text);
         assert_eq!(restored(text), Some(bookmark));
         assert!(text.char_indices().all(|(end, _)| restored(&text[..end]).is_none()));
+    }
+
+    fn at(step: u32, done: &[u32]) -> Bookmark {
+        Bookmark {
+            step,
+            done: done.iter().map(|step| (*step, 0)).collect(),
+            ..Bookmark::default()
+        }
+    }
+
+    #[test]
+    fn a_tab_that_lags_keeps_the_answers_of_another() {
+        let (first, far) = (at(0, &[0]), at(3, &[0, 1, 3]));
+        assert_eq!(merged(&first, &first, far.clone()), far, "a tab that only looks");
+        assert_eq!(merged(&first, &at(2, &[0, 2]), far.clone()), at(2, &[0, 1, 3, 2]));
+        assert_eq!(merged(&at(1, &[0, 1]), &first, far), first, "a learner can start again");
+    }
+
+    #[test]
+    fn a_tab_that_only_looks_keeps_the_attempt_and_the_solution_of_another() {
+        let other = Bookmark {
+            attempt: vec![(Instant(7), UserAction::Crash(NodeId(4)))],
+            best: Some((1, "ab".to_owned())),
+            ..Bookmark::default()
+        };
+        assert_eq!(merged(&at(0, &[]), &at(0, &[]), other.clone()), other);
     }
 
     #[test]

@@ -30,6 +30,13 @@ pub fn parse(file: &str) -> Vec<Described> {
     file.lines().filter_map(described).collect()
 }
 
+/// Reports whether the texts have every word of a search. Case and hyphens do not count, so “prevote” finds “pre-vote”.
+pub fn is_found(search: &str, texts: &[&str]) -> bool {
+    let plain = |text: &str| text.to_lowercase().replace(['-', '_'], "");
+    let text = plain(&texts.join(" "));
+    plain(search).split_whitespace().all(|word| text.contains(word))
+}
+
 /// Reports whether a person can switch a rule off. One rule belongs to the disk, and only the disks of scenarios can do without it.
 pub fn can_switch_off(rule: Rule) -> bool {
     rule != Rule::BelieveOnlyPlausibleCounts
@@ -62,6 +69,16 @@ mod tests {
             rules.sort();
             assert_eq!(rules, Rule::ALL);
         }
+    }
+
+    #[test]
+    fn a_search_needs_all_its_words_however_they_are_spelled() {
+        let finds = |search| is_found(search, &["pre-vote", "A node starts a new term"]);
+        assert_eq!(
+            ["", "PreVote", "pre vote", "pre_vote", "term node"].map(finds),
+            [true; 5]
+        );
+        assert_eq!(["flush", "vote flush"].map(finds), [false; 2]);
     }
 
     #[test]

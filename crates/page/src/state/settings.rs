@@ -1,6 +1,7 @@
 //! The settings: their names, ranges and defaults, and how they are read from an address or from the browser's storage.
 
 mod extensions;
+mod merging;
 
 use std::fmt::Write;
 
@@ -10,6 +11,7 @@ use netem::LinkSettings;
 use raft_core::{COMPACT_AFTER_ENTRIES, Duration, TIMEOUT_MAX, Timing};
 
 pub use extensions::Extensions;
+pub use merging::merged;
 
 /// The settings of the page.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -8,6 +8,7 @@ use trace::protocol::{Draft, DraftStep, LinkUse, TeachRequest};
 use super::gallery;
 use super::widgets::{self, Flag, Item, act, clock, item, list, pressed};
 use crate::control::app::app;
+use crate::control::browser;
 use crate::control::learning::learning;
 use crate::control::teaching::editor;
 use crate::state::step_form::StepForm;
@@ -17,7 +18,7 @@ use crate::state::step_form::StepForm;
 pub(crate) fn LessonEditor() -> impl IntoView {
     editor().resume();
     list(Box::new(|| {
-        let is_shown = editor().is_open.get() && learning().lesson.read().is_none();
+        let is_shown = editor().is_open.get() && learning().lesson.read().is_none() && !learning().is_opening.get();
         Vec::from_iter(is_shown.then(|| item(String::new(), panel)))
     }))
 }
@@ -31,7 +32,7 @@ fn panel() -> impl IntoView {
     let content = list(Box::new(|| {
         vec![
             match editor().form.with(|form| form.as_ref().map(|form| form.step.anchor)) {
-                Some((at, hash)) => item(format!("{} {hash}", at.0), form::form),
+                Some((at, hash)) => item(format!("{} {hash} {}", at.0, editor().other_changes.get()), form::form),
                 None => item(String::new(), overview),
             },
         ]
@@ -64,6 +65,19 @@ fn overview() -> impl IntoView {
         app().send_motion_preference();
         TeachRequest::Preview(draft)
     };
+    let is_asking = RwSignal::new(false);
+    let ask = act(move || {
+        is_asking.set(true);
+        browser::focus("[data-do=draft-keep]");
+    });
+    let keep = act(move || {
+        is_asking.set(false);
+        browser::focus("[data-do=draft-new]");
+    });
+    let delete = act(move || {
+        is_asking.set(false);
+        editor().replace(Draft::default());
+    });
     view! {
         <div class="lesson-body">
             <label><span>"Title of the lesson"</span>
@@ -75,8 +89,13 @@ fn overview() -> impl IntoView {
                 {draft_button("draft-file", "Save file", TeachRequest::Save)}
                 {draft_button("draft-link", "Copy link", |draft| TeachRequest::Link(draft, LinkUse::Address))}
                 {draft_button("draft-embed", "Copy embed code", |draft| TeachRequest::Link(draft, LinkUse::Frame))}
-                <button data-do="draft-new" disabled=has_no_step() on:click=act(|| editor().replace(Draft::default()))>"New lesson"</button>
+                <button data-do="draft-new" disabled=has_no_step() on:click=ask>"New lesson"</button>
             </p>
+            <div class="draft-question" role="group" aria-labelledby="draft-question" hidden=move || !is_asking.get()>
+                <p id="draft-question">"The browser keeps only one draft. Delete this one? To keep the lesson, save it as a file first."</p>
+                <button data-do="draft-keep" on:click=keep>"Cancel"</button>
+                <button data-do="draft-delete" class="danger" on:click=delete>"Delete the draft"</button>
+            </div>
         </div>
         <div class="lesson-foot">
             <button data-do="draft-undo" disabled=|| editor().earlier.read().is_empty() on:click=act(|| editor().undo())>"Undo"</button>

@@ -1,12 +1,13 @@
 //! Shows one panel or a lesson alone, for a frame in another page, and gives teachers the code of such a frame.
 
 use leptos::prelude::*;
-use web_sys::{Event, Url};
+use wasm_bindgen::JsValue;
+use web_sys::{Event, MouseEvent, Url};
 
 use super::dialog;
 use super::places::{self, PanelTab};
 use super::widgets::{self, act, text};
-use crate::control::app::app;
+use crate::control::app::{app, copy_link};
 use crate::control::learning::{self, learning};
 use crate::control::{browser, stored_settings};
 
@@ -37,7 +38,29 @@ pub(crate) fn start() {
 #[component]
 pub(crate) fn WholePage() -> impl IntoView {
     // Once is enough: an address with a run is long, and the frame was made for what it names at the start.
-    view! { <a class="whole-page" target="_blank" rel="noopener" href=address_of(None)>"Open the whole page"</a> }
+    let address = address_of(None);
+    let href = address.clone();
+    let open = widgets::on(move |event: MouseEvent| {
+        // A link that a sandbox blocks would do nothing, and the page would not know.
+        event.prevent_default();
+        if open_tab(&address).is_none() {
+            app().notify("This frame may not open a tab. Paste its link into a new one.".to_owned());
+            copy_link(address.clone());
+        }
+    });
+    view! { <a class="whole-page" target="_blank" rel="noopener" href=href on:click=open>"Open the whole page"</a> }
+}
+
+/// Opens an address in a new tab. Returns `None` if the browser refuses.
+fn open_tab(address: &str) -> Option<()> {
+    // With `noopener`, the browser would not say whether it refused.
+    let tab = browser::window().open().ok()??;
+    let _ = tab.set_opener(&JsValue::NULL);
+    // The tab has got a copy of this frame's session storage, and would ask for its cluster.
+    if let Ok(Some(storage)) = tab.session_storage() {
+        let _ = storage.clear();
+    }
+    tab.location().replace(address).ok()
 }
 
 /// The dialog with the code of a frame.

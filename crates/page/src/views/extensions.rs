@@ -1,7 +1,7 @@
 //! The part of the settings dialog with the extensions of Raft and the priorities. Both belong to the shown instant.
 
 use leptos::prelude::*;
-use raft_core::{Feature, NodeId, PRIORITY_MAX};
+use raft_core::{Feature, Features, NodeId, PRIORITY_MAX};
 use trace::UserAction;
 use trace::rules::feature_title;
 
@@ -48,15 +48,24 @@ fn are_fixed(app: &App) -> bool {
     browser::processes().is_some() && !app.shows_past()
 }
 
+/// Sets the extensions at the shown instant. In the present, the settings keep the changed ones for the next visit.
+pub(super) fn change_to(features: Features) {
+    let app = app();
+    let before = app.options().features;
+    app.act(UserAction::SetFeatures(features));
+    if !app.shows_past() {
+        app.change_settings(|settings| {
+            // The others may be those of a lesson's task.
+            for &feature in Feature::ALL.iter().filter(|it| before.has(**it) != features.has(**it)) {
+                settings.extensions.features = settings.extensions.features.with(feature, features.has(feature));
+            }
+        });
+    }
+}
+
 fn switch(feature: Feature) -> impl IntoView {
     let changed = widgets::on(move |event: web_sys::Event| {
-        let (app, is_on) = (app(), event_target_checked(&event));
-        app.act(UserAction::SetFeatures(app.options().features.with(feature, is_on)));
-        if !app.shows_past() {
-            app.change_settings(|settings| {
-                settings.extensions.features = settings.extensions.features.with(feature, is_on)
-            });
-        }
+        change_to(app().options().features.with(feature, event_target_checked(&event)));
     });
     view! {
         <label class="row"><span>{feature_title(feature)}</span>
@@ -66,7 +75,8 @@ fn switch(feature: Feature) -> impl IntoView {
     }
 }
 
-fn purpose(feature: Feature) -> &'static str {
+/// Returns what an extension does.
+pub(super) fn purpose(feature: Feature) -> &'static str {
     match feature {
         Feature::PreVote => "A node starts a new term only if a majority would vote for it.",
         Feature::CheckQuorum => "A leader that hears no majority steps down. A node that hears a leader gives no vote.",

@@ -4,7 +4,8 @@ use std::rc::Rc;
 
 use leptos::html::Input;
 use leptos::prelude::*;
-use web_sys::HtmlInputElement;
+use wasm_bindgen::JsCast;
+use web_sys::{HtmlDocument, HtmlInputElement, InputEvent};
 
 use trace::protocol::Request;
 use web_sys::Event;
@@ -13,6 +14,7 @@ use super::focus;
 use super::widgets::{self, flag, text};
 use crate::control::app::app;
 use crate::control::{browser, stored_settings};
+use crate::state::numbers::may_group_thousands;
 use crate::state::settings::Range;
 
 /// A field for a number. It shows the current value, passes on valid numbers, and explains why it refuses others.
@@ -29,6 +31,12 @@ pub(crate) fn number(
         let Some(field) = input.get_untracked() else { return };
         let typed = field.value();
         refused.set(match range.check(stored_settings::number(&typed)) {
+            _ if may_group_thousands(&typed) => {
+                format!(
+                    "{typed} can mean two numbers: write thousands without a separator. It stays {}.",
+                    current()
+                )
+            }
             Ok(value) => {
                 set(value);
                 String::new()
@@ -57,7 +65,7 @@ pub(crate) fn number(
         <label class="row"><span>{range.label}</span>
             <input node_ref=input type="number" min=range.least.to_string() max=range.most.to_string() step=if range.whole { "1" } else { "any" }
                 aria-label=range.label aria-invalid=text(move |_| refused.with(|why| !why.is_empty()).to_string())
-                on:change=typed on:blur=left on:wheel=scrolled />
+                on:beforeinput=widgets::on(comma_to_point) on:change=typed on:blur=left on:wheel=scrolled />
             " " {range.unit}
             {kept(input, Box::new(move || {
                 let text = current().to_string();
@@ -67,6 +75,16 @@ pub(crate) fn number(
             }))}
         </label>
         <p class="refused" role="alert" hidden=flag(move |_| refused.with(String::is_empty))>{text(move |_| refused.get())}</p>
+    }
+}
+
+/// Enters a decimal point in place of a comma. An English browser would drop the comma, and 2,5 would become 25.
+fn comma_to_point(event: InputEvent) {
+    if let Some(text) = event.data().filter(|text| text.contains(',')) {
+        event.prevent_default();
+        // A field for a number does not reveal its caret, and nothing else can insert there.
+        let document: HtmlDocument = browser::document().unchecked_into();
+        let _ = document.exec_command_with_show_ui_and_value("insertText", false, &text.replace(',', "."));
     }
 }
 

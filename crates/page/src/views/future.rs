@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 use raft_core::Instant;
 use trace::protocol::{FUTURES_MAX, FoundFuture, FutureFault, FutureOutcome, FutureQuestion, Request};
-use web_sys::{Event, SubmitEvent};
+use web_sys::{Event, KeyboardEvent};
 
 use super::places::{self, PanelTab};
 use super::widgets::{self, Text, act, clock, item, list, pressed};
@@ -97,8 +97,12 @@ fn form(searches: Searches) -> AnyView {
         });
         view! { <button type="button" title=title aria-pressed=move || pressed(question.read().kinds.contains(&kind)) on:click=toggle>{name}</button> }
     });
-    let submit = widgets::on(move |event: SubmitEvent| {
-        event.prevent_default();
+    let is_running = move || searches.running.get().is_some();
+    // The form is never submitted, because the sandbox of a frame may forbid that.
+    let search = move || {
+        if untrack(is_running) {
+            return searches.cancel();
+        }
         let question = question.get_untracked();
         if question.goal.trim().is_empty() {
             searches.refusal.set("Choose a goal, or write a sentence.".to_owned());
@@ -106,30 +110,29 @@ fn form(searches: Searches) -> AnyView {
             let name = untrack(|| name_of(&question.goal));
             searches.ask(question, name);
         }
-    });
-    let is_running = move || searches.running.get().is_some();
-    let cancel = widgets::on(move |event: web_sys::MouseEvent| {
-        if untrack(is_running) {
+    };
+    let enter = widgets::on(move |event: KeyboardEvent| {
+        if event.key() == "Enter" && !event.is_composing() {
             event.prevent_default();
-            searches.cancel();
+            search();
         }
     });
     view! {
-        <form on:submit=submit>
+        <form>
             <label for="future-goal">"Find a future in which"</label>
             <select id="future-goal" on:change=set_goal()>
                 {options}
                 <option value="" prop:selected=move || name_of(&goal()).is_none()>"your own sentence holds"</option>
             </select>
             <input type="text" aria-label="The goal as a sentence that you can change" aria-describedby="future-refusal" maxlength="300" spellcheck="false"
-                autocapitalize="off" autocomplete="off" placeholder="node 2 leads and a follower lags" prop:value=goal on:input=set_goal() />
+                autocapitalize="off" autocomplete="off" placeholder="node 2 leads and a follower lags" prop:value=goal on:input=set_goal() on:keydown=enter />
             <div class="future-limits">
                 {limit("Most faults", &[1, 2, 3, 4, 5, 6, 8], within_faults, question, |question| &mut question.faults)}
                 {limit("Longest time", &[1, 2, 3, 5, 10, 30], within_seconds, question, |question| &mut question.seconds)}
             </div>
             <div class="future-kinds">
                 <div role="group" aria-label="Kinds of faults">{kinds.collect_view()}</div>
-                <button type="submit" class="future-main" data-do="search future" on:click=cancel>{move || if is_running() { "Cancel" } else { "Search" }}</button>
+                <button type="button" class="future-main" data-do="search future" on:click=act(search)>{move || if is_running() { "Cancel" } else { "Search" }}</button>
             </div>
             <p id="future-refusal" class="refused" role="alert">{move || searches.refusal.get()}</p>
         </form>

@@ -89,6 +89,7 @@ pub(crate) fn LearnOffer() -> impl IntoView {
 
 /// Opens what the address names, or offers the gallery to a first visitor.
 pub(crate) fn start() {
+    browser::on(&browser::window(), "storage", learning::reload_bookmarks);
     match learning::named_in_address() {
         Some(name) if name.is_empty() => open(),
         Some(name) => app().open_named_lesson(name),

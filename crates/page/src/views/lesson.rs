@@ -1,7 +1,9 @@
 //! The panel of the open lesson. It stands above the console and the inspector, because tasks need both.
 
+mod double_click;
 mod hall;
 mod lights;
+mod opening;
 mod question;
 mod task;
 
@@ -22,6 +24,7 @@ use crate::control::learning::{self, learning};
 #[component]
 pub(crate) fn LessonPanel() -> impl IntoView {
     lights::follow();
+    double_click::count_once();
     question::answer_by_click_on_ring();
     let is_folded = RwSignal::new(false);
     let close = act(|| {
@@ -57,6 +60,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
             <div role="status"><p class="lesson-note" hidden=lesson_flag(|view| note(view).is_empty())>{lesson_text(note)}</p></div>
             <Foot />
         </section>
+        {opening::sign()}
     }
 }
 

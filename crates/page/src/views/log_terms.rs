@@ -1,9 +1,10 @@
-//! The switch that shows log entries as the paper draws them: as narrow boxes with their terms.
+//! The sizes of log entries, and the switch that shows them as the paper draws them: as narrow boxes with their terms.
 
 use std::cell::Cell;
 
 use leptos::prelude::*;
 
+use super::canvas;
 use super::widgets::{act, pressed, text};
 use crate::control::app::app;
 
@@ -38,4 +39,23 @@ pub(super) fn cell_px() -> f64 {
 /// Returns the distance between two entries.
 pub(super) fn column_px() -> f64 {
     cell_px() + 3.0
+}
+
+/// Returns the distance between two nodes. Rows get closer in a large cluster, so that nine fit the panel.
+pub(super) fn row_px() -> f64 {
+    match app().signals.shown_members.get_untracked() {
+        ..=6 => 25.0,
+        7 => 23.0,
+        _ => 18.0,
+    }
+}
+
+/// Returns the height of an entry.
+pub(super) fn cell_height() -> f64 {
+    row_px() * 0.8
+}
+
+/// Returns the factor by which the layout enlarges the picture of the logs.
+pub(super) fn scale() -> f64 {
+    canvas::magnification(9.0)
 }

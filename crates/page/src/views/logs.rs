@@ -11,7 +11,7 @@ use web_sys::{CanvasRenderingContext2d, Event, HtmlCanvasElement, HtmlElement, M
 
 use super::canvas::{self, Palette, dashes};
 use super::glossary::{self, Spot};
-use super::log_terms::{self, TermsButton, cell_px, column_px};
+use super::log_terms::{self, TermsButton, cell_height, cell_px, column_px, row_px, scale};
 use super::why::WhyNot;
 use super::widgets;
 use crate::control::app::{App, app};
@@ -23,10 +23,6 @@ use crate::state::words::{self, Part};
 
 /// The width of the node names.
 const LEFT: f64 = 88.0;
-/// The distance between two nodes.
-const ROW: f64 = 25.0;
-/// The height of an entry.
-const CELL_HEIGHT: f64 = 20.0;
 /// The top of the first node's row.
 const TOP: f64 = 22.0;
 /// The opacity of an entry on the disk of a node that is down.
@@ -170,7 +166,7 @@ impl Handle {
         let offset = self.offset_px(&scroller, &canvas, span);
         let Some(node) = model
             .nodes()
-            .nth(((y - TOP) / ROW).max(0.0) as usize)
+            .nth(((y - TOP) / row_px()).max(0.0) as usize)
             .filter(|_| y >= TOP)
         else {
             return;
@@ -199,13 +195,13 @@ impl Handle {
         let (scroller, canvas) = (self.scroller.get_untracked()?, self.canvas.get_untracked()?);
         let app = app();
         let model = app.shown();
-        let node = model.nodes().nth(((y - TOP) / ROW) as usize)?;
+        let node = model.nodes().nth(((y - TOP) / row_px()) as usize)?;
         if x < LEFT {
             return Some(vec![words::node(node)]);
         }
         let span = Span::of(&model);
         let along = x - LEFT + self.offset_px(&scroller, &canvas, span);
-        let is_low = (y - TOP) % ROW >= ROW - TRIANGLE.1;
+        let is_low = (y - TOP) % row_px() >= row_px() - TRIANGLE.1;
         let part = match along % column_px() {
             inside if inside >= cell_px() - 1.0 => Part::RightEdge,
             inside if is_low && inside >= cell_px() - TRIANGLE.0 => Part::BottomRight,
@@ -261,7 +257,7 @@ impl Handle {
             return;
         }
         let model = app.shown();
-        let height = (TOP + model.nodes().count() as f64 * ROW + 4.0) * scale();
+        let height = (TOP + model.nodes().count() as f64 * row_px() + 4.0) * scale();
         let style = HtmlElement::style(&canvas);
         let _ = style.set_property("width", &format!("{}px", next.size.0));
         let _ = style.set_property("height", &format!("{height}px"));
@@ -322,10 +318,6 @@ fn spacer_px(span: Span) -> f64 {
     (content_px(span) * scale()).min(SCROLL_PX_MAX)
 }
 
-fn scale() -> f64 {
-    canvas::magnification(9.0)
-}
-
 struct Painter<'a> {
     context: &'a CanvasRenderingContext2d,
     palette: &'a Palette,
@@ -350,7 +342,7 @@ impl Painter<'_> {
         self.context.set_fill_style_str(&self.palette.accent);
         if let Some(index) = self.selected {
             self.context.set_global_alpha(0.14);
-            let height = TOP + model.nodes().count() as f64 * ROW;
+            let height = TOP + model.nodes().count() as f64 * row_px();
             self.context
                 .fill_rect(self.x(index.0 - 1) - 2.0, 2.0, cell_px() + 4.0, height);
             self.context.set_global_alpha(1.0);
@@ -363,7 +355,7 @@ impl Painter<'_> {
         }
         self.context.set_text_align("center");
         for (row, node) in model.nodes().enumerate() {
-            self.log(node, TOP + row as f64 * ROW, first, last);
+            self.log(node, TOP + row as f64 * row_px(), first, last);
         }
         self.context.set_text_align("left");
         self.commits(model);
@@ -378,7 +370,7 @@ impl Painter<'_> {
     fn names(&self, model: &Cluster) {
         let context = self.context;
         for (row, node) in model.nodes().enumerate() {
-            let y = TOP + row as f64 * ROW + CELL_HEIGHT / 2.0;
+            let y = TOP + row as f64 * row_px() + cell_height() / 2.0;
             self.badge(
                 node.id,
                 node.role().filter(|_| !node.is_removed()),
@@ -408,7 +400,7 @@ impl Painter<'_> {
     fn badge(&self, id: NodeId, role: Option<Role>, colour: &str, y: f64) {
         let context = self.context;
         context.begin_path();
-        let _ = context.arc(18.0, y, 8.5, 0.0, std::f64::consts::TAU);
+        let _ = context.arc(18.0, y, (row_px() / 2.0 - 1.5).min(8.5), 0.0, std::f64::consts::TAU);
         context.set_line_width(1.4);
         context.set_stroke_style_str(if role.is_some() { colour } else { &self.palette.faint });
         context.set_fill_style_str(colour);
@@ -438,9 +430,12 @@ impl Painter<'_> {
         for (row, node) in model.nodes().enumerate().filter(|(_, node)| node.is_up()) {
             let commit = node.status.as_ref().map_or(0, |status| status.commit_index.0);
             if commit > self.span.first {
-                let (x, y) = (self.x(commit) - (column_px() - cell_px()) / 2.0, TOP + row as f64 * ROW);
+                let (x, y) = (
+                    self.x(commit) - (column_px() - cell_px()) / 2.0,
+                    TOP + row as f64 * row_px(),
+                );
                 context.move_to(x, y - 2.0);
-                context.line_to(x, y + ROW - 2.0);
+                context.line_to(x, y + row_px() - 2.0);
             }
         }
         context.stroke();
@@ -465,19 +460,19 @@ impl Painter<'_> {
             let colour = self.palette.term(entry.term);
             self.context.begin_path();
             if index <= commit {
-                let _ = self.context.round_rect_with_f64(x, y, cell_px(), CELL_HEIGHT, 4.0);
+                let _ = self.context.round_rect_with_f64(x, y, cell_px(), cell_height(), 4.0);
                 self.context.set_fill_style_str(colour);
                 self.context.fill();
                 if index <= applied {
                     self.context.set_fill_style_str(&self.palette.panel);
                     self.context.set_global_alpha(0.55);
                     self.context
-                        .fill_rect(x + 2.0, y + CELL_HEIGHT - 3.0, cell_px() - 4.0, 1.5);
+                        .fill_rect(x + 2.0, y + cell_height() - 3.0, cell_px() - 4.0, 1.5);
                     self.context.set_global_alpha(1.0);
                 }
                 self.context.set_fill_style_str(&self.palette.panel);
             } else if is_disk_only {
-                let _ = self.context.round_rect_with_f64(x, y, cell_px(), CELL_HEIGHT, 4.0);
+                let _ = self.context.round_rect_with_f64(x, y, cell_px(), cell_height(), 4.0);
                 self.context.set_fill_style_str(colour);
                 self.context.set_global_alpha(DISK_ONLY);
                 self.context.fill();
@@ -485,7 +480,7 @@ impl Painter<'_> {
             } else {
                 let _ = self
                     .context
-                    .round_rect_with_f64(x + 0.7, y + 0.7, cell_px() - 1.4, CELL_HEIGHT - 1.4, 4.0);
+                    .round_rect_with_f64(x + 0.7, y + 0.7, cell_px() - 1.4, cell_height() - 1.4, 4.0);
                 dashes(self.context, if index > durable { &[1.5, 2.0] } else { &[4.0, 3.0] });
                 self.context.set_stroke_style_str(colour);
                 self.context.stroke();
@@ -500,7 +495,7 @@ impl Painter<'_> {
             {
                 self.context.set_stroke_style_str(&self.palette.ink);
                 self.context
-                    .stroke_rect(x - 1.0, y - 1.0, cell_px() + 2.0, CELL_HEIGHT + 2.0);
+                    .stroke_rect(x - 1.0, y - 1.0, cell_px() + 2.0, cell_height() + 2.0);
             }
             let write = &writes[(place - base) as usize];
             let is_repeat = write.is_some() && writes[..(place - base) as usize].contains(write);
@@ -517,7 +512,7 @@ impl Painter<'_> {
             let room = cell_px() - if is_repeat { 14.0 } else { 4.0 };
             let _ = self
                 .context
-                .fill_text_with_max_width(&text, middle, y + CELL_HEIGHT / 2.0, room);
+                .fill_text_with_max_width(&text, middle, y + cell_height() / 2.0, room);
             if small {
                 self.context.set_font(FONT);
             }
@@ -551,7 +546,7 @@ impl Painter<'_> {
         self.context.begin_path();
         let _ = self
             .context
-            .round_rect_with_f64(left, y, width.max(0.0), CELL_HEIGHT, 4.0);
+            .round_rect_with_f64(left, y, width.max(0.0), cell_height(), 4.0);
         self.context.set_fill_style_str(&self.palette.line);
         self.context.fill();
         self.context.set_fill_style_str(&self.palette.ink);
@@ -562,7 +557,7 @@ impl Painter<'_> {
         };
         self.context.set_font(SMALL);
         let middle = left + width.min(self.width - left) / 2.0;
-        let _ = self.context.fill_text(&text, middle, y + CELL_HEIGHT / 2.0);
+        let _ = self.context.fill_text(&text, middle, y + cell_height() / 2.0);
         self.context.set_font(FONT);
     }
 
@@ -579,7 +574,7 @@ impl Painter<'_> {
             let Some(known) = progress.iter().find(|progress| progress.id == node.id) else {
                 continue;
             };
-            let y = TOP + row as f64 * ROW + CELL_HEIGHT - 1.0;
+            let y = TOP + row as f64 * row_px() + cell_height() - 1.0;
             let matched = self.x(known.match_index.0) - 3.0 - 6.0;
             let next = self.x(known.next_index.0.saturating_sub(1)) + 6.0;
             for (x, full) in [(matched, true), (next, false)] {

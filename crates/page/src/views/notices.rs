@@ -14,6 +14,11 @@ use crate::control::{browser, builds};
 #[component]
 pub(crate) fn Notices() -> impl IntoView {
     let notices = app().signals.notices;
+    browser::spawn(async {
+        if let Some(notice) = builds::replaced_site_notice().await {
+            app().notify(notice);
+        }
+    });
     view! {
         <ViolationNotice />
         <MissingRule />

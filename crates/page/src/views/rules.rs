@@ -1,14 +1,16 @@
-//! The dialog that switches rules of Raft off, and the label and the notice of a run without them.
+//! The dialog that switches rules and extensions of Raft off, and the label and the notice of a run without them.
 
 use leptos::prelude::*;
-use raft_core::{Rule, Rules};
+use raft_core::{Feature, Features, Rule, Rules};
 use trace::UserAction;
 use trace::protocol::{LIVE, Request};
+use trace::rules::feature_title;
 
 use super::places::{self, PanelTab};
 use super::widgets::{self, act, flag, panel_flag, panel_text, text};
-use super::{dialog, promises};
+use super::{dialog, extensions, promises};
 use crate::control::app::{App, app};
+use crate::control::language::translated;
 use crate::control::{browser, site_files};
 use crate::state::panel::Panel;
 use crate::state::rules::{self, Described, FAMOUS};
@@ -16,16 +18,20 @@ use crate::state::rules::{self, Described, FAMOUS};
 const DIALOG: &str = "rules-dialog";
 
 /// The state of the dialog.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 struct Form {
     /// The rules that are ticked. They take effect with *Apply*.
     ticked: ArcRwSignal<Rules>,
+    /// The extensions that are ticked.
+    features: ArcRwSignal<Features>,
+    /// The words in the search field.
+    search: ArcRwSignal<String>,
     /// The descriptions: `None` while they are fetched, and empty if that failed.
     described: ArcRwSignal<Option<Vec<Described>>>,
 }
 
 thread_local! {
-    static FORM: Form = Form { ticked: ArcRwSignal::default(), described: ArcRwSignal::default() };
+    static FORM: Form = Form::default();
 }
 
 fn form() -> Form {
@@ -49,6 +55,8 @@ fn is_locked(app: &App) -> bool {
 /// Opens the dialog with the rules at the shown instant.
 fn open() {
     form().ticked.set(in_force(&app()));
+    form().features.set(app().options().features);
+    form().search.set(String::new());
     dialog::open(DIALOG);
     browser::spawn(async {
         let file = site_files::text(&format!("texts/{}/rules.txt", site_files::language())).await;
@@ -132,6 +140,8 @@ pub(crate) fn RulesDialog() -> impl IntoView {
             "Server processes keep real data, so they always follow all rules. Rewind first: in a branch, you can switch rules off."
         } else if app.shows_past() {
             "The change takes effect at the shown instant, in a branch. Your live cluster is not affected."
+        } else if changes_only_extensions(app) {
+            "Raft is correct without these extensions. The change applies to all nodes at once."
         } else {
             "This changes your live cluster, and can damage its queues for good. To try it safely, rewind first. A reload switches all rules on again."
         }.to_owned()
@@ -143,15 +153,32 @@ pub(crate) fn RulesDialog() -> impl IntoView {
         Some(all) => {
             let mut rows = all.into_iter().map(row);
             let famous = rows.by_ref().take(FAMOUS).collect_view();
-            view! { <h3>"The best-known rules"</h3>{famous}<h3>"The finer points"</h3>{rows.collect_view()} }.into_any()
+            view! {
+                <div class="rule-group"><h3>"The best-known rules"</h3>{famous}</div>
+                <div class="rule-group"><h3>"Extensions"</h3>{Feature::ALL.iter().copied().map(extension_row).collect_view()}</div>
+                <div class="rule-group"><h3>"The finer points"</h3>{rows.collect_view()}</div>
+                <p class="no-rule">"No rule or extension has these words."</p>
+            }.into_any()
         }
     }
     };
     let apply = act(|| {
         dialog::close(DIALOG);
-        app().act(UserAction::SetRules(form().ticked.get_untracked()));
-        app().touch();
+        let (app, rules, features) = (app(), form().ticked.get_untracked(), form().features.get_untracked());
+        if rules != in_force(&app) {
+            app.act(UserAction::SetRules(rules));
+        }
+        if features != app.options().features {
+            extensions::change_to(features);
+        }
+        app.touch();
     });
+    let tick_all = act(|| {
+        form().ticked.set(Rules::default());
+        form().features.set(Features::default());
+    });
+    let is_unchanged =
+        |app: &App| form().ticked.get() == in_force(app) && form().features.get() == app.options().features;
     view! {
         <dialog id=DIALOG class="rules" aria-labelledby="rules-title">
             <h2 id="rules-title" tabindex="-1" autofocus>"Rules of Raft"</h2>
@@ -159,15 +186,47 @@ pub(crate) fn RulesDialog() -> impl IntoView {
             <p class="rules-label" hidden=panel_flag(|panel| panel.ablation.label.is_none())>
                 <span>{panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())}</span><WithAndWithout />
             </p>
+            <input type="search" aria-label="Search the rules and extensions" placeholder="pre-vote, flush, §5.4" prop:value=|| form().search.get()
+                on:input=widgets::on(|event: web_sys::Event| form().search.set(event_target_value(&event))) />
             <div class="rules-list" role="group" aria-labelledby="rules-title" tabindex="0">{list}</div>
-            <p id="rules-effect" class=text(|app| if app.shows_past() { "" } else { "caution" }.to_owned())>{text(effect)}</p>
+            <p id="rules-effect" class=text(|app| if app.shows_past() || changes_only_extensions(app) { "" } else { "caution" }.to_owned())>{text(effect)}</p>
             <div class="dialog-buttons">
-                <button data-do="all-rules" on:click=act(|| form().ticked.set(Rules::default()))>"Tick all"</button>
+                <button data-do="all-rules" on:click=tick_all>"Tick all"</button>
                 <button on:click=act(|| dialog::close(DIALOG))>"Cancel"</button>
                 <button data-do="apply-rules" aria-describedby="rules-effect"
-                    disabled=flag(|app| form().ticked.get() == in_force(app) || is_locked(app)) on:click=apply>"Apply"</button>
+                    disabled=flag(move |app| is_unchanged(app) || is_locked(app)) on:click=apply>"Apply"</button>
             </div>
         </dialog>
+    }
+}
+
+fn changes_only_extensions(app: &App) -> bool {
+    form().ticked.get() == in_force(app) && form().features.get() != app.options().features
+}
+
+/// Returns the condition that the search does not find a row with these texts.
+fn is_not_found(texts: &[&str]) -> widgets::Flag {
+    let text = texts.join(" ");
+    Box::new(move || !rules::is_found(&form().search.read(), &[&text]))
+}
+
+/// The switch of one extension.
+fn extension_row(feature: Feature) -> impl IntoView {
+    let (title, purpose) = (feature_title(feature), extensions::purpose(feature));
+    let switch = widgets::on(move |event| {
+        let is_on = event_target_checked(&event);
+        form()
+            .features
+            .update(|features| *features = features.with(feature, is_on))
+    });
+    view! {
+        <div class="rule-row" hidden=is_not_found(&[title, &translated(title), &translated(purpose), &translated("Extensions")])>
+            <label>
+                <input type="checkbox" data-extension=feature.name() prop:checked=move || form().features.get().has(feature) on:change=switch
+                    disabled=flag(is_locked) />
+                <b>{title}</b><span>{purpose}</span>
+            </label>
+        </div>
     }
 }
 
@@ -180,8 +239,9 @@ fn row(Described { rule, title, sentence }: Described) -> impl IntoView {
             .update(|rules| *rules = rules.with(rule, event_target_checked(&event)))
     });
     let id = ["rule-", rule.name()].concat();
+    let is_hidden = is_not_found(&[rule.name(), rule.paper(), &title, &sentence]);
     view! {
-        <div class="rule-row">
+        <div class="rule-row" hidden=is_hidden>
             <label>
                 <input type="checkbox" name=rule.name() prop:checked=is_on on:change=switch
                     disabled=flag(move |app| is_locked(app) || !rules::can_switch_off(rule)) />

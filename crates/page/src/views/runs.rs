@@ -1,13 +1,18 @@
 //! The row above the timeline: all runs, and the actions on the shown one. It is empty until the recorder has reported.
 
+use leptos::html::Div;
 use leptos::prelude::*;
 use raft_core::Instant;
 use trace::protocol::{ConfirmableAction, LIVE, Request, RunSummary};
+use wasm_bindgen::JsCast;
+use wasm_bindgen::prelude::Closure;
+use web_sys::ResizeObserver;
 
 use super::dialog;
 use super::rules::WithAndWithout;
 use super::widgets::{self, RequestButton, act, flag, item, panel_flag, panel_list, panel_text, pressed, request};
 use crate::control::app::{App, app};
+use crate::control::browser;
 use crate::state::panel::{self, Panel};
 use crate::state::selection::SideTab;
 
@@ -22,8 +27,25 @@ pub(crate) fn Runs() -> impl IntoView {
 
 #[component]
 fn Row() -> impl IntoView {
+    let shown = Memo::new(|_| {
+        let app = app();
+        app.signals.panel.track();
+        let panel = app.panel.borrow();
+        (panel.shown().map(|run| run.id), panel.runs.len())
+    });
+    Effect::new(move || {
+        shown.track();
+        browser::next_frame(reveal_shown_run);
+    });
+    let list = NodeRef::<Div>::new();
+    list.on_load(|list| {
+        let resized = Closure::<dyn FnMut()>::new(reveal_shown_run).into_js_value();
+        if let Ok(observer) = ResizeObserver::new(resized.unchecked_ref()) {
+            observer.observe(&list);
+        }
+    });
     view! {
-        <div class="runs" role="group" aria-label="Runs">
+        <div class="runs" node_ref=list role="group" aria-label="Runs">
             {panel_list(|panel| panel.runs.iter().cloned().map(run).collect())}
         </div>
         <Clusters />
@@ -34,6 +56,18 @@ fn Row() -> impl IntoView {
             {panel_text(|panel| panel.retained.to_string())}
         </span>
         <button data-do="legend" on:click=act(|| dialog::open(dialog::LEGEND))>"Legend"</button>
+    }
+}
+
+/// Scrolls the list of runs until the shown one is whole.
+fn reveal_shown_run() {
+    if let Some((list, tab)) = browser::find(".runs").zip(browser::find(".runs > [aria-pressed=true]")) {
+        let (room, tab) = (list.get_bounding_client_rect(), tab.get_bounding_client_rect());
+        let by = (tab.right() - room.right())
+            .max(0.0)
+            .ceil()
+            .min(tab.left() - room.left());
+        list.set_scroll_left(list.scroll_left() + by as i32);
     }
 }
 

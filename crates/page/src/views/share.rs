@@ -104,7 +104,7 @@ fn open_offered() {
     let Some(name) = hash.strip_prefix(OFFERED).map(str::to_owned) else {
         return;
     };
-    let _ = window.location().set_hash("");
+    browser::remove_hash();
     browser::spawn(async move {
         let opened = fetch(&name).await.map(open);
         app().report(opened.map_err(|error| format!("{name} cannot be opened: {}", browser::error_text(&error))));

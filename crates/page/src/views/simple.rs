@@ -11,6 +11,7 @@ mod pace_controls;
 mod story;
 
 use leptos::prelude::*;
+use trace::protocol::LessonView;
 
 pub(super) use self::copies::Copies;
 pub(super) use self::episodes::Episodes;
@@ -57,7 +58,10 @@ pub(super) fn start() {
         let app = app();
         app.signals.changes.track();
         let has_other_rules = app.panel.borrow().ablation.label.is_some();
-        (learning().lesson).with(|lesson| needs(&app.shown(), lesson.as_ref(), has_other_rules).join(" "))
+        // The sign of a lesson that is on its way stands in the lesson's place.
+        let awaited = learning().is_opening.get().then(LessonView::default);
+        (learning().lesson)
+            .with(|lesson| needs(&app.shown(), lesson.as_ref().or(awaited.as_ref()), has_other_rules).join(" "))
     });
     Effect::new(move || {
         if let Some(page) = browser::find("#page") {

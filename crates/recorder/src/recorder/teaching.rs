@@ -42,6 +42,7 @@ impl Recorder {
             TeachRequest::Inspect(others) => self.inspect(&others),
             TeachRequest::Show(draft, place) => self.show_draft(draft, place as usize),
             TeachRequest::Check(draft) => self.check_draft(draft),
+            TeachRequest::Pack(draft, anchor) => self.pack_draft(draft, anchor),
             TeachRequest::Preview(draft) => {
                 let file = LessonFile {
                     name: PREVIEW.to_owned(),
@@ -201,16 +202,37 @@ impl Recorder {
             draft.run.clear();
             return self.tell_editor(TeachReport::Checked(draft));
         }
-        // A lesson has no compared run.
-        let compared = self.view.compared.take();
-        let parts = self
-            .run_of_draft(&draft)
-            .map_or(Some(Vec::new()), |run| self.parts_for(run, &mut draft));
-        self.view.compared = compared;
+        let parts = self.parts_of_draft(&mut draft);
         let work = async move |yielder: &Yielder| with_run(draft, parts.ok_or(SPLIT_RUN)?, yielder).await;
         self.start_lesson_work(work, |recorder, checked| {
             recorder.tell_editor(checked.map_or_else(TeachReport::Refused, TeachReport::Checked));
         });
+    }
+
+    /// Sends the run of a draft without a check. It reports no mistake, because the check of the finished step does.
+    fn pack_draft(&mut self, mut draft: Draft, unfinished: Anchor) {
+        draft.steps.sort_by_key(|step| step.anchor.0);
+        let Some(part) = self.parts_of_draft(&mut draft).into_iter().flatten().next() else {
+            return;
+        };
+        let work = async move |yielder: &Yielder| run_file::write_in_steps(part, yielder, 1.0).await;
+        self.start_lesson_work(work, move |recorder, written| {
+            let run = written.ok().map(|bytes| run_file::to_letters(&bytes));
+            if let Some(run) = run.filter(|run| run.len() <= lessons::FILE_BYTES_MAX) {
+                recorder.tell_editor(TeachReport::Packed(unfinished, run, draft.start));
+            }
+        });
+    }
+
+    /// Returns the parts of the run of a draft: none if that run is gone, and `None` if no part can have all steps.
+    fn parts_of_draft(&mut self, draft: &mut Draft) -> Option<Vec<SavedRun>> {
+        // A lesson has no compared run.
+        let compared = self.view.compared.take();
+        let parts = self
+            .run_of_draft(draft)
+            .map_or(Some(Vec::new()), |run| self.parts_for(run, draft));
+        self.view.compared = compared;
+        parts
     }
 
     /// Returns a short and a long part of a run that have all steps. Fills in what the draft needs to know of the run.

@@ -97,6 +97,25 @@ fn runs(page: &Page) -> usize {
     page.panel_text().matches("RunSummary").count()
 }
 
+#[test]
+fn an_unfinished_step_is_saved_on_a_page_that_never_had_its_run() {
+    let mut page = Page::after(2);
+    let (step, _) = step_at(&mut page, 800_000);
+    let anchor = step.anchor;
+    let draft = Draft {
+        steps: vec![step],
+        ..Draft::default()
+    };
+    let check = |draft| teach(&mut Page::new(5, 0), TeachRequest::Check(draft));
+    assert!(matches!(check(draft.clone()), TeachReport::Refused(_)));
+    let TeachReport::Packed(packed, run, start) = teach(&mut page, TeachRequest::Pack(draft.clone(), anchor)) else {
+        panic!("no run")
+    };
+    assert_eq!(packed, anchor);
+    let checked = check(Draft { run, start, ..draft });
+    assert!(matches!(checked, TeachReport::Checked(_)), "{checked:?}");
+}
+
 /// Crashes the leader in a branch, and drafts a question about the next leader. Returns the draft and the old leader.
 fn failover(page: &mut Page) -> (Draft, u8) {
     let (first, found) = step_at(page, 800_000);

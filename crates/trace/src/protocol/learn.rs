@@ -192,6 +192,8 @@ pub struct TaskView {
     pub hint: Option<String>,
     /// Whether the task begins only when all nodes of the live cluster run and no link is cut.
     pub needs_repair: bool,
+    /// Whether the task shows something false if the live nodes keep their logs in memory.
+    pub needs_disks: bool,
     /// The score, in a challenge.
     pub score: Option<Score>,
 }

@@ -28,6 +28,8 @@ pub enum TeachRequest {
     Link(Draft, LinkUse),
     /// Reads a link: the text after `#lesson=`.
     ReadLink(String),
+    /// Asks for the run of a draft whose step at this anchor is unfinished, so that the step survives a reload.
+    Pack(Draft, Anchor),
 }
 
 /// What a link to a lesson is copied as.
@@ -52,6 +54,8 @@ pub enum TeachReport {
     Link(Option<String>, LinkUse),
     /// A lesson from a file or link, for the page to open, with the letters of its link unless they are too many.
     Read(LessonFile, Option<String>),
+    /// For the unfinished step at this anchor: what [`Draft::run`] and [`Draft::start`] are with it.
+    Packed(Anchor, String, Instant),
 }
 
 /// A lesson that is being written. The page stores it between visits, so its fields must stay as they are.

@@ -17,6 +17,9 @@ use crate::control::{announcer, browser, stored_settings};
 use crate::state::cluster::Node;
 use crate::state::settings::Settings;
 
+/// Why a node fails whose Worker ends without a message.
+const NO_CODE: &str = "its Worker could not load its code";
+
 impl App {
     /// Starts every member that is down at the shown instant.
     pub(crate) fn start_all(self: &Rc<Self>) {
@@ -127,7 +130,7 @@ impl App {
         let why = if why.contains("unreachable") {
             format!("its Worker crashed, perhaps because there was not enough memory ({why})")
         } else if why.is_empty() {
-            "its Worker could not load its code".to_owned()
+            NO_CODE.to_owned()
         } else {
             why
         };
@@ -143,8 +146,11 @@ impl App {
             Some((why, _)) => format!("{id} failed: {why}"),
         };
         announcer::announce(&text);
-        if let Some((_, remedy)) = &failure {
+        if let Some((why, remedy)) = &failure {
             let advice = match remedy {
+                Remedy::Restart if why == NO_CODE => {
+                    "The server of this page may have stopped. Start ftq again, or check the connection. Then press the node."
+                }
                 Remedy::Restart => "Press it to start it again.",
                 Remedy::Wipe => "It cannot take part until its disk is wiped. Its menu has this command.",
                 Remedy::Reload => "Reload the page.",
@@ -358,12 +364,7 @@ impl App {
     /// Reloads the page with another number of founders. This is another cluster with its own logs; the logs of this
     /// cluster are kept.
     pub(crate) fn change_founders(&self, nodes: usize) {
-        let (settings, _) = Settings {
-            nodes,
-            ..self.signals.settings.get_untracked()
-        }
-        .corrected();
-        stored_settings::store(&settings, &ClusterSlot::own_settings_key(self.slot.slot));
+        stored_settings::store_founders(nodes, &ClusterSlot::own_settings_key(self.slot.slot));
         // A number in the address would have priority over this one.
         let location = browser::window().location();
         let search = location.search().unwrap_or_default();
@@ -371,7 +372,8 @@ impl App {
             Ok(query) if query.has("nodes") || query.has("cluster") => {
                 query.delete("nodes");
                 query.delete("cluster");
-                location.set_search(&query.to_string().as_string().unwrap_or_default())
+                let query = query.to_string().as_string().unwrap_or_default();
+                browser::go_to(&["?", &query, &location.hash().unwrap_or_default()].concat())
             }
             _ => location.reload(),
         };

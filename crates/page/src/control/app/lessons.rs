@@ -47,15 +47,19 @@ impl App {
 
     /// Opens a lesson of the gallery.
     pub(crate) fn open_named_lesson(&self, name: String) {
+        learning().is_opening.set(true);
         browser::spawn(async move {
             match lesson_files().await.map(|_| learning::file(&name)) {
+                // The person has cancelled it meanwhile.
+                _ if !learning().is_opening.get_untracked() => {}
                 Some(Some(file)) => app().open_lesson(file),
                 Some(None) => {
                     let name = ftqueue::shortened(&name, 60);
                     app().notify(format!("There is no lesson “{name}”. The gallery shows all lessons."));
+                    learning().is_opening.set(false);
                     app().open_gallery();
                 }
-                None => {}
+                None => learning().is_opening.set(false),
             }
         });
     }
@@ -64,8 +68,15 @@ impl App {
     pub(crate) fn open_lesson(&self, file: LessonFile) {
         self.send_motion_preference();
         let bookmark = learning::bookmark(&file.name);
+        learning::await_lesson(&file.name);
         self.learn(LearnRequest::Open(file, bookmark));
         learning().shows_gallery.set(false);
+    }
+
+    /// Closes the lesson that is open or on its way.
+    pub(crate) fn close_lesson(&self) {
+        self.learn(LearnRequest::Close);
+        learning().is_opening.set(false);
     }
 
     /// Tells the recorder whether the steps of lessons jump to their instants.

@@ -1,7 +1,7 @@
 //! Connects the lesson editor to the recorder, and opens and shares lessons that are not in the gallery.
 
 use leptos::prelude::*;
-use trace::protocol::{Draft, LearnRequest, LinkUse, TeachReport, TeachRequest, ToRecorder};
+use trace::protocol::{Draft, LinkUse, TeachReport, TeachRequest, ToRecorder};
 
 use super::recording::LONG_LINK;
 use super::{App, app};
@@ -25,7 +25,7 @@ impl App {
             // Closing the lesson would take away the run that the teacher is looking at.
             return self.add_step();
         }
-        self.learn(LearnRequest::Close);
+        self.close_lesson();
         learning().shows_gallery.set(false);
         editor().set_open(true);
         browser::focus(".editor");
@@ -46,6 +46,7 @@ impl App {
     /// Opens the lesson in this tab's address, if there is one.
     pub(crate) fn open_lesson_link(&self) {
         if let Some(letters) = learning::linked_in_address() {
+            learning().is_opening.set(self.may_ask_recorder().is_ok());
             self.teach(TeachRequest::ReadLink(letters));
         }
     }
@@ -53,7 +54,13 @@ impl App {
     pub(super) fn handle_teach_report(&self, report: TeachReport) {
         let editor = editor();
         match report {
-            TeachReport::Findings(findings) => editor.open_form(findings),
+            TeachReport::Findings(findings) => {
+                let anchor = findings.anchor;
+                if let Some(draft) = editor.open_form(findings) {
+                    self.send_to_recorder(&ToRecorder::Teach(TeachRequest::Pack(draft, anchor)));
+                }
+            }
+            TeachReport::Packed(anchor, run, start) => editor.store_run(anchor, (run, start)),
             TeachReport::Checked(draft) => editor.replace(Draft {
                 title: editor.draft.get_untracked().title,
                 ..draft

@@ -94,6 +94,9 @@ impl App {
 
     /// Sends a request to the recorder, after everything that clients did before.
     pub(crate) fn request(&self, request: Request) {
+        if matches!(request, Request::CancelOpening) {
+            learning::learning().is_opening.set(false);
+        }
         let mut recorder = self.recorder.borrow_mut();
         recorder.send_client_events();
         recorder.send(&ToRecorder::Do(request), None);
@@ -172,6 +175,10 @@ impl App {
             FromRecorder::Teach(report) => self.handle_teach_report(report),
             FromRecorder::File { name } => {
                 let saved = browser::download(&name, file);
+                if saved.is_ok() && browser::is_framed() {
+                    // A frame cannot find out whether it may download.
+                    self.notify("If no file arrives, the page around this frame blocks downloads.".to_owned());
+                }
                 self.report(saved.map_err(|error| format!("the file was not saved: {}", browser::error_text(&error))));
             }
             FromRecorder::Link(letters) => {
@@ -192,7 +199,11 @@ impl App {
                 copy_link(link);
             }
             FromRecorder::Answer { number, answer } => self.recorder.borrow_mut().receive_answer(number, answer),
-            FromRecorder::Notice(text) => self.notify(text),
+            FromRecorder::Notice(text) => {
+                // This is how the recorder refuses a lesson.
+                learning::learning().is_opening.set(false);
+                self.notify(text);
+            }
             FromRecorder::Tell(node, message) => self.fleet.borrow().send(node, message),
             FromRecorder::Stop { to } => self.stop_for_rollback(to),
             FromRecorder::Resume {
@@ -263,7 +274,7 @@ impl App {
 
     fn recorder_stopped(&self) {
         // If a link caused this, a reload must not open it again.
-        let _ = browser::window().location().set_hash("");
+        browser::remove_hash();
         self.stop_recorder(STOPPED);
     }
 

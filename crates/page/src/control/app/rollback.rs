@@ -175,7 +175,7 @@ impl App {
             }
             // The part after `#` would open a run again.
             let path = location.pathname()?;
-            location.assign(&format!("{path}?{}", query.to_string().as_string().unwrap_or_default()))
+            browser::go_to(&format!("{path}?{}", query.to_string().as_string().unwrap_or_default()))
         });
         self.report(moved.map_err(|error| format!("the page could not be reloaded: {}", browser::error_text(&error))));
     }

@@ -1,4 +1,4 @@
-//! The fields of one step. They are filled when the form opens; from then on only the teacher changes them.
+//! The fields of one step. They are filled when the form opens; and when another tab changes the step.
 
 use leptos::prelude::*;
 use raft_core::NodeId;
@@ -50,11 +50,17 @@ pub(super) fn form() -> impl IntoView {
         Ok(draft) => app().teach(TeachRequest::Check(draft)),
         Err(why) => editor().refusal.set(why.to_owned()),
     });
+    let show = act(|| {
+        let (form, draft) = (current(), editor().draft.get_untracked());
+        let place = form.place.unwrap_or(draft.steps.len());
+        editor().awaited.set(None);
+        app().teach(TeachRequest::Show(form.placed_in(draft), place as u32));
+    });
     let conditions = sentences(&findings.sentences, &GROUPS[..2], &step.condition);
     view! {
         <div class="lesson-body">
             <div class="step-instant">
-                <b>{format!("Step at {}", clock(anchor.0))}</b>
+                <button data-do="step-show" title="Show this instant" on:click=show><b>{format!("Step at {}", clock(anchor.0))}</b></button>
                 <button data-do="step-move" disabled=is_shown on:click=act(|| app().add_step())>"Move to the playhead"</button>
             </div>
             {line("step-title", "Title".to_owned(), step.title, typed(|step, text| step.title = text))}

@@ -1,16 +1,22 @@
 //! The task of a step or a challenge: its goals, its hint and its score.
 
+use cluster::host::Storage;
 use leptos::prelude::*;
 use trace::protocol::{Score, TaskView, ToRecorder};
 
 use super::{lesson_flag, paragraph};
 use crate::control::app::{app, copy_link};
-use crate::control::learning;
+use crate::control::{browser, learning};
+use crate::state::cluster::Node;
+use crate::views::embedding::WholePage;
 use crate::views::links;
 use crate::views::widgets::{Item, act, item};
 
 /// Returns the parts of a task. `best` is the score and the link of the learner's best solution.
 pub(super) fn parts(task: &TaskView, best: Option<(u32, String)>) -> Vec<Item> {
+    if task.needs_disks && lacks_disks() {
+        return vec![item("disks".to_owned(), no_disks)];
+    }
     if task.needs_repair {
         return vec![item("repair".to_owned(), repair)];
     }
@@ -43,6 +49,32 @@ pub(super) fn parts(task: &TaskView, best: Option<(u32, String)>) -> Vec<Item> {
         )
     }));
     parts
+}
+
+/// Reports whether the live nodes keep their logs in memory.
+fn lacks_disks() -> bool {
+    let app = app();
+    let is_in_memory = |node: &Node| {
+        matches!(
+            node.storage,
+            Some(Storage::Memory { .. } | Storage::Process { in_memory: true, .. })
+        )
+    };
+    let in_memory = app.live.borrow().nodes().any(is_in_memory);
+    in_memory || (browser::processes().is_none() && app.slot.in_memory().is_some())
+}
+
+fn no_disks() -> impl IntoView {
+    view! {
+        <div class="answers no-disks">
+            <p>"This task needs nodes with disks. Yours keep their logs in memory, so a crash erases them."</p>
+            {if browser::is_framed() {
+                view! { <p>"Outside this frame, the browser may store them."" "<WholePage /></p> }.into_any()
+            } else {
+                view! { <p>"Skip the task, or open the lesson in a browser that stores data for this site."</p> }.into_any()
+            }}
+        </div>
+    }
 }
 
 fn repair() -> impl IntoView {

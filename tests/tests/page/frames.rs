@@ -1,0 +1,63 @@
+//! Lessons where the page gets little: a sandbox, no storage, a slow machine.
+
+use tests::{Site, drive, drive_site, drive_without_site_data, eventually};
+
+use crate::learning::says;
+use crate::policy::serve_text;
+
+#[test]
+fn a_frame_with_the_smallest_sandbox_searches_and_leaves_the_history_alone() {
+    drive("?nodes=1", |page| {
+        let frame = format!(
+            "<iframe sandbox='allow-scripts allow-same-origin' width=1200 height=780
+               src='{}?nodes=1&learn=forgotten-vote&embed=lesson'></iframe>",
+            page.address()
+        );
+        page.load(&serve_text(frame));
+        let steps = page.eval("return history.length");
+        page.in_frame(|| {
+            says(page, ".lesson", "1 of 4");
+            page.click("[data-do=lesson-next]");
+            says(page, ".lesson", "2 of 4");
+            page.click("[data-do=now]");
+            says(page, ".mode", "Live");
+            page.click("[aria-controls=future]");
+            page.click("[data-do='search future']");
+            page.find(".future-result");
+            page.click(".whole-page");
+            says(page, ".notices", "may not open a tab");
+        });
+        assert_eq!(page.eval("return history.length"), steps);
+    });
+}
+
+#[test]
+fn a_task_that_needs_disks_says_so_where_the_logs_are_in_memory() {
+    drive_without_site_data("?nodes=3&learn=when-the-power-fails", |page| {
+        says(page, ".lesson", "1 of 6");
+        eventually(60.0, "the last step", || {
+            page.eval("document.querySelector('[data-do=lesson-next]:not(.leaves)')?.click()");
+            page.text(".lesson").contains("6 of 6").then_some(())
+        });
+        says(page, ".lesson", "needs nodes with disks");
+        assert_eq!(page.text(".goal"), "");
+    });
+}
+
+#[test]
+fn a_sign_stands_in_for_a_lesson_until_it_arrives() {
+    // The recorder, which plays lessons, starts only when the test lets it.
+    let script = "await new Promise((go) => { new BroadcastChannel('tests').onmessage = go; });";
+    drive_site(
+        &Site::with_scripts("held-recorder", &[("recorder.js", script)]),
+        "?nodes=1&learn=forgotten-vote",
+        |page| {
+            says(page, ".lesson-opening", "Opening the lesson…");
+            eventually(30.0, "the lesson", || {
+                page.eval("new BroadcastChannel('tests').postMessage(0)");
+                page.text(".lesson").contains("1 of 4").then_some(())
+            });
+            assert_eq!(page.text(".lesson-opening"), "");
+        },
+    );
+}
