@@ -251,11 +251,9 @@ impl Telling<'_> {
 
     /// Returns when a leader first sent or committed one of its entries in this episode, and whether it sent it.
     fn first_step(&self, leader: &Node, index: LogIndex) -> Option<(Instant, bool)> {
-        let mut steps = self
-            .news
-            .steps
-            .iter()
-            .filter(|step| step.leader == leader.id && step.at >= self.scene.began);
+        // The clock of a node can be a little behind the page's.
+        let is_recent = |at: Instant| at + self.timing.heartbeat >= self.scene.began;
+        let mut steps = (self.news.steps.iter()).filter(|step| step.leader == leader.id && is_recent(step.at));
         let step = steps.find(|step| (step.first..=step.last).contains(&index))?;
         Some((step.at, step.copies.is_empty()))
     }

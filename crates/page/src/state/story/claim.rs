@@ -28,7 +28,7 @@ impl Words {
 pub enum Shortage {
     /// Too few voters run, are not paused, and have their data.
     TooFew {
-        /// The voters that can take part.
+        /// The voters that can take part. If there is none, the other numbers may be a guess, and no text has them.
         count: usize,
         /// The size of a majority.
         needed: usize,
@@ -81,10 +81,11 @@ pub enum Statement {
     Links { cut: usize },
 
     /// The node's election timer runs out; with `is_first`, before any other in this episode. The node starts `term`,
-    /// or without one a pre-vote.
+    /// or without one a pre-vote. With `is_unheard`, all its messages get lost.
     TimesOut {
         node: NodeId,
         is_first: bool,
+        is_unheard: bool,
         term: Option<Term>,
     },
     /// The node becomes a candidate; with `after_trial`, because it has won a pre-vote.
@@ -93,16 +94,20 @@ pub enum Statement {
         term: Term,
         after_trial: bool,
     },
+    /// The node becomes a candidate in a term that already has one.
+    Competes { node: NodeId, term: Term },
     /// A voter refuses a vote or a pre-vote.
     Refuses {
         voter: NodeId,
         candidate: NodeId,
         why: Objection,
     },
-    /// The node becomes leader. `votes` are its votes and all voters, if these are known and a majority.
+    /// The node becomes leader. `votes` are its votes and all voters, if these are known and a majority. With
+    /// `is_retry`, an earlier term of this episode had a candidate, too.
     Wins {
         leader: NodeId,
         term: Term,
+        is_retry: bool,
         votes: Option<(usize, usize)>,
     },
     /// The node becomes leader, and no person has caused it. With `is_alone`, its own vote was enough.

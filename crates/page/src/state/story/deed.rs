@@ -95,6 +95,12 @@ impl Gesture {
         }
     }
 
+    /// Reports whether the others no longer hear from a node because of this gesture.
+    pub(super) fn silences(&self, id: NodeId) -> bool {
+        let stops = matches!(self.first, Deed::Crash(_) | Deed::Wipe(_) | Deed::SetPaused(_, true));
+        (stops && self.nodes.contains(&id)) || self.isolated == Some(id)
+    }
+
     /// Returns the title and the heading of its episode. `leader` led before the gesture.
     pub(super) fn names(&self, leader: Option<NodeId>) -> (String, String) {
         let own = |title: &str, heading: &str| (title.to_owned(), heading.to_owned());

@@ -8,13 +8,15 @@ use super::claim::Statement;
 use super::deed::Deed;
 use super::ledger::Audit;
 use super::scene::{Rank, Telling};
-use super::survey::{follows, has_unseen, is_reached, is_starting, shortage, steady_leader, team};
+use super::survey::{follows, has_unseen, is_reached, is_starting, lacks_data, shortage, steady_leader, team};
 use super::wording::ITEMS_NAMED_MAX;
 use crate::state::cluster::Node;
 use crate::state::members::goals;
 
 /// An episode gives up when it has told nothing for so many of the longest election timeouts.
 const PATIENCE_TIMEOUTS: u64 = 3;
+/// Its patience if most nodes have lost their data. They wait several timeouts for a node that has kept it.
+const PATIENCE_TIMEOUTS_WITHOUT_DATA: u64 = 9;
 /// How much longer it waits for a node that starts. The browser needs this time, whatever the timers are.
 const BOOT_PATIENCE: Duration = Duration::from_millis(5_000);
 
@@ -24,7 +26,13 @@ impl<'a> Telling<'a> {
         let cluster = self.cluster;
         let last = self.episode.sentences.iter().map(|sentence| sentence.at).max();
         let silence = self.now.since(last.unwrap_or(self.scene.began));
-        let patience = self.timing.election_max.0 * PATIENCE_TIMEOUTS;
+        self.scene.has_lacked_data |= lacks_data(cluster) && shortage(cluster).is_none();
+        let timeouts = if self.scene.has_lacked_data {
+            PATIENCE_TIMEOUTS_WITHOUT_DATA
+        } else {
+            PATIENCE_TIMEOUTS
+        };
+        let patience = self.timing.election_max.0 * timeouts;
         if cluster.nodes().any(is_starting) && silence.0 < patience + BOOT_PATIENCE.0 {
             return false;
         }
@@ -40,6 +48,7 @@ impl<'a> Telling<'a> {
         }
         match steady_leader(cluster) {
             Some(leader) => self.end_with_leader(leader, gives_up),
+            None if has_unseen(cluster) && self.tell_own_answer(Rank::Last) => true,
             None if gives_up => {
                 self.end_unsettled(if has_unseen(cluster) {
                     Statement::Unseen

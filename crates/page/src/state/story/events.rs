@@ -25,7 +25,36 @@ impl Telling<'_> {
             let timed_out = earlier
                 .filter(|(_, other, _)| other == id)
                 .any(|(.., event)| matches!(event, Event::ElectionTimedOut { .. }));
-            if *at >= self.scene.began {
+            // A paused leader first handles the requests that have waited, and only then learns that it was replaced.
+            let is_replaced = |(then, other, later): &(Instant, NodeId, Event)| {
+                (then, other) == (at, id)
+                    && matches!(
+                        later,
+                        Event::BecameFollower {
+                            reason: FollowReason::NewerTerm { .. },
+                            ..
+                        }
+                    )
+            };
+            let is_void = matches!(
+                event,
+                Event::Leadership(LeadershipEvent::TransferStarted { .. })
+                    | Event::Membership(MembershipEvent::ConfigurationAdopted { .. })
+            ) && events[place..].iter().any(is_replaced);
+            if *at >= self.scene.began && !is_void {
+                let changes_members = |(_, other, event): &(Instant, NodeId, Event)| {
+                    other == id && matches!(event, Event::Membership(MembershipEvent::ConfigurationAdopted { .. }))
+                };
+                if let Event::BecameLeader { term, votes } = event {
+                    // The votes were counted by the configuration of that time.
+                    let has_same_members = !events[place..].iter().any(changes_members);
+                    self.draft_win(
+                        *at,
+                        node,
+                        *term,
+                        counted_votes(node, votes).filter(|_| has_same_members),
+                    );
+                }
                 self.draft_election(*at, node, event, timed_out);
                 self.draft_return(*at, node, event);
                 self.draft_request(*at, node, event);
@@ -55,6 +84,8 @@ impl Telling<'_> {
             Event::BecameCandidate { term } => {
                 if timed_out && self.told(&|told| matches!(told, Statement::TimesOut { .. })) == 0 {
                     self.draft_timeout(at, node, term, true);
+                } else if self.told(&|told| started_term(told) == Some(term)) > 0 {
+                    self.draft(at, term, Rank::Detail, 1, Statement::Competes { node: id, term });
                 } else if reaches_majority(self.cluster, node) {
                     let after_trial = !timed_out && self.scene.trying.contains(&id);
                     self.draft(
@@ -100,20 +131,7 @@ impl Telling<'_> {
                     );
                 }
             }
-            Event::BecameLeader { term, ref votes } => {
-                let votes = counted_votes(node, term, votes);
-                self.draft(
-                    at,
-                    term,
-                    Rank::Turn,
-                    2,
-                    Statement::Wins {
-                        leader: id,
-                        term,
-                        votes,
-                    },
-                );
-            }
+
             Event::BecameFollower { term, reason, .. } if self.scene.leading.contains(&id) => {
                 let hands_over = |told: &Statement| matches!(told, Statement::HandsOver { from, .. } if *from == id);
                 let newer = match reason {
@@ -133,24 +151,47 @@ impl Telling<'_> {
         }
     }
 
+    fn draft_win(&mut self, at: Instant, node: &Node, term: Term, votes: Option<(usize, usize)>) {
+        let has_tried = |term: Term| self.told(&|told| started_term(told) == Some(term)) > 0;
+        let is_retry =
+            !has_tried(term) && self.told(&|told| started_term(told).is_some_and(|earlier| earlier < term)) > 0;
+        self.draft(
+            at,
+            term,
+            Rank::Turn,
+            2,
+            Statement::Wins {
+                leader: node.id,
+                term,
+                is_retry,
+                votes,
+            },
+        );
+    }
+
     fn draft_timeout(&mut self, at: Instant, node: &Node, term: Term, starts_term: bool) {
-        // A node whose report is late has a deadline that has passed.
-        let still_waits = |other: &Node| {
-            let waits = other.status.as_ref().is_some_and(|status| {
-                status.role == Role::Leader || (status.role == Role::Follower && status.deadline > at)
-            });
-            other.id == node.id || !works(other) || waits
+        // A follower whose timeout is not reported yet has a deadline that has passed, unless it waits for its disk.
+        let still_waits = |other: &Node| match &other.status {
+            _ if other.id == node.id || self.scene.leader.is_some_and(|(leader, _)| leader == other.id) => true,
+            Some(status) if works(other) => {
+                status.role == Role::Follower && status.deadline > at && status.durable_index == status.last_index
+            }
+            _ => self.scene.away.contains(&other.id),
         };
+        let has_lost_leader = self
+            .scene
+            .leader
+            .is_some_and(|(leader, _)| self.scene.gesture.silences(leader));
         let is_stirred = self.scene.stirred.contains(&node.id);
         let is_first = !std::mem::replace(&mut self.scene.has_timeout, true)
-            && !is_stirred
+            && has_lost_leader
             && self.cluster.nodes().filter(|other| works(other)).count() > 1
             && self.cluster.nodes().all(still_waits);
+        let is_heard = self
+            .cluster
+            .nodes()
+            .any(|peer| peer.id != node.id && !self.cluster.is_cut(node.id, peer.id));
         if is_stirred && self.told(&|told| matches!(told, Statement::TimesOut { .. })) == 0 {
-            let is_heard = self
-                .cluster
-                .nodes()
-                .any(|peer| peer.id != node.id && !self.cluster.is_cut(node.id, peer.id));
             self.scene.held_until = if is_heard { at + self.timing.heartbeat } else { at };
         }
         // The timer of a node that was cut off earlier runs out again and again.
@@ -158,6 +199,7 @@ impl Telling<'_> {
             let statement = Statement::TimesOut {
                 node: node.id,
                 is_first,
+                is_unheard: !is_heard && !node.cut.is_empty(),
                 term: starts_term.then_some(term),
             };
             self.draft(at, term, Rank::Detail, 1, statement);
@@ -243,6 +285,15 @@ impl Telling<'_> {
     }
 }
 
+/// Returns the term in which a statement makes a node candidate.
+fn started_term(statement: &Statement) -> Option<Term> {
+    match *statement {
+        Statement::TimesOut { term, .. } => term,
+        Statement::Stands { term, .. } => Some(term),
+        _ => None,
+    }
+}
+
 /// Returns what a new configuration of the leader means for the node that a change names.
 fn change_step(leader: NodeId, node: NodeId, configuration: &Configuration) -> Option<Statement> {
     match (configuration.standing(node), configuration.goal(node)) {
@@ -257,12 +308,9 @@ fn change_step(leader: NodeId, node: NodeId, configuration: &Configuration) -> O
     }
 }
 
-/// Returns the votes for a leader and the number of voters, if it still has the configuration of its election.
-fn counted_votes(leader: &Node, term: Term, votes: &[NodeId]) -> Option<(usize, usize)> {
-    let status = leader.status.as_ref().filter(|status| status.term == term)?;
-    let is_older = leader
-        .entry(status.configuration_index)
-        .is_none_or(|entry| entry.term < term);
+/// Returns the votes for a leader and the number of voters, if its present configuration is simple and they are a majority.
+fn counted_votes(leader: &Node, votes: &[NodeId]) -> Option<(usize, usize)> {
+    let status = leader.status.as_ref()?;
     let tally = Tally::of(&status.configuration, &|id| votes.contains(&id));
-    (is_older && !status.configuration.is_joint && tally.is_enough()).then_some((tally.count, tally.all))
+    (!status.configuration.is_joint && tally.is_enough()).then_some((tally.count, tally.all))
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use raft_core::{NodeId, Role};
 
 use super::claim::Shortage;
-use super::survey::{count, has_unseen, is_starting, reaches_majority, shortage, works};
+use super::survey::{count, has_unseen, is_starting, lacks_data, reaches_majority, shortage, works};
 use crate::state::cluster::{Cluster, Node};
 
 /// The state of a cluster at an instant. `Display` formats it in English.
@@ -28,6 +28,8 @@ pub enum Headline {
     OutOfReach(NodeId),
     /// A majority can work together, but has no leader and runs no election yet.
     NoLeader,
+    /// All members work, but those that have kept their data are no majority. No election runs yet.
+    LacksData,
     /// No majority can work together.
     NoMajority(Shortage),
 }
@@ -73,6 +75,7 @@ pub fn headline(cluster: &Cluster) -> Headline {
     let candidates = cluster.nodes().filter(stands);
     match candidates.max_by_key(|node| (node.term(), node.role() == Some(Role::Candidate))) {
         Some(candidate) => Headline::Election(candidate.id),
+        None if lacks_data(cluster) => Headline::LacksData,
         None => (cluster.leader())
             .filter(|leader| !reaches_majority(cluster, leader))
             .map_or(Headline::NoLeader, |leader| Headline::OutOfReach(leader.id)),
@@ -89,6 +92,8 @@ impl Headline {
             Headline::Election(candidate) => format!("{candidate} wants to lead."),
             Headline::OutOfReach(leader) => format!("Too few nodes hear from {leader}."),
             Headline::NoLeader => "The node that waits the shortest will try first.".to_owned(),
+            Headline::LacksData => "They first ask each other what is left.".to_owned(),
+            Headline::NoMajority(Shortage::TooFew { count: 0, .. }) => String::new(),
             Headline::NoMajority(Shortage::TooFew { count, needed, all }) => {
                 format!("It needs {needed} of {all} nodes, and has {count}.")
             }
@@ -105,6 +110,7 @@ impl fmt::Display for Headline {
             Headline::Election(_) => f.write_str("No leader: an election runs"),
             Headline::OutOfReach(_) => f.write_str("The leader is out of reach"),
             Headline::NoLeader => f.write_str("No leader: an election is due"),
+            Headline::LacksData => f.write_str("No leader: too few nodes have their data"),
             Headline::NoMajority(_) => f.write_str("No majority: the cluster waits"),
         }
     }

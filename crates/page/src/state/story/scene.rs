@@ -36,6 +36,8 @@ pub(super) struct Scene {
     pub(super) held_until: Instant,
     /// Whether any timer has run out.
     pub(super) has_timeout: bool,
+    /// Whether most nodes were without their data at some time.
+    pub(super) has_lacked_data: bool,
     /// The term of the steady leader, and the index that all nodes within its reach must have before the episode ends.
     pub(super) goal: Option<(Term, LogIndex)>,
 }
@@ -61,6 +63,7 @@ impl Scene {
             stirred: Vec::new(),
             held_until: began,
             has_timeout: false,
+            has_lacked_data: false,
             goal: None,
         }
     }

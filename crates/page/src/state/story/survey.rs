@@ -30,6 +30,11 @@ pub(super) fn count(cluster: &Cluster, has: &dyn Fn(&Node) -> bool) -> Tally {
     Tally::of(cluster.configuration(), &|id| cluster.node(id).is_none_or(counts))
 }
 
+/// Reports whether the voters that work and have kept their data are no majority.
+pub(super) fn lacks_data(cluster: &Cluster) -> bool {
+    !count(cluster, &|node| !node.is_rejoining()).is_enough()
+}
+
 /// Reports whether a node works and exchanges messages with a majority.
 pub(super) fn reaches_majority(cluster: &Cluster, node: &Node) -> bool {
     works(node) && count(cluster, &|other| cluster.are_linked(node.id, other.id)).is_enough()

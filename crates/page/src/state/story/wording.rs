@@ -32,7 +32,7 @@ impl Word {
     fn explanation(self) -> &'static str {
         match self {
             Word::Leader => " (the node that takes all requests)",
-            Word::Heartbeat => " (its regular signs of life)",
+            Word::Heartbeat => " (regular signs of life)",
             Word::Timer => " (the arc that measures the silence)",
             Word::Trial => " (a poll that changes nothing yet)",
             Word::Vote => " (each node has one)",
@@ -104,7 +104,12 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
         S::Links { cut: 1 } => "One link is cut now. Messages get lost there.".to_owned(),
         S::Links { cut } => format!("{cut} links are cut now. Messages get lost there."),
 
-        S::TimesOut { node, is_first, term } => {
+        S::TimesOut {
+            node,
+            is_first,
+            is_unheard,
+            term,
+        } => {
             let timer = gloss(Timer);
             let cause = if *is_first {
                 format!("At {node}, the timer{timer} runs out first.")
@@ -115,7 +120,8 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
                 Some(_) => format!("It starts a new term{} and asks for votes{}.", gloss(Term), gloss(Vote)),
                 None => format!("In a trial round{}, it asks who would elect it.", gloss(Trial)),
             };
-            format!("{cause} {effect}")
+            let echo = if *is_unheard { " Nobody hears it." } else { "" };
+            format!("{cause} {effect}{echo}")
         }
         S::Stands {
             node,
@@ -134,6 +140,11 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
                 gloss(Vote)
             )
         }
+        S::Competes { node, .. } => format!(
+            "{node} asks for votes{} in the same term{}, so the two compete.",
+            gloss(Vote),
+            gloss(Term)
+        ),
         S::Refuses { voter, candidate, why } => match why {
             Objection::HearsLeader => {
                 format!(
@@ -143,6 +154,17 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
             }
             Objection::NewerLog => format!("{voter} says no to {candidate}: its own log{} is newer.", gloss(Log)),
         },
+        S::Wins {
+            leader,
+            votes: Some((count, all @ 2..)),
+            is_retry: true,
+            ..
+        } => format!(
+            "In a later attempt, {leader} has {count} of {all} votes{}, a majority{}. It is the new leader{}.",
+            gloss(Vote),
+            gloss(Majority),
+            gloss(Leader)
+        ),
         S::Wins {
             leader,
             votes: Some((count, all @ 2..)),
@@ -266,6 +288,10 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
         S::Waits { operation } => format!("“{}” has no answer yet. The page keeps trying.", name(operation)),
 
         S::Learns { node, .. } => format!("{node} is now a learner{}.", gloss(Learner)),
+        S::PlansLeave { leader, node } if leader == node => format!(
+            "{leader} notes in its log{} that it will give up its own say.",
+            gloss(Log)
+        ),
         S::PlansLeave { leader, node } => {
             format!(
                 "{leader} notes in its log{} that {node} will no longer have a say.",
@@ -314,6 +340,12 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
         S::Lost { leader, .. } => {
             format!("Something is lost: {leader} leads, but lacks a change that had counted as final.")
         }
+        S::NoMajority(Shortage::TooFew { all: 1, .. }) => {
+            "The only node with a say is out of action, so the cluster waits.".to_owned()
+        }
+        S::NoMajority(Shortage::TooFew { count: 0, .. }) => {
+            "Too many nodes are out of action, so the cluster waits.".to_owned()
+        }
         S::NoMajority(Shortage::TooFew { count, all, .. }) => format!(
             "With {count} of {all} nodes, there is no majority{}. The cluster waits rather than risk a mistake.",
             gloss(Majority)
@@ -333,7 +365,7 @@ fn outcome(operation: &Operation, result: &Result<Answer, Failure>) -> String {
     match result {
         Ok(Answer::Pushed) => "It has gone through.".to_owned(),
         Ok(Answer::Qid(_)) if matches!(operation, Operation::Write(_)) => "The new queue is ready.".to_owned(),
-        Ok(answer) => format!("The answer to “{name}” is: {answer}."),
+        Ok(answer) => format!("The answer to “{name}” is {answer}."),
         Err(Failure::Queue(error)) => format!("“{name}” does not succeed: {error}."),
         Err(Failure::OutcomeUnknown) => format!("The page has given up on “{name}”. It may still have taken effect."),
         Err(Failure::Cancelled | Failure::KeyReused) => format!("“{name}” has ended without any effect."),

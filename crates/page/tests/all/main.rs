@@ -1,0 +1,3 @@
+//! All integration tests of the page's state, in one program.
+
+mod story;

@@ -1,0 +1,366 @@
+//! Holds the story against simulated clusters. `STORY_SEEDS=200..5000` tries other seeds.
+
+mod golden;
+mod oracle;
+mod stage;
+mod truth;
+
+use std::collections::BTreeSet;
+
+use cluster::host::AdminRequest;
+use ftqueue::{Label, Operation, QueueId, Read, Write};
+use page::state::cluster::{Cluster, Node};
+use page::state::story::{Deed, Episode, Headline, SENTENCES_MAX, Statement, Suggestion, headline};
+use raft_core::{Change, Duration, Feature, Features, NodeId, Rule, Standing};
+use rand::rngs::ChaCha8Rng;
+use rand::{Rng, SeedableRng};
+use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
+use translation::{Catalogue, Translator};
+
+use golden::{calm, follow};
+use stage::{Sight, Stage, isolation, kind, repair, start_all};
+
+const SECONDS: u32 = 6;
+
+/// The kinds of claims that the seeds cannot reach. Other tests here have them.
+const NOT_DRAWN: [&str; 1] = ["Unseen"];
+/// The first sentence with one of these words must explain it.
+const EXPLAINED: [&str; 12] = [
+    "leader",
+    "heartbeat",
+    "timer",
+    "round",
+    "vote",
+    "term",
+    "majority",
+    "log",
+    "entry",
+    "commit",
+    "snapshot",
+    "learner",
+];
+/// No text may have one of these.
+const BANNED: [&str; 9] = [
+    "no-op",
+    "session",
+    "match",
+    "joint",
+    "epoch",
+    "linearizable",
+    "quorum",
+    "candidate",
+    "follower",
+];
+
+struct Dice(ChaCha8Rng);
+
+impl Dice {
+    fn below(&mut self, count: u64) -> u64 {
+        self.0.next_u64() % count
+    }
+
+    fn pick<T: Copy>(&mut self, all: &[T]) -> Option<T> {
+        all.get(self.below(all.len().max(1) as u64) as usize).copied()
+    }
+
+    fn node(&mut self, cluster: &Cluster, has: impl Fn(&Node) -> bool) -> Option<NodeId> {
+        self.pick(
+            &cluster
+                .nodes()
+                .filter(|node| has(node))
+                .map(|node| node.id)
+                .collect::<Vec<_>>(),
+        )
+    }
+
+    /// Returns the deeds of a gesture that the page offers.
+    fn gesture(&mut self, cluster: &Cluster) -> Option<Vec<Deed>> {
+        let leader = cluster.leader().map(|leader| leader.id).filter(|_| self.below(2) == 0);
+        let runs = leader.or(self.node(cluster, Node::is_up));
+        let (qid, item) = (QueueId(1), self.below(1_000) as i64);
+        let change = |id, goal| Deed::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)));
+        let deed = match self.below(32) {
+            0..=6 => Deed::Call(Operation::Write(Write::Push { qid, item })),
+            7 => Deed::Call(Operation::Write(Write::Pop { qid })),
+            8 => Deed::Call(Operation::Write(Write::CreateQueue { label: Label(item) })),
+            9 | 10 => Deed::Call(Operation::Read(self.pick(&[Read::Top { qid }, Read::Qsize { qid }])?)),
+            11..=13 => Deed::Crash(runs?),
+            14..=16 => Deed::Start(self.node(cluster, |node| !node.runs())?),
+            17..=19 => return Some(start_all(cluster)),
+            20 => Deed::Wipe(runs?),
+            21 => Deed::SetPaused(runs?, true),
+            22 | 23 => Deed::SetPaused(self.node(cluster, |node| node.paused)?, false),
+            24 => return Some(isolation(cluster, runs?)),
+            25 => Deed::Link {
+                from: runs?,
+                to: self.node(cluster, |node| Some(node.id) != runs)?,
+                cut: true,
+            },
+            26 | 27 => return Some(repair(cluster)),
+            28 => Deed::FireTimer(runs?),
+            29 => Deed::Admin(AdminRequest::TransferLeadership(self.node(cluster, |_| true))),
+            30 => change(
+                runs?,
+                self.pick(&[Standing::Outside, Standing::Outside, Standing::Learner])?,
+            ),
+            _ => change(NodeId((cluster.nodes().count() as u8 + 1).min(15)), Standing::Voter),
+        };
+        Some(vec![deed])
+    }
+}
+
+/// Lets a person act at random on the cluster of a seed. Returns the errors, the kinds of claims and the texts.
+fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
+    let mut dice = Dice(ChaCha8Rng::seed_from_u64(seed));
+    let drawn = |features: Features, feature: &Feature| features.with(*feature, dice.below(3) > 0);
+    let features = Feature::ALL.iter().fold(Features::NONE, drawn);
+    let options = ScenarioOptions {
+        nodes: (seed % 4 == 1).then_some((seed / 4 % 15) as u8 + 1),
+        seconds: Some(SECONDS),
+        faults: (dice.below(4) == 0).then(FaultKinds::default),
+        every_fault: dice.below(4) == 0,
+        rate: Some(20),
+        ablate: dice.pick(Rule::ALL).filter(|_| dice.below(4) == 0),
+        features: Some(if dice.below(2) == 0 {
+            features
+        } else {
+            Features::default()
+        }),
+        ..ScenarioOptions::default()
+    };
+    let mut scenario = Scenario::of(Settings {
+        clients: 6,
+        ..Settings::drawn(seed, options)
+    });
+    if dice.below(3) > 0 {
+        scenario.operations.clear();
+    }
+    let late = Duration::from_millis(dice.pick(&[0, 0, 3, 40]).unwrap());
+    let mut stage = Stage::new(
+        &scenario,
+        Sight {
+            late,
+            in_memory: dice.below(8) == 0,
+            processes: None,
+        },
+    );
+    stage.run(Duration::from_millis(dice.below(900)));
+    stage.act([Deed::Call(Operation::Write(Write::CreateQueue { label: Label(7) }))]);
+
+    let timing = scenario.settings.timing;
+    let longest = Duration(timing.election_max.0 * 3 * (SENTENCES_MAX as u64 + 1));
+    for _ in 0..200 {
+        if dice.below(2) == 0 || stage.world.now().0 > u64::from(SECONDS) * 1_000_000 {
+            stage.run_until(longest, |stage| !stage.story.is_open());
+            assert!(
+                !stage.story.is_open() || stage.is_wrecked(),
+                "seed {seed}: {:?} stays open",
+                stage.story.episodes().last()
+            );
+        }
+        if stage.world.now().0 > u64::from(SECONDS) * 1_000_000 || stage.is_wrecked() {
+            break;
+        }
+        let pause_us = dice.pick(&[1, 20_000, 60_000, 400_000]).unwrap();
+        stage.run(Duration(dice.below(pause_us)));
+        if let Some(suggestion) = stage.story.suggestion(&stage.cluster) {
+            stage.texts.extend([suggestion.label(), suggestion.question()]);
+        }
+        let deeds = (0..8).find_map(|_| dice.gesture(&stage.cluster).filter(|deeds| !deeds.is_empty()));
+        stage.act(deeds.unwrap_or_default());
+    }
+    let mut errors = std::mem::take(&mut stage.errors);
+    errors.extend(faults_of_form(stage.story.episodes()));
+    errors.truncate(3);
+    let errors = errors
+        .into_iter()
+        .map(|error| format!("seed {seed}, {late} late, {:?}, {error}", options.ablate));
+    (errors.collect(), stage.kinds, stage.texts)
+}
+
+/// Returns what is wrong with the lengths of episodes, and with their explanations.
+fn faults_of_form(episodes: &[Episode]) -> Vec<String> {
+    let too_long = episodes.iter().filter(|episode| episode.sentences.len() > 6);
+    let mut errors: Vec<String> = too_long.map(|episode| format!("too long: {episode:?}")).collect();
+    // The first screen has no room for explanations, and its one sentence needs none.
+    let claims = episodes
+        .iter()
+        .flat_map(|episode| &episode.sentences)
+        .map(|sentence| &sentence.claim);
+    let told = claims.filter(|claim| !matches!(claim.statement, Statement::Elected { .. }));
+    let text = told.map(|claim| claim.to_string() + " ").collect::<String>();
+    let words: Vec<&str> = text.split(' ').collect();
+    for word in EXPLAINED {
+        let uses = words.windows(2).filter(|pair| pair[0].to_lowercase().starts_with(word));
+        let explained: Vec<bool> = uses.map(|pair| pair[1].starts_with('(')).collect();
+        if explained
+            .iter()
+            .enumerate()
+            .any(|(place, is_explained)| *is_explained != (place == 0))
+        {
+            errors.push(format!(
+                "“{word}” must be explained at its first use, and only there: {text}"
+            ));
+        }
+    }
+    errors
+}
+
+/// Checks that texts avoid jargon, and that the catalogue has all of them.
+fn check_texts(texts: &BTreeSet<String>) {
+    let german = include_str!("../../../../www/texts/de/page.txt");
+    let translator = Translator::new(Catalogue::parse(german).unwrap());
+    for text in texts {
+        assert!(!BANNED.iter().any(|word| text.to_lowercase().contains(word)), "{text}");
+        let translation = translator.translate(text);
+        assert!(translation.is_complete, "{text}\n{}", translation.text);
+    }
+}
+
+#[test]
+fn every_claim_is_true_whatever_a_person_and_the_faults_do() {
+    let seeds = std::env::var("STORY_SEEDS").unwrap_or("0..200".to_owned());
+    let (first, end) = seeds.split_once("..").unwrap();
+    let (mut errors, mut kinds, mut texts) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+    for seed in first.parse().unwrap()..end.parse().unwrap() {
+        let played = std::panic::catch_unwind(|| play(seed));
+        let played = played.unwrap_or_else(|_| (vec![format!("seed {seed} panics")], BTreeSet::new(), BTreeSet::new()));
+        errors.extend(played.0);
+        kinds.extend(played.1);
+        // Texts that differ only in their numbers have the same translation.
+        texts.extend(
+            played
+                .2
+                .iter()
+                .map(|text| text.replace(|sign| matches!(sign, '2'..='9'), "2")),
+        );
+    }
+    assert!(
+        errors.is_empty(),
+        "{} claims are false:\n{}",
+        errors.len(),
+        errors.join("\n")
+    );
+    check_texts(&texts);
+
+    let source = include_str!("../../src/state/story/claim.rs")
+        .split_once("pub enum Statement")
+        .unwrap()
+        .1;
+    let variants = source.lines().filter_map(|line| line.strip_prefix("    "));
+    let names = variants.filter_map(|line| line.split([' ', '(', ',']).next());
+    let headlines = ["Leads", "Election", "OutOfReach", "NoLeader", "LacksData", "NoMajority"]
+        .map(|name| format!("headline {name}"));
+    let all = names
+        .filter(|name| name.starts_with(char::is_uppercase))
+        .map(str::to_owned)
+        .chain(headlines);
+    let missing: Vec<String> = all.filter(|name| !kinds.contains(name)).collect();
+    assert_eq!(missing, NOT_DRAWN);
+}
+
+/// Accepts suggestions until the lessons are next, and returns their kinds.
+fn tour(nodes: u8, features: Features, sight: Sight) -> String {
+    let scenario = calm(nodes, features);
+    let mut stage = Stage::new(&scenario, sight);
+    stage.run(Duration::from_millis(1_000));
+    let mut accepted = Vec::new();
+    while accepted.last() != Some(&Suggestion::Learn) {
+        assert!(accepted.len() < 30, "{accepted:?}");
+        let suggestion = stage
+            .story
+            .suggestion(&stage.cluster)
+            .unwrap_or_else(|| panic!("{nodes}: {accepted:?}"));
+        stage.texts.extend([suggestion.label(), suggestion.question()]);
+        follow(&mut stage, &suggestion);
+        accepted.push(suggestion);
+    }
+    assert_eq!(stage.errors, [""; 0]);
+    assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
+    assert!(!stage.kinds.contains("Lost"), "{nodes}: {accepted:?}");
+    check_texts(&stage.texts);
+    accepted
+        .iter()
+        .map(|suggestion| kind(suggestion))
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
+#[test]
+fn the_suggestions_lead_to_the_lessons_and_do_no_harm() {
+    let (all, plain) = (Features::default(), Sight::default());
+    assert_eq!(
+        tour(5, all, plain),
+        "Push CrashLeader Start Crash Crash Crash StartAll Isolate RepairAll AddNode Transfer Remove Wipe Start Pop Learn"
+    );
+    let in_memory = Sight {
+        in_memory: true,
+        ..plain
+    };
+    assert_eq!(
+        tour(5, all, in_memory),
+        "Push CrashLeader Start Isolate RepairAll AddNode Transfer Remove Pop Learn"
+    );
+    assert_eq!(
+        tour(
+            3,
+            all,
+            Sight {
+                processes: Some(3),
+                ..plain
+            }
+        ),
+        "Push CrashLeader Start Transfer Learn"
+    );
+    for nodes in [1, 2, 15] {
+        tour(nodes, all, plain);
+        tour(nodes, Features::NONE, plain);
+        tour(nodes, all, in_memory);
+    }
+}
+
+#[test]
+fn nodes_that_start_are_not_a_lost_majority() {
+    let mut cluster = Cluster::new((1..=3).map(NodeId));
+    assert_eq!(headline(&cluster).to_string(), "No majority: the cluster waits");
+    cluster.starting(NodeId(1), 1);
+    assert_eq!(headline(&cluster), Headline::Starting);
+}
+
+#[test]
+fn a_rollback_drops_later_sentences_and_their_explanations() {
+    let scenario = calm(5, Features::default());
+    let mut stage = Stage::new(&scenario, Sight::default());
+    stage.run(Duration::from_millis(1_000));
+    let crash = Suggestion::CrashLeader(stage.cluster.leader().unwrap().id);
+    follow(&mut stage, &crash);
+    let whole = stage.story.episodes().to_vec();
+    let timeout = whole[1].sentences[1].clone();
+    assert!(timeout.claim.to_string().contains("timer ("), "{timeout:?}");
+
+    stage.story.roll_back(whole[1].began);
+    let kept = stage.story.episodes();
+    assert_eq!((kept.len(), &kept[0]), (2, &whole[0]));
+    assert_eq!(
+        (&kept[1].sentences[..], kept[1].ended),
+        (&whole[1].sentences[..1], Some(whole[1].began))
+    );
+
+    stage.story.roll_back(whole[0].began);
+    assert_eq!(stage.story.episodes(), []);
+    let crash = Suggestion::CrashLeader(stage.cluster.leader().unwrap().id);
+    follow(&mut stage, &crash);
+    assert_eq!(stage.story.episodes()[0].number, 3);
+    assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
+}
+
+#[test]
+fn only_the_last_episodes_are_kept() {
+    let scenario = calm(3, Features::default());
+    let mut stage = Stage::new(&scenario, Sight::default());
+    for _ in 0..300 {
+        stage.act(isolation(&stage.cluster, NodeId(1)));
+    }
+    let numbers = stage.story.episodes().iter().map(|episode| episode.number);
+    assert!(numbers.eq(101..=300));
+}

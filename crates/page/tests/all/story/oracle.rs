@@ -1,0 +1,450 @@
+//! Judges claims by the true states of the nodes. It uses nothing of the page except the types of the claims.
+
+use cluster::host::{AdminRequest, Fact, MessageSummary, Status};
+use ftqueue::{Command, Operation, Write};
+use page::state::story::{Detour, Headline, Objection, Shortage, Statement};
+use raft_core::{Configuration, Duration, Entry, Event, Instant, LogIndex, NodeId, Payload, Role, Standing, Term};
+
+use super::truth::{State, Truth};
+
+/// Judges the claims of one instant.
+///
+/// A claim about an event must hold exactly at its instant. A claim about the state of a node may be as old as a report
+/// is late.
+pub(super) struct Oracle<'a> {
+    pub(super) truth: &'a Truth,
+    /// The beginning of the episode.
+    pub(super) began: Instant,
+    pub(super) at: Instant,
+    pub(super) late: Duration,
+    /// The highest node that the page observes.
+    pub(super) observed: u8,
+    pub(super) in_memory: bool,
+}
+
+impl Oracle<'_> {
+    pub(super) fn confirms(&self, statement: &Statement) -> bool {
+        use Statement as S;
+        let leads = |status: &Status| status.role == Role::Leader;
+        let is_down = |id: &NodeId| self.truth.during(*id, self.at, self.at).any(|state| state.is_none());
+        match statement {
+            S::Gone { nodes, led, keeps_disk } => {
+                nodes.iter().all(is_down) && (!led || self.is(nodes[0], leads)) && !(*keeps_disk && self.in_memory)
+            }
+            S::Wiped { nodes } => nodes.iter().all(is_down),
+            S::Paused { nodes, is_paused } => nodes.iter().all(|id| self.is(*id, |node| node.paused == *is_paused)),
+            S::Start { nodes } => nodes.iter().all(|id| self.is(*id, |_| true)),
+            S::Back { node, has_log } => self.truth.life(*node).windows(2).any(|pair| match pair {
+                [(_, None), (at, Some(state))] => *at == self.at && (state.status.last_index.0 > 0) == *has_log,
+                _ => false,
+            }),
+            S::CutOff { node, led } => {
+                let is_cut = |peer| self.truth.cuts.contains(&(*node, peer)) && self.truth.cuts.contains(&(peer, *node));
+                self.by_members(|members| members.ids().all(|peer| peer == *node || is_cut(peer)))
+                    && (!led || self.is(*node, leads))
+            }
+            S::Links { cut } => {
+                let count = |has: &dyn Fn(NodeId) -> bool| {
+                    let cuts = self.truth.cuts.iter().filter(|(from, to)| has(*from) && has(*to));
+                    cuts.filter(|(from, to)| from < to || !self.truth.cuts.contains(&(*to, *from))).count()
+                };
+                self.by_members(|members| count(&|id| members.member(id).is_some() || self.is(id, leads)) == *cut)
+            }
+
+            S::TimesOut { node, is_first, is_unheard, term } => {
+ let is_lost = |peer: NodeId| peer == *node || self.truth.cuts.contains(&(*node, peer)) || !self.is(peer, |_| true);
+                let role = if term.is_some() { Role::Candidate } else { Role::PreCandidate };
+                let is_timeout = |event: &Event| matches!(event, Event::ElectionTimedOut { .. });
+                let earlier = self.facts_from(self.began).filter(|(at, id, _)| *at < self.at && id.0 <= self.observed);
+                let mut earlier = earlier.filter(|(.., fact)| matches!(fact, Fact::Raft(event) if is_timeout(event)));
+                self.decides(*node, is_timeout)
+                    && self.turns(*node, |_, now| {
+                        (now.role == role || leads(now)) && term.is_none_or(|term| term == now.term)
+                    })
+                    && (!is_unheard || self.truth.ids().all(is_lost)) && !(*is_first && earlier.next().is_some())
+            }
+            S::Stands { node, term, after_trial } => self.turns(*node, |before, now| {
+                before.term < *term
+                    && (now.term, now.voted_for) == (*term, Some(*node))
+                    && (!after_trial || before.role == Role::PreCandidate)
+            }),
+            S::Competes { node, term } => {
+   let stood = |id: NodeId| self.ever(id, |state| (state.status.term, state.status.voted_for) == (*term, Some(id)));
+   self.turns(*node, |before, now| before.term < *term && (now.term, now.voted_for) == (*term, Some(*node)))
+      && self.truth.ids().any(|id| id != *node && stood(id))
+ }
+ S::Refuses { voter, candidate, why } => {
+                let is_reason = |state: &State| match why {
+                    Objection::HearsLeader => state.status.leader.is_some_and(|leader| leader != *voter),
+                    Objection::NewerLog => self.ever(*candidate, |asking| {
+                        let end = |state: &State| state.log.last().map(|entry| (entry.term, state.status.last_index));
+                        end(state).is_none() || end(state) > end(asking)
+                    }),
+                };
+                let refuses = |event: &Event| match event {
+                    Event::VoteRefused { candidate: asking, .. } => asking == candidate,
+                    Event::Leadership(raft_core::LeadershipEvent::PreVoteAnswered { candidate: asking, refusal }) => {
+                        asking == candidate && refusal.is_some()
+                    }
+                    _ => false,
+                };
+                self.decides(*voter, refuses) && self.has(*voter, is_reason)
+            }
+            S::Wins { leader, term, is_retry, votes } => self.turns(*leader, |before, now| {
+   let stood_earlier = |(.., fact): &(Instant, NodeId, Fact)| matches!(fact, Fact::Raft(Event::BecameCandidate { term: earlier }) if earlier < term);
+                let voters: Vec<NodeId> = before.configuration.voters().collect();
+                let count = now.votes.iter().filter(|id| voters.contains(id)).count();
+                self.wins(before, now, *term) && (!is_retry || self.facts_from(self.began).any(stood_earlier)) && votes.is_none_or(|votes| votes == (count, voters.len()) && 2 * count > voters.len())
+            }),
+            S::Elected { leader, term, is_alone } => {
+                self.turns(*leader, |before, now| self.wins(before, now, *term) && (now.votes.len() == 1) == *is_alone)
+            }
+            S::StepsDown { node, newer } => self.turns(*node, |before, now| {
+                leads(before) && !leads(now) && newer.map_or(now.term == before.term, |term| term > before.term)
+            }),
+            S::StillBelieves { node } => self.is(*node, |old| {
+                leads(old) && self.truth.ids().any(|id| self.is(id, |new| leads(new) && new.term > old.term))
+            }),
+            S::HandsOver { from, to } => self.turns(*from, |before, now| {
+   // A removed leader names its successor and steps down in one step.
+   let asks = |fact: &Fact| matches!(fact, Fact::Sent { to: asked, summary: MessageSummary::TimeoutNow { .. }, .. } if asked == to);
+   (leads(now) && now.transfer_to == Some(*to)) || (leads(before) && self.facts_of(*from).any(asks)) }) || self.decides_on_resuming(*from, |event| matches!(event, Event::Leadership(raft_core::LeadershipEvent::TransferStarted { to: asked, .. }) if asked == to)),
+
+            S::Follows { node, leader } => {
+                self.turns(*node, |before, now| before.leader != now.leader && now.leader == Some(*leader)) || self.decides_on_resuming(*node, |event| matches!(event, Event::BecameFollower { leader: known, .. } if *known == Some(*leader)))
+            }
+            S::Rejoins { node } => self.is(*node, |node| node.is_rejoining),
+            S::Drops { node } => self.changes(*node, |before, now| {
+                let differs = |(index, old): (LogIndex, &Entry<Command>)| now.entry(index).is_some_and(|new| new != old);
+                before.entries().any(differs) }) || self.decides_on_resuming(*node, |event| matches!(event, Event::Truncated { .. })),
+            S::GetsSnapshot { node } => self.turns(*node, |before, now| now.snapshot_index > before.commit_index),
+            S::CaughtUp { nodes, index } => nodes.iter().all(|id| {
+                let lacked = |(at, state): &(Instant, Option<std::rc::Rc<State>>)| {
+                    *at <= self.at && state.as_ref().is_none_or(|state| state.status.last_index < *index)
+                };
+                self.is(*id, |node| node.last_index >= *index) && self.truth.life(*id).iter().any(lacked)
+            }),
+
+            S::SignsIn { leader, index } => self.has(*leader, |state| {
+                let payload = state.entry(*index).map(|entry| &entry.payload);
+                matches!(payload, Some(Payload::Command(Command::OpenSession { .. })))
+            }),
+            S::Written { leader, write, index, is_sent } => {
+                let carries = |fact: &Fact| match fact {
+                    Fact::Sent { summary: MessageSummary::Append { first, last, .. }, .. } => (first..=last).contains(&index),
+                    _ => false,
+                };
+                self.has(*leader, |state| leads(&state.status) && state.entry(*index).and_then(written) == Some(write))
+                    && (!is_sent || self.facts_of(*leader).any(carries))
+            }
+            S::Committed { leader, index, copies, all } => self.turns(*leader, |before, now| {
+                let has = |id: &NodeId| match now.progress.iter().find(|known| known.id == *id) {
+                    Some(known) => known.match_index >= *index,
+                    None => id == leader && now.last_index >= *index,
+                };
+                (before.commit_index.next()..=now.commit_index).contains(index)
+                    && before.configuration.voters().count() == *all
+                    && before.configuration.voters().filter(has).count() >= *copies
+                    && 2 * copies > *all
+            }),
+            S::Done { write, answer, nodes } => {
+                let has_applied = |id: &NodeId| {
+                    let mut own = self.truth.committed.iter().filter(|(at, _, entry)| *at >= self.began && written(entry) == Some(write));
+                    own.any(|(_, index, entry)| {
+                        self.has(*id, |node| {
+                            node.status.last_applied >= *index && node.entry(*index).is_none_or(|own| own == entry)
+                        })
+                    })
+                };
+                let operation = Operation::Write(write.clone());
+                self.results().any(|called| called == (&operation, Ok(*answer))) && nodes.iter().all(has_applied)
+            }
+            S::OnlyReads { operation } => matches!(operation, Operation::Read(_)),
+            S::Confirmed { leader } => {
+                self.is(*leader, leads) && self.decides(*leader, |event| matches!(event, Event::ReadConfirmed { .. }))
+            }
+            S::Answered { operation, result, detour } => {
+                self.results().any(|called| called == (operation, *result))
+                    && detour.is_none_or(|detour| self.took(operation, detour))
+            }
+            S::AnsweredMany { count, failed } => {
+                self.results().filter(|(_, result)| result.is_ok()).count() >= count - failed
+                    && self.results().filter(|(_, result)| result.is_err()).count() >= *failed
+            }
+            S::Waits { operation } => self.truth.calls.iter().any(|called| {
+                called.operation == *operation && called.at <= self.at && called.result.is_none_or(|(at, _)| at >= self.at)
+            }),
+
+            S::Learns { leader, node } => {
+                self.turns(*leader, |_, now| leads(now) && now.configuration.learners().any(|id| id == *node))
+            }
+            S::PlansLeave { leader, node } => self.turns(*leader, |_, now| {
+                let member = now.configuration.member(*node);
+                leads(now) && member.is_some_and(|member| member.is_voter && member.goal != Standing::Voter)
+            }),
+            S::BothMajorities { leader, old, new } => self.turns(*leader, |_, now| {
+                let members = &now.configuration;
+                members.is_joint && (members.voters().count(), members.next_voters().count()) == (*old, *new)
+            }),
+            S::Members { node, standing, voters } => self.any(|leader| {
+                let members = &leader.configuration;
+                leader.commit_index >= leader.configuration_index
+                    && !members.is_joint
+                    && (members.standing(*node), members.voters().count()) == (*standing, *voters)
+            }),
+            S::Declines { node, is_transfer } => self.decides(*node, |event| match event {
+                Event::Leadership(raft_core::LeadershipEvent::TransferFailed(_)) => *is_transfer,
+                Event::Membership(raft_core::MembershipEvent::ChangeRefused(_)) => !is_transfer,
+                _ => false,
+            }),
+            S::Unfinished => self.truth.ids().any(|id| {
+                self.is(id, |leader| {
+                    let members = &leader.configuration;
+                    let is_open = match &self.truth.request {
+                        Some(AdminRequest::TransferLeadership(to)) => *to != Some(id),
+                        Some(AdminRequest::ChangeMembers(change)) => {
+                            let lacks = |&(id, goal): &(NodeId, Standing)| members.standing(id) != goal;
+                            members.is_changing() || leader.commit_index < leader.configuration_index || change.goals.iter().any(lacks)
+                        }
+                        None => false,
+                    };
+                    leads(leader) && is_open
+                })
+            }),
+
+            S::GoesOn { leader, count, all } => self.is(*leader, |own| {
+                let follows = |id: &NodeId| {
+                    self.is_linked(*leader, *id)
+                        && self.is(*id, |node| !node.paused && (node.term, node.leader) == (own.term, Some(*leader)))
+                };
+                let counts = sides(&own.configuration).into_iter().map(|side| (side.iter().filter(|id| follows(id)).count(), side.len()));
+                let is_count = |(real, of): (usize, usize)| of == *all && real >= *count;
+                leads(own) && 2 * count > *all && counts.into_iter().any(is_count)
+            }),
+            S::NothingLost { leader, qid, size, items, nodes } => {
+                let has_items = |id: &NodeId| {
+                    self.has(*id, |node| {
+                        (node.queues.queues.iter()).any(|queue| (queue.qid, queue.size) == (*qid, *size) && queue.items.starts_with(items))
+                    })
+                };
+                let mut known = self.truth.committed.iter().filter(|(at, ..)| *at + self.late < self.at);
+                let keeps = |(_, index, entry): &(Instant, LogIndex, Entry<Command>)| {
+                    self.has(*leader, |own| *index <= own.status.snapshot_index || own.entry(*index) == Some(entry))
+                };
+                self.is(*leader, leads) && nodes.iter().all(has_items) && known.all(keeps)
+            }
+            S::Lost { leader, index } => self.has(*leader, |own| {
+                let mut committed = self.truth.committed.iter().filter(|(at, other, _)| *at <= self.at && other == index);
+                leads(&own.status) && committed.any(|(.., entry)| own.entry(*index) != Some(entry))
+            }),
+            S::NoMajority(shortage) => self.lacks_majority(*shortage),
+            S::NoLeaderYet => !self.truth.ids().any(|id| {
+                let always = |id: NodeId, holds: &dyn Fn(&State) -> bool| self.window(id).all(|state| state.is_some_and(holds));
+                always(id, &|own| {
+                    let follows = |other: NodeId| {
+                        let knows = |node: &State| {
+                            let node = &node.status;
+                            (node.term, node.leader) == (own.status.term, Some(id)) && !node.paused && !node.is_rejoining
+                        };
+                        self.is_linked(id, other) && always(other, &knows)
+                    };
+                    let has_committed = own.entry(own.status.commit_index).is_some_and(|entry| entry.term == own.status.term);
+                    leads(&own.status) && !own.status.paused && has_committed && is_majority(&own.status.configuration, &follows)
+                })
+            }),
+            S::Lags { node, leader } => self.is(*leader, |own| {
+                leads(own)
+                    && self.is(*node, |node| {
+                        (node.term, node.leader) != (own.term, Some(*leader)) || node.is_rejoining || node.last_applied < own.commit_index
+                    })
+            }),
+            S::Unseen => self.by_members(|members| members.voters().any(|id| id.0 > self.observed)),
+        }
+    }
+
+    pub(super) fn confirms_headline(&self, headline: Headline) -> bool {
+        let present = |id: NodeId| self.truth.present(id).map(|state| &state.status);
+        let is_active = |id: NodeId| id.0 > self.observed || present(id).is_some_and(|node| !node.paused);
+        let has_role = |id: NodeId, role: Role| present(id).is_some_and(|node| node.role == role);
+        let reaches = |id: NodeId, members: &Configuration, has: &dyn Fn(NodeId) -> bool| {
+            is_active(id)
+                && is_majority(members, &|other| {
+                    is_active(other) && self.is_linked(id, other) && has(other)
+                })
+        };
+        let is_able = |id: NodeId, members: &Configuration, counts_all: bool| {
+            let term = present(id).map(|node| node.term);
+            let would_follow =
+                |other| present(other).is_none_or(|node| Some(node.term) <= term && (counts_all || !node.is_rejoining));
+            id.0 <= self.observed && has_role(id, Role::Leader) && reaches(id, members, &would_follow)
+        };
+        let has_no_leader = |members: &Configuration| !self.truth.ids().any(|id| is_able(id, members, false));
+        let stands = |id: NodeId| has_role(id, Role::Candidate) || has_role(id, Role::PreCandidate);
+        match headline {
+            Headline::Starting => false,
+            Headline::Leads { leader, .. } if leader.0 > self.observed => {
+                self.ever(leader, |node| node.status.role == Role::Leader)
+            }
+            Headline::Leads { leader, count, all } => self.by_members(|members| {
+                let reached = |side: &Vec<NodeId>| {
+                    side.iter()
+                        .filter(|id| is_active(**id) && self.is_linked(leader, **id))
+                        .count()
+                };
+                is_able(leader, members, true)
+                    && sides(members)
+                        .iter()
+                        .any(|side| side.len() == all && reached(side) >= count)
+            }),
+            Headline::Election(id) => {
+                stands(id) && self.by_members(|members| has_no_leader(members) && reaches(id, members, &|_| true))
+            }
+            Headline::OutOfReach(id) => has_role(id, Role::Leader) && self.by_members(has_no_leader),
+            Headline::NoLeader => self.by_members(has_no_leader),
+            Headline::LacksData => self.by_members(|members| {
+                has_no_leader(members)
+                    && !is_majority(members, &|id| present(id).is_some_and(|node| !node.is_rejoining))
+            }),
+            Headline::NoMajority(shortage) => self.lacks_majority(shortage),
+        }
+    }
+
+    fn lacks_majority(&self, shortage: Shortage) -> bool {
+        let runs = |id: NodeId| id.0 > self.observed || self.is(id, |node| !node.paused);
+        let is_sound = |id: NodeId| {
+            self.window(id)
+                .all(|state| state.is_some_and(|node| !node.status.paused && !node.status.is_rejoining))
+        };
+        if matches!(shortage, Shortage::TooFew { count: 0, .. }) && self.truth.ids().all(|id| !is_sound(id)) {
+            return true;
+        }
+        self.by_members(|members| match shortage {
+            Shortage::TooFew { count, needed, all } => sides(members).iter().any(|side| {
+                let among = |has: &dyn Fn(NodeId) -> bool| side.iter().filter(|id| has(**id)).count();
+                (side.len(), side.len() / 2 + 1) == (all, needed)
+                    && count < needed
+                    && (among(&is_sound)..=among(&runs)).contains(&count)
+            }),
+            Shortage::Apart => !(members.voters())
+                .any(|id| is_sound(id) && is_majority(members, &|other| is_sound(other) && self.is_linked(id, other))),
+        })
+    }
+
+    /// Reports whether a committed entry of the operation had this fate under a later leader.
+    fn took(&self, operation: &Operation, detour: Detour) -> bool {
+        let Operation::Write(write) = operation else {
+            return false;
+        };
+        let mut committed = self
+            .truth
+            .committed
+            .iter()
+            .filter(|(.., entry)| written(entry) == Some(write));
+        committed.any(|(_, _, entry)| match detour {
+            Detour::Survived => self.any(|leader| leader.role == Role::Leader && leader.term > entry.term),
+            Detour::SentAgain => self.truth.ids().any(|id| {
+                let is_earlier = |old: &Entry<Command>| old.payload == entry.payload && old.term < entry.term;
+                self.ever(id, |node| node.log.iter().any(is_earlier))
+            }),
+        })
+    }
+
+    fn wins(&self, before: &Status, now: &Status, term: Term) -> bool {
+        (now.role, now.term) == (Role::Leader, term) && (before.role != Role::Leader || before.term < term)
+    }
+
+    /// Returns the person's calls that have a result.
+    fn results(&self) -> impl Iterator<Item = (&Operation, Result<ftqueue::Answer, cluster::client::Failure>)> {
+        let calls = self.truth.calls.iter();
+        calls.filter_map(|called| Some((&called.operation, called.result.filter(|(at, _)| *at <= self.at)?.1)))
+    }
+
+    fn is_linked(&self, one: NodeId, other: NodeId) -> bool {
+        !self.truth.cuts.contains(&(one, other)) && !self.truth.cuts.contains(&(other, one))
+    }
+
+    fn window(&self, id: NodeId) -> impl Iterator<Item = Option<&State>> {
+        self.truth
+            .during(id, Instant(self.at.0.saturating_sub(self.late.0)), self.at)
+    }
+
+    fn has(&self, id: NodeId, holds: impl Fn(&State) -> bool) -> bool {
+        self.window(id).flatten().any(holds)
+    }
+
+    fn is(&self, id: NodeId, holds: impl Fn(&Status) -> bool) -> bool {
+        self.has(id, |state| holds(&state.status))
+    }
+
+    fn any(&self, holds: impl Fn(&Status) -> bool) -> bool {
+        self.truth.ids().any(|id| self.is(id, &holds))
+    }
+
+    fn ever(&self, id: NodeId, holds: impl Fn(&State) -> bool) -> bool {
+        self.truth.during(id, Instant(0), self.at).flatten().any(holds)
+    }
+
+    /// Reports whether a claim holds for the members as some node has them, or had them when it last ran. Nodes
+    /// disagree about the members during a change.
+    fn by_members(&self, holds: impl Fn(&Configuration) -> bool) -> bool {
+        self.any(|node| holds(&node.configuration))
+            || self.truth.ids().any(|id| {
+                let last = self.truth.life(id).iter().rev().find_map(|(_, state)| state.as_ref());
+                last.is_some_and(|state| holds(&state.status.configuration))
+            })
+    }
+
+    /// Reports whether a step of a node at exactly this instant made this change.
+    fn changes(&self, id: NodeId, holds: impl Fn(&State, &State) -> bool) -> bool {
+        let states: Vec<_> = self.truth.during(id, self.at, self.at).collect();
+        states
+            .windows(2)
+            .any(|pair| matches!(pair, [Some(before), Some(now)] if holds(before, now)))
+    }
+
+    /// Reports whether a node made this decision when it resumed. It then handles all that has waited in one step, so its
+    /// states in between are unknown.
+    fn decides_on_resuming(&self, id: NodeId, is: impl Fn(&Event) -> bool) -> bool {
+        self.turns(id, |before, now| before.paused && !now.paused) && self.decides(id, is)
+    }
+
+    fn turns(&self, id: NodeId, holds: impl Fn(&Status, &Status) -> bool) -> bool {
+        self.changes(id, |before, now| holds(&before.status, &now.status))
+    }
+
+    fn facts_from(&self, from: Instant) -> impl Iterator<Item = &(Instant, NodeId, Fact)> {
+        self.truth.facts.iter().rev().take_while(move |(at, ..)| *at >= from)
+    }
+
+    fn facts_of(&self, id: NodeId) -> impl Iterator<Item = &Fact> {
+        let now = self
+            .facts_from(self.at)
+            .filter(move |(at, node, _)| (*at, *node) == (self.at, id));
+        now.map(|(.., fact)| fact)
+    }
+
+    /// Reports whether a node made this decision at exactly this instant. Some decisions leave no trace in its state.
+    fn decides(&self, id: NodeId, is: impl Fn(&Event) -> bool) -> bool {
+        self.facts_of(id)
+            .any(|fact| matches!(fact, Fact::Raft(event) if is(event)))
+    }
+}
+
+fn written(entry: &Entry<Command>) -> Option<&Write> {
+    match &entry.payload {
+        Payload::Command(Command::Write { write, .. }) => Some(write),
+        _ => None,
+    }
+}
+
+/// Returns the sets of voters of which each decision needs a majority.
+fn sides(members: &Configuration) -> Vec<Vec<NodeId>> {
+    let new = members.is_joint.then(|| members.next_voters().collect());
+    [members.voters().collect()].into_iter().chain(new).collect()
+}
+
+fn is_majority(members: &Configuration, has: &dyn Fn(NodeId) -> bool) -> bool {
+    sides(members)
+        .iter()
+        .all(|side| 2 * side.iter().filter(|id| has(**id)).count() > side.len())
+}
