@@ -3,7 +3,7 @@
 //! An action begins an [`Episode`]. Its sentences are added as they come true, and never change. Each is a typed
 //! [`Claim`], so tests can hold it against the true state of a simulated cluster. There are two kinds:
 //!
-//! - A sentence about an event of a node has the instant of this event (`events`, `calls`).
+//! - A sentence about an event of a node has the instant of this event (`events`, `call_sentences`).
 //! - A sentence about the state has the instant at which the reports showed this state (`ending`).
 //!
 //! An episode does not follow a script for its deed. It tells whatever matters until the cluster has settled, has no
@@ -12,6 +12,7 @@
 //!
 //! The first sentence that uses a word of Raft explains it in brackets (`wording`).
 
+mod call_sentences;
 mod calls;
 mod claim;
 mod deed;

@@ -112,7 +112,10 @@ impl Gesture {
             Deed::Crash(_) if is_one => (format!("{nodes} crashes"), format!("You crashed {nodes}")),
             Deed::Crash(_) => (format!("{nodes} crash"), format!("You crashed {nodes}")),
             Deed::Start(_) if is_one => (format!("{nodes} starts"), format!("You started {nodes}")),
-            Deed::Start(_) => (format!("{nodes} start"), format!("You started {nodes}")),
+            Deed::Start(_) => (
+                format!("{nodes} start"),
+                format!("You started {} nodes", self.nodes.len()),
+            ),
             Deed::Wipe(_) => (format!("{nodes} wiped"), format!("You wiped the disk of {nodes}")),
             Deed::SetPaused(_, true) => (format!("{nodes} paused"), format!("You paused {nodes}")),
             Deed::SetPaused(_, false) => (format!("{nodes} resumed"), format!("You resumed {nodes}")),
