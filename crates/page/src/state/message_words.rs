@@ -53,7 +53,7 @@ pub fn meaning(flight: &Flight, cluster: &Cluster, read_since: Option<Instant>) 
         MessageSummary::Matched { match_index, .. } => {
             let mut followers = receiver.status.iter().flat_map(|status| &status.progress);
             let known = followers.find(|follower| follower.id == sender.id);
-            match known.map(|follower| follower.match_index) {
+            match known.map(|follower| follower.match_index.max(confirmed_before(flight, cluster))) {
                 Some(known) if news(receiver, known.next(), match_index) > 0 => "stored",
                 Some(known) if known < match_index => return Meaning::Bookkeeping,
                 _ if confirms_read => "yes",
@@ -77,6 +77,21 @@ pub fn meaning(flight: &Flight, cluster: &Cluster, read_since: Option<Instant>) 
 /// Reports whether an entry only serves the bookkeeping for clients, such as the opening of a session.
 pub fn is_bookkeeping(payload: &Payload<Command>) -> bool {
     matches!(payload, Payload::Command(command) if !matches!(command, Command::Write { .. }))
+}
+
+/// Returns the last entry that the sender of a message has confirmed in messages that arrive before it.
+fn confirmed_before(flight: &Flight, cluster: &Cluster) -> LogIndex {
+    let is_ahead = |other: &&Flight| {
+        other.arrives
+            && (other.id.from, other.to) == (flight.id.from, flight.to)
+            && (other.ends, other.id) < (flight.ends, flight.id)
+    };
+    let ahead = cluster.flights.between(flight.sent, flight.ends).filter(is_ahead);
+    let confirmed = ahead.filter_map(|other| match other.summary {
+        MessageSummary::Matched { match_index, term } if term == flight.term() => Some(match_index),
+        _ => None,
+    });
+    confirmed.max().unwrap_or_default()
 }
 
 fn append(sender: &Node, first: LogIndex, last: LogIndex) -> Meaning {

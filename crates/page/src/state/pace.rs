@@ -7,7 +7,7 @@
 use cluster::clock::RATE_MIN;
 use raft_core::{Duration, Instant};
 
-use super::cluster::{Cluster, RunState};
+use super::cluster::{Cluster, Node, RunState};
 use super::flights::Flight;
 use super::message_words::{Meaning, meaning};
 use super::settings::Settings;
@@ -24,6 +24,8 @@ const FIRST_LOOK_MS: f64 = 250.0;
 const REPORTS_MS: f64 = 70.0;
 /// How long a timer that has run out counts as unreported.
 const UNREPORTED: Duration = Duration::from_millis(2);
+/// After the end of a consequence: how long messages that are still in flight may take to arrive, in wall milliseconds.
+const LANDING_MS: f64 = 700.0;
 /// Between two stills nothing is drawn, so time runs so many times faster.
 const BETWEEN_STILLS: f64 = 3.0;
 
@@ -48,6 +50,8 @@ pub struct Pacer {
     rate_max: f64,
     began_wall_ms: f64,
     crawls_until_wall_ms: f64,
+    /// When the consequence ended, in wall milliseconds.
+    ended_wall_ms: Option<f64>,
     /// Where the last fast stretch ends.
     stop: Option<Instant>,
     /// If a person prefers stills: messages that were sent before this instant have been shown.
@@ -63,6 +67,7 @@ impl Pacer {
             rate_max: settings.rate,
             began_wall_ms: wall_ms,
             crawls_until_wall_ms: wall_ms + FIRST_LOOK_MS,
+            ended_wall_ms: None,
             stop: None,
             stills_from,
         }
@@ -83,6 +88,12 @@ impl Pacer {
         self.stills_from = self.stills_from.map(|_| now + Duration(1));
     }
 
+    /// Call this with each pace after the consequence has ended. Reports whether slow motion ends too, because its last
+    /// messages have arrived.
+    pub fn has_landed(&mut self, pace: Pace, wall_ms: f64) -> bool {
+        !pace.shows_message || wall_ms - *self.ended_wall_ms.get_or_insert(wall_ms) > LANDING_MS
+    }
+
     /// Returns how time runs from now on. For `read_since`, see [`meaning`].
     pub fn pace(&mut self, cluster: &Cluster, now: Instant, wall_ms: f64, read_since: Option<Instant>) -> Pace {
         let flying = || {
@@ -99,7 +110,9 @@ impl Pacer {
         };
         let awaits_reports = self.stop.take().is_some_and(|stop| stop <= now)
             || deadlines().any(|deadline| deadline <= now && now.since(deadline) < UNREPORTED)
-            || cluster.nodes().any(|node| node.power == RunState::Starting);
+            || cluster
+                .nodes()
+                .any(|node| node.power == RunState::Starting || is_flushing(node));
         if awaits_reports || !matter.is_empty() {
             self.crawls_until_wall_ms = self.crawls_until_wall_ms.max(wall_ms + REPORTS_MS);
         }
@@ -132,4 +145,14 @@ impl Pacer {
         };
         (virtual_ms / takes_ms).min(self.rate_max).max(RATE_MIN)
     }
+}
+
+/// Reports whether a node waits for its disk. It sends its messages as soon as the flush ends.
+fn is_flushing(node: &Node) -> bool {
+    let is_working = node.is_up() && !node.paused && node.lacks_room.is_none();
+    let status = node.status.as_ref().filter(|_| is_working);
+    status.is_some_and(|status| {
+        let durable = status.durable_hard_state;
+        status.durable_index < status.last_index || (durable.term, durable.voted_for) != (status.term, status.voted_for)
+    })
 }

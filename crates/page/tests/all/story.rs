@@ -2,6 +2,7 @@
 
 mod golden;
 mod oracle;
+mod slow_motion;
 mod stage;
 mod truth;
 

@@ -17,8 +17,6 @@ use crate::state::pace::{Pace, Pacer};
 
 /// How often the pace is decided while no node reports anything, in wall milliseconds.
 const TICK_MS: f64 = 25.0;
-/// After the end of an episode: how long messages that are still in flight may take to arrive, in wall milliseconds.
-const LANDING_MS: f64 = 700.0;
 /// The most wall milliseconds that count between two instants of a replay.
 const STEP_MS_MAX: f64 = 100.0;
 /// Above this speed, no eye can follow messages and timers.
@@ -30,8 +28,6 @@ pub(super) struct Motion {
     pacer: Cell<Option<Pacer>>,
     /// The pacer's last decision.
     pace: Cell<Option<Pace>>,
-    /// The wall time at which the episode ended, in milliseconds.
-    ended_wall_ms: Cell<Option<f64>>,
     replay: Cell<Option<Replay>>,
     /// The first instant of what server processes do at full speed. The page replays it when it has ended.
     unseen_from: Cell<Option<Instant>>,
@@ -134,7 +130,6 @@ impl App {
             self.signals.stopped.set(false);
         }
         motion.replay.set(None);
-        motion.ended_wall_ms.set(None);
         motion.pace.set(None);
         motion.pacer.set(Some(self.new_pacer(at)));
         self.follow_story();
@@ -145,16 +140,21 @@ impl App {
         Pacer::new(&self.signals.settings.get_untracked(), wall_ms(), stills_from)
     }
 
+    fn with_pacer<T>(&self, call: impl FnOnce(&mut Pacer) -> T) -> Option<T> {
+        let mut pacer = self.motion.pacer.get()?;
+        let result = call(&mut pacer);
+        self.motion.pacer.set(Some(pacer));
+        Some(result)
+    }
+
     /// Asks the pacer, and stores its decision. Returns the decision, and whether it is a new one.
     fn decide_pace(&self, now: Instant) -> Option<(Pace, bool)> {
-        let mut pacer = self.motion.pacer.get()?;
         let cluster = if self.motion.replay.get().is_some() {
             self.shown()
         } else {
             self.live.borrow()
         };
-        let pace = pacer.pace(&cluster, now, wall_ms(), self.read_since());
-        self.motion.pacer.set(Some(pacer));
+        let pace = self.with_pacer(|pacer| pacer.pace(&cluster, now, wall_ms(), self.read_since()))?;
         Some((pace, self.motion.pace.replace(Some(pace)) != Some(pace)))
     }
 
@@ -166,16 +166,16 @@ impl App {
             motion.unseen_from.set(None);
             return self.start_replay(from, self.now(), true);
         }
-        if motion.replay.get().is_some() || (self.signals.stopped.get_untracked() && motion.pace.get().is_some()) {
+        let is_paused = self.signals.stopped.get_untracked() && motion.pace.get().is_some();
+        if motion.pacer.get().is_none() || motion.replay.get().is_some() || is_paused {
             return;
         }
         let Some((pace, is_new)) = self.decide_pace(self.now()) else {
             return;
         };
-        let ended_wall_ms = (!is_open).then(|| motion.ended_wall_ms.get().unwrap_or_else(wall_ms));
-        motion.ended_wall_ms.set(ended_wall_ms);
-        let has_landed = ended_wall_ms.is_some_and(|ended| !pace.shows_message || wall_ms() - ended > LANDING_MS);
-        if has_landed || browser::document().hidden() {
+        if (!is_open && self.with_pacer(|pacer| pacer.has_landed(pace, wall_ms())) == Some(true))
+            || browser::document().hidden()
+        {
             return self.end_slow_motion();
         }
         if pace.is_still {
@@ -222,7 +222,7 @@ impl App {
     /// Pauses the slow motion or replay that runs, or lets it go on. Returns whether one runs.
     pub(crate) fn toggle_slow_motion_pause(&self) -> bool {
         let motion = &self.motion;
-        let Some((slowed, mut pacer)) = self.slowed().zip(motion.pacer.get()) else {
+        let Some(slowed) = self.slowed() else {
             return false;
         };
         if let Some(mut replay) = motion.replay.get() {
@@ -232,8 +232,7 @@ impl App {
             return false;
         }
         if slowed.is_paused {
-            pacer.leave_still(self.shown_at());
-            motion.pacer.set(Some(pacer));
+            self.with_pacer(|pacer| pacer.leave_still(self.shown_at()));
         }
         if motion.replay.get().is_none() {
             self.set_stopped(!slowed.is_paused);

@@ -1,0 +1,100 @@
+//! Paces simulated clusters as the page paces its Workers, on a wall clock that is simulated too.
+
+use std::collections::BTreeMap;
+
+use ftqueue::{Label, Operation, QueueId, Write};
+use page::state::message_words::{Meaning, meaning};
+use page::state::pace::Pacer;
+use page::state::settings::Settings;
+use page::state::story::Deed;
+use raft_core::{Duration, Features, Instant};
+
+use super::golden::calm;
+use super::stage::{Sight, Stage};
+
+/// The page decides at least this often, in wall milliseconds.
+const TICK_MS: f64 = 25.0;
+const REST: Duration = Duration::from_millis(1_000);
+
+/// What a person sees of one consequence.
+struct Watched {
+    seconds: f64,
+    /// The word of each message that matters and arrives, with the seconds for which it is on its way.
+    messages: Vec<(String, f64)>,
+}
+
+fn watch(stage: &mut Stage, deed: Deed) -> Watched {
+    stage.act([deed]);
+    let mut pacer = Pacer::new(&Settings::default(), 0.0, None);
+    let (mut instants, mut messages) = (Vec::<Instant>::new(), BTreeMap::new());
+    loop {
+        let (now, wall_ms) = (stage.world.now(), instants.len() as f64 * TICK_MS);
+        let pace = pacer.pace(&stage.cluster, now, wall_ms, None);
+        if !stage.story.is_open() && pacer.has_landed(pace, wall_ms) {
+            break;
+        }
+        for flight in stage.cluster.flights.arriving(now) {
+            if let Meaning::Says(word) = meaning(flight, &stage.cluster, None) {
+                messages.entry(flight.id).or_insert((word, *flight));
+            }
+        }
+        instants.push(now);
+        let next = now + Duration((TICK_MS * pace.rate * 1e3) as u64);
+        stage.run(next.min(pace.until.unwrap_or(next)).since(now));
+    }
+    let seconds = |from: Instant, until: Instant| {
+        let ticks = instants.iter().filter(|at| (from..until).contains(at));
+        ticks.count() as f64 * TICK_MS / 1e3
+    };
+    // A heartbeat that left before the deed has only the rest of its way.
+    let own = messages.into_values().filter(|(_, flight)| flight.sent >= instants[0]);
+    Watched {
+        seconds: seconds(Instant(0), Instant::NEVER),
+        messages: own
+            .map(|(word, flight)| (word, seconds(flight.sent, flight.ends)))
+            .collect(),
+    }
+}
+
+#[test]
+fn a_push_and_an_election_take_the_time_that_an_eye_needs() {
+    let (mut pushes, mut elections, mut too_fast) = (Vec::new(), Vec::new(), Vec::new());
+    for seed in 0..200 {
+        let mut scenario = calm(5, Features::default());
+        scenario.settings.seed = seed;
+        let mut stage = Stage::new(&scenario, Sight::default());
+        stage.run(REST);
+        stage.act([Deed::Call(Operation::Write(Write::CreateQueue { label: Label(7) }))]);
+        // The deeds come at every phase of the heartbeats.
+        let rest = Duration(REST.0 + seed * 250);
+        stage.run(rest);
+        let (qid, item) = (QueueId(1), 42);
+        let push = watch(&mut stage, Deed::Call(Operation::Write(Write::Push { qid, item })));
+        stage.run(rest);
+        let leader = stage.cluster.leader().unwrap().id;
+        let election = watch(&mut stage, Deed::Crash(leader));
+        let shows = |watched: &Watched, words: &[&str]| {
+            let is_shown = |word: &&str| watched.messages.iter().any(|(shown, _)| shown == word);
+            assert!(words.iter().all(is_shown), "seed {seed}: {:?}", watched.messages);
+        };
+        shows(&push, &["store 42", "stored", "committed"]);
+        shows(
+            &election,
+            &["would you vote?", "I would", "vote for me?", "yes", "I lead"],
+        );
+        let all = push.messages.iter().chain(&election.messages);
+        too_fast.extend(
+            all.filter(|(_, seconds)| *seconds < 0.4)
+                .map(|message| (seed, message.clone())),
+        );
+        pushes.push(push.seconds);
+        elections.push(election.seconds);
+    }
+    assert_eq!(too_fast, []);
+    for (what, mut seconds, range) in [("push", pushes, 2.0..=4.0), ("election", elections, 4.0..=10.0)] {
+        seconds.sort_by(f64::total_cmp);
+        let (least, median, most) = (seconds[0], seconds[seconds.len() / 2], seconds[seconds.len() - 1]);
+        println!("{what}: {least} to {most} s, median {median} s");
+        assert!(range.contains(&least) && range.contains(&most), "{what}: {seconds:?}");
+    }
+}
