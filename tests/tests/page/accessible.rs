@@ -77,3 +77,25 @@ fn nothing_serious_is_found_in_any_mode() {
         });
     }
 }
+
+#[test]
+fn nothing_serious_is_found_in_the_simple_layout() {
+    let Some(path) = std::env::var_os("FTQUEUE_AXE") else {
+        return eprintln!("axe-core is not here: cargo xtask test fetches it, where pip is");
+    };
+    let axe = std::fs::read_to_string(path).expect("axe-core can be read");
+    for (theme, width, height) in [("light", 1440, 900), ("dark", 380, 800)] {
+        drive(&format!("?view=simple&theme={theme}"), |page| {
+            page.resize(width, height);
+            page.leader_within(10.0);
+            page.value_of("create_queue 7");
+            page.click("[data-do=slow-motion]");
+            page.click("[data-do=push]");
+            says(page, "[data-do=suggestion]", "Crash the leader");
+            page.click("[data-do=suggestion]");
+            says(page, ".story", "Nothing is lost");
+            page.eval("await Promise.allSettled(document.getAnimations().map((it) => it.finished))");
+            assert_eq!(serious(page, &axe), Value::Array(Vec::new()), "{theme} at {width}");
+        });
+    }
+}

@@ -58,8 +58,25 @@ fn a_visit_in_german_meets_no_english_text() {
         eventually(20.0, "the page in English", || {
             let state =
                 page.try_eval("return [document.documentElement.lang, localStorage['ftqueue-lang'], location.search]");
-            (state == Ok(json!(["en", "en", "?nodes=3"]))).then_some(())
+            (state == Ok(json!(["en", "en", "?nodes=3&view=workbench"]))).then_some(())
         });
+    });
+}
+
+#[test]
+fn the_simple_layout_in_german_meets_no_english_text() {
+    drive("?view=simple&lang=de", |page| {
+        // Every suggestion in turn. Switching slow motion off keeps this short.
+        page.click("[data-do=slow-motion]");
+        for _ in 0..12 {
+            page.click("button.next:not([hidden])");
+            eventually(20.0, "the next suggestion", || {
+                let is_over = "for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
+                               return !!document.querySelector('[data-do=suggestion]:not([hidden])')";
+                (page.eval(is_over) == true).then_some(())
+            });
+            shows(page, ".story", "Du hast");
+        }
     });
 }
 

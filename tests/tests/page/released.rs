@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use cluster::epoch_record::{COPIES_AT, EpochRecord, STANDING_FILE};
 use serde_json::{Value, json};
-use tests::{Page, drive, eventually};
+use tests::{Page, as_first_visitor, drive, eventually};
 
 use crate::time::past;
 
@@ -15,6 +15,11 @@ const RELEASES: [&str; 2] = ["e68f273", "e1f0757"];
 
 /// The longest time until an opened page shows the effect of something, in seconds.
 const SECONDS_MAX: f64 = 20.0;
+
+/// Opens the page as people and programs did with those releases: without a layout in the address.
+fn visit(query: &str, test: impl FnOnce(&Page)) {
+    as_first_visitor(|| drive(query, test));
+}
 
 fn read(release: &str, name: &str) -> String {
     fs::read_to_string(Path::new(RELEASED).join(release).join(name)).unwrap()
@@ -78,7 +83,7 @@ fn has_every_queue(page: &Page, voters: [u8; 5], (term, index): (u64, u64)) {
 #[test]
 fn the_cluster_that_a_browser_stored_with_release_e68f273_continues() {
     // Another cluster than the stored one, so that the page does not create the files itself.
-    drive("?nodes=1&start=none", |page| {
+    visit("?nodes=1&start=none", |page| {
         let has_every_queue = |page| has_every_queue(page, [1, 2, 3, 4, 5], (3, 42));
         let mut files = private_files("e68f273");
         store(page, "cluster-0-n5", &files);
@@ -100,7 +105,7 @@ fn the_cluster_that_a_browser_stored_with_release_e68f273_continues() {
 
 #[test]
 fn the_cluster_that_a_browser_stored_with_release_e1f0757_continues_with_its_members() {
-    drive("?nodes=1&start=none", |page| {
+    visit("?nodes=1&start=none", |page| {
         store(page, "cluster-0-n5", &private_files("e1f0757"));
         let keys = read_json("e1f0757", "local-storage.json");
         page.eval(&format!(
@@ -127,7 +132,7 @@ fn a_link_of_each_release_shows_what_it_showed() {
 fn open_link(release: &str) {
     let link = read(release, "link.txt");
     let expected = &read_json(release, "past.json")["past"];
-    drive(link[link.find(['?', '#']).unwrap()..].trim_end(), |page| {
+    visit(link[link.find(['?', '#']).unwrap()..].trim_end(), |page| {
         let shown = eventually(SECONDS_MAX, "the run of the link", || {
             Some(past(page)).filter(|past| !past.is_null())
         });
@@ -148,7 +153,7 @@ fn open_link(release: &str) {
 
 #[test]
 fn scripts_for_each_release_run() {
-    drive("?nodes=3", |page| {
+    visit("?nodes=3", |page| {
         page.leader_within(SECONDS_MAX);
         for release in RELEASES {
             page.eval(&read(release, "programs/console.js"));
@@ -173,7 +178,7 @@ fn addresses_for_each_release_open_with_their_settings() {
         settings.filter(|setting| notices.contains(setting)).collect()
     }
 
-    drive("?nodes=1&start=none", |page| {
+    visit("?nodes=1&start=none", |page| {
         // Otherwise, this test would not notice a refusal.
         let unknown = "?nodes=1&heartbeats=50";
         page.go(unknown);

@@ -8,8 +8,10 @@ use std::process::{Child, Command, Stdio};
 use recorder::ReplayedRun;
 use tests::{Page, drive, eventually};
 
+use crate::learning::says;
 use crate::members::{becomes, shows};
 use crate::opening::recorder_is_there;
+use crate::slow_motion::is_slow;
 use crate::time::is_judged_safe;
 
 /// A cluster of processes with its page. Each test starts its own when its turn comes: clusters that start at the same
@@ -281,5 +283,34 @@ fn sixteen_nodes_are_dots() {
         let qid = page.value_of("create_queue 7");
         page.value_of(&format!("push {qid} 1"));
         is_judged_safe(page);
+    });
+}
+
+#[test]
+fn the_simple_layout_replays_what_processes_did() {
+    drive("?start=none", |page| {
+        let servers = Servers::start("replays", 3);
+        page.load(&format!("{}?view=simple", servers.address));
+        page.wait();
+        page.leader_within(30.0);
+        page.eval("await ftqueue.timings()");
+        // The replay begins by itself, and stands still here.
+        page.eval(
+            "const state = document.querySelector('.pace-state');
+             const watch = new MutationObserver(() => {
+               if (state.textContent !== 'A replay') return;
+               watch.disconnect();
+               document.querySelector('[data-do=slow-pause]').click();
+             });
+             watch.observe(state, { characterData: true, childList: true, subtree: true });",
+        );
+        page.click(".node.leader");
+        says(page, "[data-do=slow-pause]", "Go on");
+        says(page, ".headline", "No leader");
+        says(page, ".story", "It is the new leader");
+        page.click("[data-do=slow-pause]");
+        says(page, ".headline", "leads");
+        eventually(30.0, "the present", || (!is_slow(page)).then_some(()));
+        assert!(page.eval("return await ftqueue.past()").is_null());
     });
 }

@@ -128,7 +128,10 @@ fn nothing_is_small_cut_or_in_the_way_at_any_size() {
         drive(
             &format!("?view=simple&nodes={nodes}&lang={language}&{timers}"),
             |page| {
-                let leader = page.leader_within(20.0);
+                // The first two nodes are next to the headline and to each other's texts.
+                if page.leader_within(20.0) != 1 {
+                    page.eval("await ftqueue.makeLeader(1)");
+                }
                 for command in [
                     "create_queue 7",
                     "push 1 42 7 19",
@@ -139,20 +142,21 @@ fn nothing_is_small_cut_or_in_the_way_at_any_size() {
                     page.value_of(command);
                 }
                 if nodes > 1 {
-                    page.crash(leader % nodes + 1);
+                    page.crash(2);
                 }
                 first_screen(page);
+                says(page, ".queue-items", "23");
+                page.find(if nodes > 1 { ".node.crashed" } else { ".node.leader" });
                 for (width, height) in [(1920, 1080), (1440, 900), (1024, 768), (380, 800)] {
                     page.resize(width, height);
-                    assert_eq!(flaws(page), [""; 0], "{nodes} nodes, {language}, {width} px");
-                    let copies = page.eval(
-                        "return [...document.querySelectorAll('.copy')].filter((it) => it.checkVisibility()).length",
-                    );
-                    assert_eq!(
-                        copies,
-                        if nodes > 6 || width < 900 { 1 } else { nodes },
-                        "{nodes} nodes, {width} px"
-                    );
+                    let has_room = nodes <= 6 && width >= if nodes == 6 { 1440 } else { 900 };
+                    let copies =
+                        "return [...document.querySelectorAll('.copy')].filter((it) => it.checkVisibility()).length";
+                    let what = format!("{nodes} nodes, {language}, {width} px");
+                    eventually(10.0, &what, || {
+                        (page.eval(copies) == if has_room { nodes } else { 1 }).then_some(())
+                    });
+                    assert_eq!(flaws(page), [""; 0], "{what}");
                 }
             },
         );

@@ -111,6 +111,8 @@ pub(crate) struct Signals {
     pub(crate) story: RwSignal<u64>,
     /// The layout that is shown.
     pub(crate) layout: RwSignal<Layout>,
+    /// The parts of the workbench that the simple layout shows now: see [`crate::state::needs`].
+    pub(crate) needs: RwSignal<Vec<&'static str>>,
     /// Whether a person's actions are shown in slow motion.
     pub(crate) slow_motion: RwSignal<bool>,
     /// The settings.
@@ -188,6 +190,7 @@ impl App {
                 panel: RwSignal::new(0),
                 story: RwSignal::new(0),
                 layout: RwSignal::new(Layout::of_document()),
+                needs: RwSignal::new(Vec::new()),
                 slow_motion: RwSignal::new(Layout::of_document().has_slow_motion()),
                 settings: RwSignal::new(settings),
                 corrected: RwSignal::new(None),

@@ -62,18 +62,19 @@ impl Stretch {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct FoldedAxis {
     stretches: Vec<Stretch>,
+    /// The right end of the last title, in pixels.
+    title_end: f64,
 }
 
 impl FoldedAxis {
     /// Lays out episodes, oldest first, from the pixel `left` on. The axis begins with the first episode and ends `now`.
     pub fn new(spans: impl IntoIterator<Item = Span>, now: Instant, left: f64) -> FoldedAxis {
         let mut axis = FoldedAxis::default();
-        let mut title_end = left;
         for span in spans {
             if let Some(last) = axis.stretches.last() {
                 let is_fold = span.from.since(last.until) >= FOLD_MIN;
                 let width = if is_fold { FOLD_PX } else { SEAM_PX };
-                axis.push_idle(span.from, width.max(title_end - axis.end()));
+                axis.push_idle(span.from, width.max(axis.title_end - axis.end()));
             }
             let (from, x) = match axis.stretches.last() {
                 Some(last) => (last.until, axis.end()),
@@ -93,10 +94,10 @@ impl FoldedAxis {
                 });
                 edge += width;
             }
-            title_end = x + span.title_px;
+            axis.title_end = x + span.title_px;
         }
         if axis.stretches.last().is_some_and(|last| last.until < now) {
-            axis.push_idle(now, FOLD_PX.max(title_end - axis.end()));
+            axis.push_idle(now, FOLD_PX.max(axis.title_end - axis.end()));
         }
         axis
     }
@@ -127,6 +128,11 @@ impl FoldedAxis {
     /// Returns the right end, in pixels.
     pub fn end(&self) -> f64 {
         self.stretches.last().map_or(0.0, |last| last.x + last.width)
+    }
+
+    /// Returns the right end of the last title, in pixels. While its episode goes on, that can be beyond [`FoldedAxis::end`].
+    pub fn title_end(&self) -> f64 {
+        self.title_end
     }
 
     /// Returns the pixel of an instant. Instants outside of the axis are at its ends.

@@ -74,6 +74,7 @@ pub(crate) fn mount() {
         }
     }
     simple::start();
+    app().start_story();
     keys::install();
     focus::keep_in_panels();
     canvas::follow_system_colours();

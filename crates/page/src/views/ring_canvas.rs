@@ -1,4 +1,4 @@
-//! Draws the picture below the buttons of the ring: links, election timers and messages; and the nodes, until their
+//! Draws the picture of the ring: links, election timers and messages; and the nodes, until their
 //! buttons exist.
 //!
 //! It depends on no other view, so the first election is visible before the views are fetched.
@@ -108,16 +108,31 @@ fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, app: &App
     };
     let radius = (node_radius(count) + gap) * width;
     context.set_line_width(line_px);
-    context.set_fill_style_str(&palette.panel);
-    for node in cluster.nodes().filter(|node| node.is_up() && !node.is_removed()) {
+    context.set_fill_style_str(&palette.ink);
+    for node in cluster.nodes() {
         let (x, y) = centre(node.id, count, width);
+        let has_arc = node.is_up() && !node.is_removed();
+        // The picture can lie above the buttons, so the links must end at the nodes.
+        let _ = context.set_global_composite_operation("destination-out");
+        context.begin_path();
+        let _ = context.arc(
+            x,
+            y,
+            if has_arc { radius } else { node_radius(count) * width },
+            0.0,
+            TAU,
+        );
+        context.fill();
+        let _ = context.set_global_composite_operation("source-over");
+        if !has_arc {
+            continue;
+        }
         let arc = |colour: &str, part: f64| {
             context.set_stroke_style_str(colour);
             context.begin_path();
             let _ = context.arc(x, y, radius, -PI / 2.0, -PI / 2.0 + TAU * part);
         };
         arc(&palette.line, 1.0);
-        context.fill();
         context.stroke();
         let left = time_left(node, now).filter(|_| !is_calm);
         let is_faint = left.is_none() && node.role() != Some(Role::Leader);

@@ -22,6 +22,7 @@ use super::places::{self, PanelTab};
 use super::widgets::{act, text};
 use crate::control::app::app;
 use crate::control::browser;
+use crate::control::language::translated;
 use crate::control::layout::Layout;
 use crate::control::learning::learning;
 use crate::control::teaching::editor;
@@ -57,16 +58,24 @@ pub(super) fn start() {
     let needed = Memo::new(|_| {
         let app = app();
         app.signals.changes.track();
+        app.signals.panel.track();
         let has_other_rules = app.panel.borrow().ablation.label.is_some();
         // The sign of a lesson that is on its way stands in the lesson's place.
         let awaited = learning().is_opening.get().then(LessonView::default);
-        (learning().lesson)
-            .with(|lesson| needs(&app.shown(), lesson.as_ref().or(awaited.as_ref()), has_other_rules).join(" "))
+        (learning().lesson).with(|lesson| {
+            needs(
+                &app.shown(),
+                lesson.as_ref().or(awaited.as_ref()),
+                has_other_rules,
+                &translated,
+            )
+        })
     });
     Effect::new(move || {
         if let Some(page) = browser::find("#page") {
-            let _ = page.set_attribute("data-needs", &needed.get());
+            let _ = page.set_attribute("data-needs", &needed.get().join(" "));
         }
+        app().signals.needs.set(needed.get());
         // Canvases may have another size now.
         untrack(|| app().touch());
     });

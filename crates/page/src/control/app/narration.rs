@@ -37,9 +37,24 @@ pub(crate) struct Narration {
     /// The episode of a person's read that has no result yet, and its first instant.
     read: Cell<Option<(u32, Instant)>>,
     look: Alarm,
+    /// Set when the views exist. A direct call would make the whole story part of the first download.
+    update: Cell<Option<fn(&App)>>,
 }
 
 impl App {
+    /// Starts to tell the story. Until now, the page has only noted the events of the nodes.
+    pub(crate) fn start_story(&self) {
+        self.narration.update.set(Some(App::update_story));
+        self.update_story();
+    }
+
+    /// Tells what the last reports have made true, if the story has started.
+    pub(super) fn tell_reports(&self) {
+        if let Some(update) = self.narration.update.get() {
+            update(self);
+        }
+    }
+
     /// Begins the episode of an action on the live cluster, if the story tells such actions.
     pub(super) fn tell_action(&self, action: &UserAction) {
         self.tell(match *action {
@@ -185,7 +200,7 @@ impl App {
     }
 
     /// Adds the sentences that have come true, and adjusts the slow motion.
-    pub(super) fn update_story(&self) {
+    fn update_story(&self) {
         // The deeds of a gesture are not all carried out yet.
         if self.narration.gesture_at.get().is_some() {
             return;

@@ -36,7 +36,7 @@ impl App {
                     self.serve_clients();
                 }
                 self.changes.after_message.get()(self);
-                self.update_story();
+                self.tell_reports();
             }
             Err(why) => self.node_died(
                 id,

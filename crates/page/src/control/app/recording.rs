@@ -144,7 +144,10 @@ impl App {
             };
             previous_page::set_unsaved_runs(unsaved_runs as u32);
             self.signals.panel.update(|version| *version += 1);
-            self.redraw();
+            // The recorder reports that time passes, and a calm simple layout does not show that.
+            if !(self.is_simple() && self.is_calm()) {
+                self.redraw();
+            }
         }
     }
 

@@ -6,7 +6,7 @@
 use leptos::prelude::*;
 use raft_core::NodeId;
 use wasm_bindgen::JsCast;
-use web_sys::{Element, Event};
+use web_sys::{Element, Event, HtmlElement};
 
 use crate::control::app::{App, app};
 use crate::control::browser;
@@ -33,11 +33,14 @@ pub(crate) fn Copies() -> impl IntoView {
         signals.layout.track();
         let count = signals.shown_members.get();
         let ids = (1..=count as u8).filter(|_| count <= DRAWN_MAX && untrack(|| app().is_simple()));
-        let class = if count > LARGE_MAX {
-            "node-copies one"
-        } else {
-            "node-copies"
-        };
+        let class = text(move |_| {
+            if have_room(count) {
+                "node-copies"
+            } else {
+                "node-copies one"
+            }
+            .to_owned()
+        });
         // On the first screen there is nothing to see yet.
         let is_early =
             flag(|app| with_queue(app, |queue| queue.is_none()) && !app.shows_past() && !app.has_person_acted());
@@ -47,6 +50,14 @@ pub(crate) fn Copies() -> impl IntoView {
             </div>
         }
     }
+}
+
+/// Reports whether the logs of so many nodes fit beside them. The style sheet decides for up to five.
+fn have_room(count: usize) -> bool {
+    const PANEL_PX_MIN: (i32, i32) = (900, 560);
+    let is_large =
+        |panel: HtmlElement| panel.client_width() >= PANEL_PX_MIN.0 && panel.client_height() >= PANEL_PX_MIN.1;
+    count < LARGE_MAX || (count == LARGE_MAX && browser::find(".cluster").is_some_and(is_large))
 }
 
 fn select_touched(event: Event) {

@@ -163,15 +163,12 @@ fn scroll_sideways(event: WheelEvent) {
 fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, followed: &Cell<(f64, i32)>) {
     let app = app();
     let axis = axis(&app);
-    let needed = (axis.end() + NOW_PX) as i32;
+    let end = axis.end().max(axis.title_end() - NOW_PX);
+    let needed = (end + NOW_PX) as i32;
     if width.replace(needed) != needed {
         let _ = body.style().set_property("--axis-px", &format!("{needed}px"));
     }
-    let x = if app.shows_past() {
-        axis.x(app.shown_at())
-    } else {
-        axis.end()
-    };
+    let x = if app.shows_past() { axis.x(app.shown_at()) } else { end };
     let state = (x, body.client_width());
     if followed.replace(state) != state {
         let (left, seen) = (f64::from(body.scroll_left()), f64::from(body.client_width()));
