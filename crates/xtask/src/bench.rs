@@ -4,12 +4,13 @@
 
 use std::env;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 
 use crate::checks::FTQ_VARIABLE;
 use crate::engines::{ENGINE_VARIABLE, Engine};
-use crate::speed;
+use crate::{packages, speed, tools};
 use site::compile::{Profile, release_tool};
 use site::layout::Audience;
 use site::workspace::{Workspace, run};
@@ -44,7 +45,7 @@ pub fn bench(workspace: &Workspace) -> Result<()> {
 }
 
 /// Builds the site and appends the page's main figures to `file`: the first download, the first leader, the idle page,
-/// one push, many pushes in flight, and ten times the size. `ftq` runs the servers for that.
+/// slow motion, one push, many pushes in flight, and ten times the size. `ftq` runs the servers for that.
 pub fn figures(workspace: &Workspace, ftq: &Path, file: &Path) -> Result<()> {
     let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
     // The tests run in another folder.
@@ -54,7 +55,13 @@ pub fn figures(workspace: &Workspace, ftq: &Path, file: &Path) -> Result<()> {
     run(&mut weigh, "weighing the site")?;
     let variables = [(FIGURES_VARIABLE, &*file), (FTQ_VARIABLE, ftq)];
     let variables = variables.map(|(name, path)| (name, path.display().to_string()));
-    for tests in ["bench::first_leader", "bench::idle", "latency::", "sizes::"] {
+    for tests in [
+        "bench::first_leader",
+        "bench::idle",
+        "bench::slow_motion",
+        "latency::",
+        "sizes::",
+    ] {
         measure(workspace, Engine::Chromium, &site, tests, &variables)?;
     }
     Ok(())
@@ -66,6 +73,52 @@ pub fn pictures(workspace: &Workspace) -> Result<()> {
     let folder = workspace.target.join("pictures");
     let folder = ("FTQUEUE_PICTURES", folder.display().to_string());
     measure(workspace, Engine::Chromium, &site, "pictures::", &[folder])
+}
+
+/// Films a push and an election in a real run, and writes the moving picture of the README.
+pub fn film(workspace: &Workspace) -> Result<()> {
+    const FILM: &str = "docs/film.gif";
+    const BYTES_MAX: u64 = 1_000_000;
+    /// Makes the frames smaller, and gives them one palette, so that each stores only what has changed.
+    const FILTERS: &str =
+        "scale=1005:-1:flags=lanczos,split[a][b];[a]palettegen=max_colors=96[p];[b][p]paletteuse=dither=none";
+    if tools::find("ffmpeg").is_none() {
+        ensure!(
+            packages::can_install(),
+            "this needs ffmpeg on the PATH; on Debian: sudo apt install ffmpeg"
+        );
+        packages::install(&["ffmpeg"])?;
+    }
+    let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
+    let frames = workspace.target.join("film");
+    site::files::remove(&frames)?;
+    let folder = ("FTQUEUE_PICTURES", frames.display().to_string());
+    measure(workspace, Engine::Chromium, &site, "film::", &[folder])?;
+    let made = frames.join("film.gif");
+    let mut join = Command::new("ffmpeg");
+    join.args([
+        "-loglevel",
+        "error",
+        "-f",
+        "concat",
+        "-i",
+        "frames.txt",
+        "-filter_complex",
+        FILTERS,
+    ]);
+    run(
+        join.args(["-fps_mode", "vfr"]).arg(&made).current_dir(&frames),
+        "joining the frames",
+    )?;
+    let bytes = made.metadata()?.len();
+    ensure!(
+        bytes < BYTES_MAX,
+        "{} has {bytes} bytes, too many for the README; run this again",
+        made.display()
+    );
+    site::files::copy(&made, &workspace.root.join(FILM))?;
+    println!("{FILM} has {} kB", bytes / 1_000);
+    Ok(())
 }
 
 /// Runs a cluster under load in a browser, and prints the result. Builds the site, unless `site` is the folder of a

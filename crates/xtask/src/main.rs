@@ -113,6 +113,8 @@ enum Task {
     Bench,
     /// Takes pictures of the page in each mode, theme and size, into target/pictures
     Pictures,
+    /// Films a push and an election in the simple layout, as the moving picture of the README; needs FFmpeg
+    Film,
     /// Runs a cluster under load and faults for long, in a browser or as server processes
     ///
     /// Clients submit 100 operations a second to five nodes. The command fails if an acknowledged
@@ -189,7 +191,7 @@ struct Test {
     /// Runs only this group; can be given more than once
     #[arg(long, value_enum, value_name = "GROUP")]
     only: Vec<TestGroup>,
-    /// Replaces the README's picture with the one that the tests of the page take
+    /// Replaces the picture in docs/page.md with the one that the tests of the page take
     #[arg(long)]
     keep_screenshot: bool,
 }
@@ -307,6 +309,7 @@ fn run_task(task: Task) -> Result<ExitCode> {
         Task::Speed => speed::speed(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Bench => bench::bench(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Pictures => bench::pictures(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
+        Task::Film => bench::film(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Endure(task) => endure(&task),
         Task::Ci => check(&[&[Group::Lint], &possible_groups()[..]].concat(), false),
     }

@@ -10,7 +10,7 @@ use tests::{Pace, Page, Site, drive, drive_site, eventually, figure};
 
 use crate::latency::only_figures;
 use crate::lifecycle::starts_load;
-use crate::processes::processor_seconds;
+use crate::processes::{processor_seconds, worker_seconds};
 
 /// Returns a percentile in milliseconds.
 fn percentile(sorted: &[u64], part: f64) -> f64 {
@@ -107,7 +107,7 @@ fn pictures_and_looks() {
     });
 }
 
-/// Measures how long a first visitor waits until the page shows a leader, and until it has all its panels: close to the
+/// Measures how long a first visitor waits until the page shows a leader, and until the simple layout is whole: close to the
 /// site, and through a connection with 9 Mbit/s and 60 ms.
 #[test]
 #[ignore = "a measurement: cargo xtask bench"]
@@ -127,8 +127,8 @@ fn first_leader() {
             let visit = |page: &Page| {
                 let times = page.eval(
                     "for (;;) {
-                       const [leader] = performance.getEntriesByName('first leader');
-                       if (leader) return [leader.startTime, performance.now()];
+                       const times = ['first leader', 'all views'].map(name => performance.getEntriesByName(name)[0]?.startTime);
+                       if (times.every(Boolean)) return times;
                        await new Promise(done => setTimeout(done, 5));
                      }",
                 );
@@ -136,15 +136,18 @@ fn first_leader() {
                 panels_ms.push(times[1].as_f64().unwrap_or(f64::NAN));
             };
             match pace {
-                Some(pace) => drive_site(&site.far_away(pace), "", visit),
-                None => drive_site(&site, "", visit),
+                Some(pace) => drive_site(&site.far_away(pace), "?view=simple", visit),
+                None => drive_site(&site, "?view=simple", visit),
             }
         }
         leader_ms.sort_unstable_by(f64::total_cmp);
         panels_ms.sort_unstable_by(f64::total_cmp);
         figure(key, leader_ms[leader_ms.len() / 2]);
+        if pace.is_some() {
+            figure("simple_layout_far_ms", panels_ms[panels_ms.len() / 2]);
+        }
         println!("the first leader {place}, in ms after the address was entered: {leader_ms:.0?}");
-        println!("all panels: {panels_ms:.0?}");
+        println!("the whole simple layout: {panels_ms:.0?}");
     }
 }
 
@@ -153,21 +156,74 @@ fn first_leader() {
 #[ignore = "a measurement: cargo xtask bench"]
 fn idle() {
     const SECONDS: u64 = 10;
-    for (what, query) in [("an idle page", ""), ("the same, not recorded", "?record=no")] {
-        if only_figures() && !query.is_empty() {
+    let wait = || std::thread::sleep(Duration::from_secs(SECONDS));
+    for (what, query) in [("the idle simple layout", "?view=simple"), ("the idle workbench", "")] {
+        if only_figures() && query.is_empty() {
             continue;
         }
         drive(query, |page| {
             page.leader_within(10.0);
             // Code that is fetched and compiled after the first election does not belong to the measurement.
-            std::thread::sleep(Duration::from_secs(SECONDS));
-            let part = processor_seconds(|| std::thread::sleep(Duration::from_secs(SECONDS))) / SECONDS as f64;
-            if query.is_empty() {
-                figure("idle_cores", part);
+            wait();
+            let mut nodes = 0.0;
+            let all = processor_seconds(|| nodes = worker_seconds(5, wait) / SECONDS as f64) / SECONDS as f64;
+            if !query.is_empty() {
+                figure("idle_cores", all);
+                figure("idle_nodes_cores", nodes);
             }
-            println!("{what:<44} {:.0} % of a processor, for the whole browser", part * 100.0);
+            println!(
+                "{what:<44} {:.1} % of a processor for the whole browser, {:.2} times its five Workers",
+                all * 100.0,
+                all / nodes
+            );
         });
     }
+}
+
+/// Measures a push and an election in slow motion: how long they take, and how often the ring is drawn.
+#[test]
+#[ignore = "a measurement: cargo xtask bench"]
+fn slow_motion() {
+    const TURNS: usize = 7;
+    let watch = |page: &Page, selector: &str| -> (f64, f64) {
+        let measured = page.eval(&format!(
+            "const ring = document.querySelector('.ring-stage canvas').getContext('2d');
+             const isSlow = () => !document.querySelector('[data-do=slow-skip]').hidden;
+             const wait = () => new Promise(done => setTimeout(done, 10));
+             let frames = 0;
+             ring.clearRect = (...area) => {{ frames++; CanvasRenderingContext2D.prototype.clearRect.apply(ring, area); }};
+             const began = performance.now();
+             document.querySelector({selector:?}).click();
+             while (!isSlow()) await wait();
+             while (isSlow()) await wait();
+             return [(performance.now() - began) / 1000, frames];"
+        ));
+        serde_json::from_value(measured).unwrap()
+    };
+    drive("?view=simple", |page| {
+        page.leader_within(10.0);
+        page.value_of("create_queue 7");
+        page.eval("await ftqueue.timings()");
+        let (mut pushes, mut elections, mut frames) = (Vec::new(), Vec::new(), 0.0);
+        for _ in 0..TURNS {
+            let leader = page.leader_within(10.0);
+            pushes.push(watch(page, "[data-do=push]").0);
+            let (seconds, drawn) = watch(page, ".node.leader");
+            elections.push(seconds);
+            frames += drawn;
+            page.restart(leader);
+            eventually(10.0, "all have caught up", || {
+                let status = page.status();
+                status
+                    .up()
+                    .all(|node| node.commit_index == status.commit_index)
+                    .then_some(())
+            });
+        }
+        let rate = frames / elections.iter().sum::<f64>();
+        figure("slow_motion_frames_per_s", rate);
+        println!("slow motion, in seconds: pushes {pushes:.1?}, elections {elections:.1?}; {rate:.0} frames a second");
+    });
 }
 
 /// Counts how often the machine itself stands still for 50 ms while `act` runs. The page is not responsible for these

@@ -13,6 +13,7 @@ mod endurance;
 mod engines;
 mod explanations;
 mod extensions;
+mod film;
 mod fitting;
 mod folders;
 mod frames;

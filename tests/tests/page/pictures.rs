@@ -4,17 +4,77 @@ use std::path::PathBuf;
 
 use tests::{Page, drive, eventually};
 
+use crate::learning::says;
 use crate::opening::recorder_is_there;
+use crate::simple_layout::first_screen;
+use crate::slow_motion::is_slow;
 use crate::time::{back_to_now, look, now_us, presses};
 
 const SIZES: [(u32, u32); 4] = [(1440, 900), (1024, 768), (380, 800), (2560, 1440)];
 
+/// Returns the folder for the pictures.
+pub(crate) fn folder() -> PathBuf {
+    let folder = PathBuf::from(std::env::var_os("FTQUEUE_PICTURES").expect("xtask says where they go"));
+    std::fs::create_dir_all(&folder).expect("a folder can be made");
+    folder
+}
+
+#[test]
+#[ignore = "it writes pictures: cargo xtask pictures"]
+fn of_the_simple_layout() {
+    let folder = folder();
+    for (theme, language) in [("light", "en"), ("dark", "en"), ("light", "de"), ("dark", "de")] {
+        let query = format!("?view=simple&theme={theme}&lang={language}");
+        drive(&query, |page| {
+            let take = |state: &str| {
+                for (width, height) in [(380, 800), (1024, 768), (1920, 1080), (1440, 900)] {
+                    page.resize(width, height);
+                    page.eval(
+                        "for (let i = 0; i < 8; i++) await new Promise(requestAnimationFrame);
+                         for (const animation of document.getAnimations()) animation.finish();",
+                    );
+                    page.picture(&folder.join(format!("simple-{state}-{theme}-{language}-{width}.png")));
+                }
+            };
+            let ends = || eventually(60.0, "the end of slow motion", || (!is_slow(page)).then_some(()));
+            // Stops time a moment after something has appeared.
+            let take_at = |state: &str, selector: &str| {
+                page.eval(&format!(
+                    "while (!document.querySelector({selector:?})) await new Promise(requestAnimationFrame);
+                     await new Promise((later) => setTimeout(later, 250));
+                     document.querySelector('[data-do=slow-pause]').click();"
+                ));
+                take(state);
+                page.click("[data-do=slow-pause]");
+                ends();
+            };
+            first_screen(page);
+            take("first");
+            page.value_of("create_queue 7");
+            page.click("[data-do=push]");
+            take_at("push", ".copy-log i:not(.firm, :empty)");
+            page.click(".node.leader");
+            take_at("election", ".node.candidate");
+            take("story");
+            for _ in 0..2 {
+                page.click(".node.follower");
+                page.eval("for (let i = 0; i < 3; i++) await new Promise(requestAnimationFrame)");
+                ends();
+            }
+            take("no-majority");
+            page.go(&format!("{query}&learn=when-the-leader-fails"));
+            says(page, ".lesson-head", "5");
+            page.click("[data-do=lesson-next]");
+            page.find(".answers");
+            take("lesson");
+        });
+    }
+}
+
 #[test]
 #[ignore = "it writes pictures: cargo xtask pictures"]
 fn of_all_that_is_shown() {
-    let folder = std::env::var_os("FTQUEUE_PICTURES").map(PathBuf::from);
-    let folder = folder.expect("xtask says where they go");
-    std::fs::create_dir_all(&folder).expect("a folder can be made");
+    let folder = folder();
     for theme in ["dark", "light"] {
         drive(&format!("?theme={theme}"), |page| {
             let take = |mode: &str| {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::path::PathBuf;
 
 /// Linux counts processor time in hundredths of a second.
 const TICKS_A_SECOND: f64 = 100.0;
@@ -21,6 +22,38 @@ pub(crate) fn processor_seconds(act: impl FnOnce()) -> f64 {
     act();
     let taken = |(process, after): (u32, f64)| (after - before.get(&process).unwrap_or(&0.0)).max(0.0);
     ours().into_iter().map(ticks).map(taken).sum::<f64>() / TICKS_A_SECOND
+}
+
+/// Returns the processor time that the first Workers of the page take while `act` runs, in seconds. The nodes start
+/// before the recorder, so these are the nodes.
+pub(crate) fn worker_seconds(count: usize, act: impl FnOnce()) -> f64 {
+    let threads = ours()
+        .into_iter()
+        .flat_map(|process| fs::read_dir(format!("/proc/{process}/task")));
+    let is_worker =
+        |thread: &PathBuf| fs::read_to_string(thread.join("comm")).is_ok_and(|it| it.starts_with("DedicatedWorker"));
+    let mut workers: Vec<PathBuf> = threads
+        .flatten()
+        .flatten()
+        .map(|it| it.path())
+        .filter(is_worker)
+        .collect();
+    workers.sort_by_key(|thread| thread.file_name().and_then(|id| id.to_str()?.parse::<u32>().ok()));
+    assert_eq!(workers.len(), count + 1, "the browser has the Workers of one page");
+    // The first number is the time on a processor, in nanoseconds.
+    let taken = |thread: &PathBuf| {
+        let schedule = fs::read_to_string(thread.join("schedstat")).expect("the Worker runs");
+        schedule
+            .split(' ')
+            .next()
+            .and_then(|ns| ns.parse::<f64>().ok())
+            .expect("a time")
+            / 1e9
+    };
+    let all = || workers[..count].iter().map(taken).sum::<f64>();
+    let before = all();
+    act();
+    all() - before
 }
 
 /// Returns all direct and indirect child processes.

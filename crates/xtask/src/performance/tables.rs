@@ -95,10 +95,11 @@ fn sizes(figures: &Figures) -> Result<Vec<(String, f64, f64)>> {
 pub(super) fn headlines(figures: &Figures) -> Result<String> {
     let [ours, etcd] = ours_and_etcd(figures, 1)?;
     Ok(format!(
-        "- On a static host, a visitor loads {} kB until the cluster has a leader. After that, the page works offline.\n\
+        "- On a static host, a visitor loads {} kB until the first screen is whole, and {} kB in all. After that, the page works offline.\n\
          - Three servers answer {} writes a second from 256 clients, {:.1} times as many as etcd on the same machine.\n\
          - The simulator runs and checks {} events a second, with five nodes under every fault.\n",
-        short(named(&figures.page, "first_download_kb")?),
+        short(named(&figures.page, "simple_layout_kb")?),
+        short(named(&figures.page, "whole_site_kb")?),
         short(ours.per_second),
         ours.per_second / etcd.per_second,
         short(figures.events_a_second.here),
@@ -230,10 +231,14 @@ fn page(figures: &Figures) -> Result<Vec<Row>> {
             COMMAND,
         ]),
         row([
-            "the idle page, whole browser",
-            &format!("{:.0} % of a processor", 100.0 * of("idle_cores")?),
-            "",
-            "10 %",
+            "the idle simple layout, whole browser",
+            &format!(
+                "{:.0} % of a processor, {:.2} times its five Workers",
+                100.0 * of("idle_cores")?,
+                of("idle_cores")? / of("idle_nodes_cores")?
+            ),
+            &format!("the five Workers {:.0} %", 100.0 * of("idle_nodes_cores")?),
+            "1.3 times",
             COMMAND,
         ]),
         row([
@@ -245,7 +250,25 @@ fn page(figures: &Figures) -> Result<Vec<Row>> {
                 short(of("first_leader_far_ms")?)
             ),
             "",
-            "200 kB, 600 ms",
+            "240 kB",
+            COMMAND,
+        ]),
+        row([
+            "until the simple layout is whole",
+            &format!(
+                "{} kB (brotli); {} ms at 9 Mbit/s and 60 ms",
+                short(of("simple_layout_kb")?),
+                short(of("simple_layout_far_ms")?)
+            ),
+            "",
+            "900 kB, 2,000 ms",
+            COMMAND,
+        ]),
+        row([
+            "frames of an election in slow motion",
+            &format!("{} a second", short(of("slow_motion_frames_per_s")?)),
+            "",
+            "60",
             COMMAND,
         ]),
     ])
