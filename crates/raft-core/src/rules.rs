@@ -26,7 +26,7 @@ macro_rules! rules {
                 match self { $( Rule::$variant => stringify!($field), )+ }
             }
 
-            /// Returns the place in the paper or in Ongaro's dissertation that states the rule.
+            /// Returns the place in the paper or in Ongaro's dissertation that states the rule, or `not in the paper`.
             pub fn paper(self) -> &'static str {
                 match self { $( Rule::$variant => $paper, )+ }
             }
@@ -122,22 +122,22 @@ rules! {
     deduplicate_in_machine, DeduplicateInMachine, "§8";
     /// A session's id contains a random number of its client, not only its index in the log, because a rollback assigns indexes
     /// again. The host implements this rule.
-    session_carries_nonce, SessionCarriesNonce, "§8";
+    session_carries_nonce, SessionCarriesNonce, "not in the paper";
     /// A snapshot contains the clients' sessions. The host implements this rule.
     sessions_in_snapshot, SessionsInSnapshot, "§7, §8";
     /// A node writes its term and its vote in one record. The host implements this rule.
     hard_state_in_one_record, HardStateInOneRecord, "figure 2";
     /// After a restart, a node writes all data again that no record confirms as flushed, because an earlier flush of it may have
     /// failed. The host implements this rule.
-    rewrite_after_failed_flush, RewriteAfterFailedFlush, "figure 2";
+    rewrite_after_failed_flush, RewriteAfterFailedFlush, "not in the paper";
     /// A node trusts the number of written bytes that its disk reports only if the number is possible and the file has grown by
     /// it. The host implements this rule.
-    believe_only_plausible_counts, BelieveOnlyPlausibleCounts, "figure 2";
+    believe_only_plausible_counts, BelieveOnlyPlausibleCounts, "not in the paper";
     /// A node refuses logs and messages of another epoch, because they belong to another history of the cluster. The host
     /// implements this rule.
-    refuse_other_epoch, RefuseOtherEpoch, "figure 2";
+    refuse_other_epoch, RefuseOtherEpoch, "not in the paper";
     /// A node that finds damage in acknowledged data refuses to start. The host implements this rule.
-    refuse_damaged_log, RefuseDamagedLog, "figure 2";
+    refuse_damaged_log, RefuseDamagedLog, "not in the paper";
     /// A pre-vote changes the term of no node.
     pre_vote_keeps_term, PreVoteKeepsTerm, "dissertation 9.6";
     /// A node that has heard its leader within the shortest election timeout gives no pre-vote, and with check-quorum no vote.

@@ -45,6 +45,7 @@ fn unknown(id: NodeId) -> ShownNode {
         boot: 0,
         runs: false,
         status: None,
+        committed: LogIndex::ZERO,
         log: LogPatch {
             from: LogIndex(1),
             entries: Vec::new(),
@@ -64,6 +65,7 @@ fn described(id: NodeId, node: &Node) -> ShownNode {
         boot: node.boot_number(),
         runs: true,
         status: Some(node.status()),
+        committed: LogIndex::ZERO,
         log: LogPatch {
             from: LogIndex(view.snapshot_index().0 + from as u64 + 1),
             entries: view.log[from..].to_vec(),

@@ -4,6 +4,7 @@
 //! Native tests drive it directly. On the page, a loop in a Web Worker drives it (`worker.rs`). `ftq cluster` uses [`ServerRun`] instead.
 
 mod answers;
+pub mod claims;
 mod cluster_names;
 mod event_stream;
 mod futures;

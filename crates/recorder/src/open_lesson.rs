@@ -30,6 +30,8 @@ pub(crate) struct OpenLesson {
     pub(crate) earlier_attempts: Vec<TimedActions>,
     /// Up to which instant the attempt is judged; `None` if it has changed since.
     pub(crate) judged_until: Option<Instant>,
+    /// Whether the learner has added an action since the attempt was judged.
+    pub(crate) has_acted: bool,
     /// The number of actions with which the file solves its challenge.
     pub(crate) par: u32,
 }
@@ -77,6 +79,7 @@ impl OpenLesson {
             judge: None,
             earlier_attempts: Vec::new(),
             judged_until: None,
+            has_acted: false,
         }
     }
 
@@ -236,12 +239,12 @@ fn question(asked: &Asked, step: &PlayedStep, answer: Option<u64>) -> QuestionVi
 fn judge_instant(asked: &Asked, step: &PlayedStep, chosen: Instant) -> ReplyView {
     let distance_us = chosen.0.abs_diff(step.at.0);
     let is_right = distance_us <= NEAR.0.max(last_offered(asked, step).since(asked.at).0 / NEAR_PART);
-    let (seconds, ms) = ((step.at.0 / 1_000) as f64 / 1e3, distance_us / 1_000);
+    let (seconds, ms) = (trace::seconds(step.at), distance_us / 1_000);
     let is_skipped = chosen.0 == u64::from(NO_ANSWER);
     let fact = match (is_right || is_skipped, chosen < step.at) {
-        (true, _) => format!("It happens at {seconds:.3} s."),
-        (false, true) => format!("It happens at {seconds:.3} s, {ms} ms later than you chose."),
-        (false, false) => format!("It happens at {seconds:.3} s, {ms} ms earlier than you chose."),
+        (true, _) => format!("It happens at {seconds}."),
+        (false, true) => format!("It happens at {seconds}, {ms} ms later than you chose."),
+        (false, false) => format!("It happens at {seconds}, {ms} ms earlier than you chose."),
     };
     ReplyView {
         is_right,

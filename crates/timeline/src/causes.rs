@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use cluster::host::MessageSummary;
-use raft_core::{Instant, LogIndex, NodeId};
+use raft_core::{Instant, LogIndex, NodeId, Role};
 use trace::NonVoter;
 
 use crate::event_index::{EventIndex, Flight, FlightEnd, Mark, MarkKind};
@@ -86,7 +86,7 @@ impl Cone {
 }
 
 /// Returns the voters that a leader counted for a commit. The commit itself can put another configuration in force.
-pub fn voters_of<'a>(record: &'a EventIndex, commit: &Mark) -> &'a [NodeId] {
+fn voters_of<'a>(record: &'a EventIndex, commit: &Mark) -> &'a [NodeId] {
     record.voters(commit.node, Instant(commit.at.0.saturating_sub(1)))
 }
 
@@ -95,15 +95,21 @@ pub fn quorum(record: &EventIndex, commit: &Mark) -> Vec<Flight> {
     let MarkKind::Committed { to } = commit.kind else {
         return Vec::new();
     };
-    let window = record.window(
-        &record.informative,
-        Instant(commit.at.0.saturating_sub(REACH_US)),
-        commit.at,
-    );
+    // The leader may step down at the instant of the commit.
+    let mut spans = record.spans(commit.node, commit.at, commit.at);
+    let Some(reign) = spans.find(|span| span.role == Role::Leader) else {
+        return Vec::new();
+    };
+    // A commit can wait for its last acknowledgement for any time. If the first one was lost, a routine one counts.
+    let latest_first = [&record.informative, &record.routine].into_iter().flat_map(|list| {
+        let sent = list.before(reign.from.min(commit.at))..list.until(commit.at);
+        list.range(sent).rev().take(LOOKED_AT_MAX)
+    });
     let voters = voters_of(record, commit);
     let mut first: BTreeMap<NodeId, Flight> = BTreeMap::new();
-    for flight in record.informative.range(window) {
-        let covers = matches!(flight.summary, MessageSummary::Matched { match_index, .. } if match_index >= to);
+    for flight in latest_first {
+        let covers = flight.summary.term() == reign.term
+            && matches!(flight.summary, MessageSummary::Matched { match_index, .. } if match_index >= to);
         let counted = flight.to == commit.node && flight.end == FlightEnd::Arrives && flight.ends <= commit.at;
         let was_rejoining = || {
             record
@@ -111,7 +117,10 @@ pub fn quorum(record: &EventIndex, commit: &Mark) -> Vec<Flight> {
                 .is_some_and(|span| span.non_voter == Some(NonVoter::Rejoining))
         };
         if covers && counted && voters.contains(&flight.id.from) && !was_rejoining() {
-            first.entry(flight.id.from).or_insert(flight);
+            let known = first.entry(flight.id.from).or_insert(flight);
+            if flight.ends < known.ends {
+                *known = flight;
+            }
         }
     }
     first.into_values().collect()

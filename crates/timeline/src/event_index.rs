@@ -6,19 +6,23 @@
 mod compact_list;
 mod events;
 mod lanes;
+mod leaders;
+mod news;
 mod packed;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cluster::host::{DropReason, Fact, MessageAction, MessageId, MessageSummary};
 use netem::Fate;
-use raft_core::{Event, Instant, LogIndex, NodeId, Role, Term};
+use raft_core::{Event, Instant, NodeId, Role, Term};
 use trace::{CallNumber, RunEvent, RunEventKind};
 
 pub(crate) use compact_list::CompactList;
 pub use events::{ChangeStep, ClientOperation, Fault, Flight, FlightEnd, Mark, MarkKind, Outcome, Span};
 use events::{mark_of, role_of};
 use lanes::Lanes;
+pub use leaders::Leaderless;
+use news::News;
 
 /// The usual memory limit of an index, in bytes.
 const RECORD_BYTES_MAX: usize = 96 * 1024 * 1024;
@@ -34,7 +38,7 @@ pub struct EventIndex {
     lanes: Lanes,
     /// Messages with new information, by the time of sending.
     pub(crate) informative: CompactList<Flight>,
-    /// Heartbeats, and answers without new information.
+    /// Heartbeats and answers without new information.
     pub(crate) routine: CompactList<Flight>,
     /// Rare events, which are always drawn: elections, crashes, boots.
     pub(crate) rare: CompactList<Mark>,
@@ -57,7 +61,7 @@ pub struct EventIndex {
     /// The memory limit, in bytes.
     bytes_max: usize,
     longest_us: u64,
-    acknowledged: BTreeMap<(NodeId, NodeId), (Term, LogIndex)>,
+    news: News,
     /// Nodes that have ended, with the time of their end, while events from before it may still arrive.
     ending: BTreeMap<NodeId, Instant>,
 }
@@ -82,7 +86,7 @@ impl EventIndex {
             kept_from: Instant(0),
             bytes_max: RECORD_BYTES_MAX,
             longest_us: 0,
-            acknowledged: BTreeMap::new(),
+            news: News::default(),
             ending: BTreeMap::new(),
         }
     }
@@ -113,6 +117,7 @@ impl EventIndex {
                 self.lanes.set(*node, at, membership.clone());
                 let last_index = recovery.last_index;
                 self.ending.remove(node);
+                self.news.forgets_leader(*node);
                 self.add_mark(at, *node, MarkKind::Booted { last_index });
                 self.set_role(*node, at, *role, recovery.hard_state.term);
             }
@@ -208,6 +213,7 @@ impl EventIndex {
     pub fn until(&self, at: Instant) -> EventIndex {
         let mut index = self.clone();
         index.lanes.forget_after(at);
+        index.news.forget_after(at);
         // At that instant, it is not known that the receiver will crash.
         let unsure = |flight: &Flight| {
             let is_unsure = flight.ends > at && flight.end == FlightEnd::Down;
@@ -431,6 +437,9 @@ impl EventIndex {
                     self.add_mark(at, node, kind);
                 }
                 if let Some((role, term)) = role_of(event) {
+                    if role != Role::Follower {
+                        self.news.forgets_leader(node);
+                    }
                     self.set_role(node, at, role, term);
                 } else if let Event::Membership(_) = event {
                     self.follow_membership(node, at, event);
@@ -468,7 +477,7 @@ impl EventIndex {
             summary,
         };
         self.longest_us = self.longest_us.max(again.unwrap_or(ends).since(sent).0);
-        let list = if self.is_routine(id.from, to, &summary) {
+        let list = if self.news.is_routine(&flight) {
             &mut self.routine
         } else {
             &mut self.informative
@@ -481,23 +490,12 @@ impl EventIndex {
         last.is_some_and(|span| span.until.is_none())
     }
 
-    /// Notes what a follower acknowledges. Reports whether the message has no new information.
-    fn is_routine(&mut self, from: NodeId, to: NodeId, summary: &MessageSummary) -> bool {
-        match *summary {
-            MessageSummary::Heartbeat { .. } => true,
-            MessageSummary::Matched { term, match_index } => {
-                let before = self.acknowledged.insert((from, to), (term, match_index));
-                before.is_some_and(|(known, index)| known == term && index >= match_index)
-            }
-            _ => false,
-        }
-    }
-
     fn end_message(&mut self, id: MessageId, at: Instant, end: FlightEnd) {
         for list in [&mut self.informative, &mut self.routine] {
             if let Some(flight) = list.recent_mut().find(|flight| flight.id == id) {
                 // The link has reported the time of arrival already. A duplicate, or a paused receiver, takes the message later.
-                if flight.end != end {
+                // A person can deliver it earlier.
+                if flight.end != end || at < flight.ends {
                     flight.end = end;
                     flight.ends = at.max(flight.sent);
                     self.longest_us = self.longest_us.max(flight.ends.since(flight.sent).0);

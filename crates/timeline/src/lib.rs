@@ -25,17 +25,18 @@ mod thumbnail;
 mod viewport;
 
 pub use axis::Axis;
-pub use causes::{Cone, life, quorum, voters_of};
+pub use causes::{Cone, life, quorum};
 pub use event_index::{
-    ChangeStep, ClientOperation, EventIndex, Fault, Flight, FlightEnd, Mark, MarkKind, Outcome, Span,
+    ChangeStep, ClientOperation, EventIndex, Fault, Flight, FlightEnd, Leaderless, Mark, MarkKind, Outcome, Span,
 };
 pub use layout::{LEFT, Layout, OVERVIEW, RIGHT};
 pub use paint::{RunLine, paint, paint_beside, paint_runs};
 pub use run_tree::{ROWS_MAX, RunTree};
 pub use scene::{Hit, Jump, Look, Scene};
-pub use subject::{Subject, seconds};
+pub use subject::Subject;
 pub use surface::{Line, Palette, Pen, Surface};
 pub use svg::Svg;
 pub use thumbnail::thumbnail;
 pub use trace::protocol::{AxisMode, Kinds};
+pub use trace::seconds;
 pub use viewport::{SPAN_US_MAX, SPAN_US_MIN, Tick, Viewport};

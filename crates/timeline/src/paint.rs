@@ -361,10 +361,12 @@ impl<'a, S: Surface> Painter<'a, S> {
 
     fn gap(&mut self, from: Instant, until: Instant) {
         let (a, b) = (self.x(from).max(self.left), self.x(until));
-        if b - a > 60.0 && until > from {
+        if b - a > 60.0
+            && until > from
+            && let Some(gap) = self.record.leaderless(from, self.now)
+        {
             let pen = Pen::new(&self.palette.dim);
-            let text = format!("no leader for {:.0} ms", until.since(from).as_millis_f64());
-            self.text_within(pen, &text, a + 6.0, self.layout.term + 11.0, b - a - 10.0);
+            self.text_within(pen, &gap.to_string(), a + 6.0, self.layout.term + 11.0, b - a - 10.0);
         }
     }
 

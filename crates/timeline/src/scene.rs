@@ -4,6 +4,7 @@ use cluster::host::MessageSummary;
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use trace::protocol::{AxisMode, Kinds, RunId};
+use trace::seconds;
 use translation::Translator;
 
 use crate::axis::Axis;
@@ -11,7 +12,7 @@ use crate::causes::Cone;
 use crate::event_index::{CompactList, EventIndex, Flight, FlightEnd, Mark, MarkKind};
 use crate::layout::{LEFT, Layout, OVERVIEW};
 use crate::run_tree::RunTree;
-use crate::subject::{Subject, seconds};
+use crate::subject::Subject;
 use crate::viewport::Viewport;
 
 /// What is added to the distance of an area, in pixels, so that a line in front of a bar is hit first.

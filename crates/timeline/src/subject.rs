@@ -2,8 +2,8 @@
 
 use cluster::host::MessageSummary;
 use raft_core::{Instant, LogIndex, NodeId, Role};
-use trace::NonVoter;
 use trace::rules::source;
+use trace::{NonVoter, seconds};
 
 use crate::event_index::{ChangeStep, ClientOperation, Fault, Flight, FlightEnd, Mark, MarkKind, Span};
 
@@ -119,11 +119,6 @@ impl Subject {
             _ => None,
         }
     }
-}
-
-/// Returns an instant as the axis shows it.
-pub fn seconds(at: Instant) -> String {
-    format!("{:.3} s", at.0 as f64 / 1e6)
 }
 
 fn stretch(from: Instant, until: Option<Instant>) -> String {

@@ -594,3 +594,58 @@ fn the_flag_of_the_playhead_covers_no_label_of_the_axis() {
     assert!(texts(ms(720)).contains(">0.3<"));
     assert!(!texts(ms(280)).contains(">0.3<"));
 }
+
+fn elected(at: Instant, node: NodeId, term: u64) -> RunEvent {
+    let (term, votes) = (Term(term), vec![ONE, TWO]);
+    fact_event(at, node, Fact::Raft(Event::BecameLeader { term, votes }))
+}
+
+fn crashed(at: Instant, node: NodeId) -> RunEvent {
+    let what = RunEventKind::Crashed { node };
+    RunEvent { at, what }
+}
+
+#[test]
+fn a_time_without_a_leader_has_its_whole_length_in_every_view() {
+    let mut record = run();
+    record.happen(&crashed(ms(500), ONE));
+    record.happen(&elected(ms(726), TWO, 2));
+    record.reach(ms(1_000));
+    for (from, until) in [(450, 800), (660, 800), (450, 600), (550, 650)] {
+        let mut scene = scene(&record);
+        scene.viewport.span(ms(from), ms(until), Instant::NEVER);
+        let mut picture = Svg::new(WIDTH, 400.0);
+        paint(&mut picture, &Palette::default(), &record, &mut scene, WIDTH, ms(1_000));
+        assert!(
+            picture.finish().contains("no leader for 226 ms"),
+            "from {from} to {until} ms"
+        );
+    }
+    record.forget_before(ms(600));
+    let rest = record.leaderless(ms(650), ms(1_000)).unwrap();
+    assert_eq!(rest.to_string(), "no leader for at least 126 ms");
+}
+
+#[test]
+fn a_quorum_has_acknowledgements_of_any_age_and_those_that_a_person_delivered_early() {
+    let mut record = EventIndex::new(vec![ONE, TWO, THREE]);
+    let (late, to) = (id(THREE, 1), LogIndex(1));
+    let (from, copies) = (LogIndex(0), vec![ONE, TWO, THREE]);
+    for event in [
+        started(ms(1), ONE),
+        elected(ms(100), ONE, 1),
+        sent(ms(200), id(TWO, 1), ONE, matched(1), arrives(ms(210))),
+        sent(ms(5_000), late, ONE, matched(1), arrives(ms(5_010))),
+        fact_event(ms(5_002), ONE, Fact::Received { message: late }),
+        fact_event(ms(5_002), ONE, Fact::Raft(Event::CommitAdvanced { from, to, copies })),
+    ] {
+        record.happen(&event);
+    }
+    let commit = timeline::Mark {
+        at: ms(5_002),
+        node: ONE,
+        kind: MarkKind::Committed { to },
+    };
+    let copies: Vec<MessageId> = quorum(&record, &commit).into_iter().map(|flight| flight.id).collect();
+    assert_eq!(copies, [id(TWO, 1), late]);
+}

@@ -18,6 +18,7 @@ mod membership;
 pub mod protocol;
 pub mod rules;
 pub mod tape;
+mod time;
 pub mod words;
 
 pub use act::{SimulatedFault, UserAction};
@@ -27,3 +28,4 @@ pub use event::{CallNumber, RunEvent, RunEventKind};
 pub use faults::Faults;
 pub use in_progress::{InProgress, OpenCall};
 pub use membership::{Membership, NonVoter};
+pub use time::seconds;

@@ -134,6 +134,8 @@ pub(crate) struct Signals {
     pub(crate) side_tab: RwSignal<SideTab>,
     /// Notices that were not dismissed yet.
     pub(crate) notices: RwSignal<Vec<String>>,
+    /// Those of them that are about the live cluster. They wait while a simulated lesson is shown.
+    pub(crate) live_notices: RwSignal<Vec<String>>,
     /// The link that a person has to copy, because the page may not use the clipboard; or an empty text.
     pub(crate) link_to_copy: RwSignal<String>,
 }
@@ -201,6 +203,7 @@ impl App {
                 selected: RwSignal::new(Selection::Leader),
                 side_tab: RwSignal::new(SideTab::Console),
                 notices: RwSignal::new(Vec::new()),
+                live_notices: RwSignal::new(Vec::new()),
                 link_to_copy: RwSignal::new(String::new()),
             },
             timeline: RefCell::default(),
@@ -309,6 +312,16 @@ impl App {
     /// Returns all nodes of the live cluster in ascending order, also removed ones.
     pub(crate) fn members(&self) -> Vec<NodeId> {
         self.live.borrow().members()
+    }
+
+    /// Shows a notice about the live cluster, but not beside the nodes of a simulated lesson.
+    pub(crate) fn notify_of_live(&self, text: String) {
+        let shown = self.signals.notices.get_untracked();
+        self.signals.live_notices.update(|live| {
+            live.retain(|known| shown.contains(known) && *known != text);
+            live.push(text.clone());
+        });
+        self.notify(text);
     }
 
     /// Shows a notice until a person dismisses it.

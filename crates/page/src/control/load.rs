@@ -226,7 +226,7 @@ fn find_queue(panel: LoadPanel, number: u64) {
             other => {
                 stop(panel);
                 let why = other.map_or_else(|failure| failure.to_string(), |answer| answer.to_string());
-                return app().notify(format!(
+                return app().notify_of_live(format!(
                     "The load has stopped, because it could not create its queue: {why}."
                 ));
             }

@@ -1,69 +1,127 @@
 //! Decides whether the cluster can commit anything. It checks which nodes can reach each other, not only how many run.
 
-use raft_core::{Role, Standing};
+use std::fmt::{self, Display, Formatter};
+
+use raft_core::{NodeId, Role, Standing, Term};
 
 use super::cluster::{Cluster, Node};
-use super::quorum::Tally;
+use super::quorum::{Majorities, Tally};
 
 /// Whether writes can be committed, with the reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Availability {
     /// Whether they can be committed now, or as soon as there is a leader.
     pub is_available: bool,
-    /// A sentence with the numbers that decide it.
+    /// The claim in words.
     pub text: String,
+    /// The claim as data.
+    pub claim: AvailabilityClaim,
+}
+
+/// The claim that the cluster is in a condition, while so many voters work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AvailabilityClaim {
+    /// The condition.
+    pub condition: Condition,
+    /// The voters that run, are not paused, and have their data and disk space.
+    pub working: Majorities,
+}
+
+/// What working nodes and open links allow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Condition {
+    /// The page does not observe so many voters.
+    PartlyShown(usize),
+    /// No node runs, and none has reported which nodes are voters.
+    NoneHasRun,
+    /// Too few voters work.
+    TooFew,
+    /// Too few voters work, and some that run have lost their disks.
+    TooFewWithData,
+    /// No node reaches a majority.
+    Split,
+    /// A node reaches a majority, but none leads.
+    NoLeader,
+    /// This leader is paused, or has no disk space.
+    LeaderStalls(NodeId),
+    /// This leader reaches no majority that would follow it.
+    LeaderLacksMajority(NodeId),
+    /// This leader reaches a majority that would follow it.
+    Led(NodeId),
 }
 
 /// Returns what nodes and links allow: some node must reach a majority in both directions, itself included (§5.2,
 /// §5.3).
 pub fn availability(cluster: &Cluster) -> Availability {
-    let Tally {
-        count: runs,
-        needed,
-        all,
-    } = cluster.tally(&takes_part);
+    let configuration = cluster.configuration();
+    let working = Majorities::of(configuration, &|id| cluster.node(id).is_some_and(takes_part));
     let may_lead =
         |node: &&Node| takes_part(node) && (node.standing == Standing::Voter || node.role() == Some(Role::Leader));
-    let running: Vec<&Node> = cluster.nodes().filter(may_lead).collect();
-    let has_majority = |node: &&Node| {
+    let has_majority = |node: &Node| {
         cluster
             .tally(&|other| takes_part(other) && cluster.are_linked(node.id, other.id))
             .is_enough()
     };
-    let hidden = cluster
-        .configuration()
-        .voters()
-        .filter(|id| cluster.node(*id).is_none())
-        .count();
-    let (is_available, text) = if hidden > 0 {
-        (
-            runs + hidden >= needed,
-            format!("{runs} of {all} run, {hidden} not shown, {needed} needed"),
-        )
-    } else if runs < needed && cluster.nodes().any(Node::is_rejoining) {
-        (
-            false,
-            format!("unavailable: {runs} of {all} run with their data, {needed} needed"),
-        )
-    } else if runs < needed {
-        (
-            false,
-            format!("unavailable: {runs} of {all} run, {needed} needed; pushes wait"),
-        )
-    } else if !running.iter().any(has_majority) {
-        (
-            false,
-            format!("unavailable: {runs} of {all} run, no {needed} reach each other; pushes wait"),
-        )
-    } else if !running
-        .iter()
-        .any(|node| node.role() == Some(Role::Leader) && has_majority(node))
-    {
-        (true, format!("no leader yet: {runs} of {all} run, {needed} needed"))
-    } else {
-        (true, format!("available: {runs} of {all} run, {needed} needed"))
+    let hidden = configuration.voters().filter(|id| cluster.node(*id).is_none()).count();
+    let lacking = working.weakest();
+    let condition = match cluster.leader() {
+        _ if cluster.nodes().all(|node| !node.is_up() && node.status.is_none()) => Condition::NoneHasRun,
+        _ if hidden > 0 => Condition::PartlyShown(hidden),
+        _ if !lacking.is_enough() && cluster.nodes().any(Node::is_rejoining) => Condition::TooFewWithData,
+        _ if !lacking.is_enough() => Condition::TooFew,
+        _ if !cluster.nodes().filter(may_lead).any(has_majority) => Condition::Split,
+        None => Condition::NoLeader,
+        Some(leader) if !takes_part(leader) => Condition::LeaderStalls(leader.id),
+        Some(leader) if !would_follow(cluster, leader).is_enough() => Condition::LeaderLacksMajority(leader.id),
+        Some(leader) => Condition::Led(leader.id),
     };
-    Availability { is_available, text }
+    let claim = AvailabilityClaim { condition, working };
+    Availability {
+        is_available: match condition {
+            Condition::PartlyShown(hidden) => lacking.count + hidden >= lacking.needed,
+            Condition::NoneHasRun | Condition::TooFew | Condition::TooFewWithData | Condition::Split => false,
+            _ => true,
+        },
+        text: claim.to_string(),
+        claim,
+    }
+}
+
+impl Display for AvailabilityClaim {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let Majorities { voters, new_voters } = self.working;
+        let Tally {
+            count: runs,
+            needed,
+            all,
+        } = self.working.weakest();
+        let working = match new_voters {
+            None => format!("{runs} of {all} run, {needed} needed"),
+            Some(new) => format!(
+                "{} of {} old and {} of {} new run, {} and {} needed",
+                voters.count, voters.all, new.count, new.all, voters.needed, new.needed
+            ),
+        };
+        match (self.condition, new_voters) {
+            (Condition::PartlyShown(hidden), _) => {
+                write!(f, "{runs} of {all} run, {hidden} not shown, {needed} needed")
+            }
+            (Condition::NoneHasRun, _) => f.write_str("unavailable: no node runs; pushes wait"),
+            (Condition::TooFewWithData, None) => {
+                write!(f, "unavailable: {runs} of {all} run with their data, {needed} needed")
+            }
+            (Condition::TooFew | Condition::TooFewWithData, _) => write!(f, "unavailable: {working}; pushes wait"),
+            (Condition::Split, None) => write!(
+                f,
+                "unavailable: {runs} of {all} run, no {needed} reach each other; pushes wait"
+            ),
+            (Condition::Split, Some(_)) => f.write_str("unavailable: no node reaches both majorities; pushes wait"),
+            (Condition::NoLeader, _) => write!(f, "no leader yet: {working}"),
+            (Condition::LeaderStalls(_), _) => write!(f, "the leader stalls: {working}"),
+            (Condition::LeaderLacksMajority(_), _) => write!(f, "the leader has no majority: {working}"),
+            (Condition::Led(_), _) => write!(f, "available: {working}"),
+        }
+    }
 }
 
 /// Reports whether a node can acknowledge anything.
@@ -71,40 +129,84 @@ fn takes_part(node: &Node) -> bool {
     node.is_up() && !node.paused && node.lacks_room.is_none() && !node.is_rejoining()
 }
 
+/// Counts the voters that would take new entries from a leader, and whose answers would reach it.
+fn would_follow(cluster: &Cluster, leader: &Node) -> Tally {
+    cluster.tally_for(leader, &|node| {
+        takes_part(node) && node.term() <= leader.term() && cluster.are_linked(leader.id, node.id)
+    })
+}
+
+/// The claim that a node believes that it leads a term, although it is not the cluster's leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SecondLeader {
+    /// The node.
+    pub node: NodeId,
+    /// Its term.
+    pub term: Term,
+    /// The cluster's leader, if there is one.
+    pub beside: Option<NodeId>,
+    /// What it can still do, as long as nodes and links stay as they are.
+    pub outlook: Outlook,
+}
+
+/// What a second leader can still do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outlook {
+    /// It has the same term as the cluster's leader.
+    SameTerm,
+    /// It reaches a majority that knows of no later term.
+    MayBeFollowed,
+    /// It cannot commit entries that it appends from now on. Acknowledgements of earlier ones may still arrive.
+    MayFinish,
+    /// It has committed its whole log, and cannot commit entries that it appends from now on.
+    NothingNew,
+}
+
 /// Describes a node that leads beside the leader: it does not know a later term yet, or both were elected in one term.
 pub fn deposed_leader(cluster: &Cluster) -> Option<String> {
+    second_leader(cluster).map(|claim| claim.to_string())
+}
+
+/// Returns the claim that [`deposed_leader`] puts into words.
+pub fn second_leader(cluster: &Cluster) -> Option<SecondLeader> {
     let leader = cluster.leader();
-    let leads = leader.map(|leader| leader.id);
+    let beside = leader.map(|leader| leader.id);
     let old = cluster
         .nodes()
-        .find(|node| node.role() == Some(Role::Leader) && Some(node.id) != leads)?;
-    if let Some(leader) = leader.filter(|leader| leader.term() == old.term()) {
-        return Some(format!(
-            "{} and {} both lead {}: a node voted twice",
-            leader.id,
-            old.id,
-            old.term()
-        ));
-    }
-    let also = if leads.is_some() { "also " } else { "" };
-    let would_follow =
-        |node: &Node| takes_part(node) && node.term() <= old.term() && cluster.are_linked(old.id, node.id);
-    let outlook = if cluster.tally_for(old, &would_follow).is_enough() {
-        "a majority may still follow it"
+        .find(|node| node.role() == Some(Role::Leader) && Some(node.id) != beside)?;
+    let outlook = if leader.is_some_and(|leader| leader.term() == old.term()) {
+        Outlook::SameTerm
+    } else if would_follow(cluster, old).is_enough() {
+        Outlook::MayBeFollowed
+    } else if old.status.as_ref()?.commit_index < old.last_index() {
+        Outlook::MayFinish
     } else {
-        "it can commit nothing"
+        Outlook::NothingNew
     };
-    Some(format!(
-        "{} ({}) {also}believes that it leads; {outlook}",
-        old.id,
-        old.term()
-    ))
+    Some(SecondLeader {
+        node: old.id,
+        term: old.term(),
+        beside,
+        outlook,
+    })
+}
+
+impl Display for SecondLeader {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let SecondLeader { node, term, .. } = self;
+        let outlook = match (self.outlook, self.beside) {
+            (Outlook::SameTerm, Some(leader)) => return write!(f, "{leader} and {node} both lead {term}"),
+            (Outlook::SameTerm | Outlook::MayBeFollowed, _) => "a majority may still follow it",
+            (Outlook::MayFinish, _) => "it can at most finish earlier writes",
+            (Outlook::NothingNew, _) => "it cannot commit a new write",
+        };
+        let also = if self.beside.is_some() { "also " } else { "" };
+        write!(f, "{node} ({term}) {also}believes that it leads; {outlook}")
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use raft_core::{NodeId, Term};
-
     use super::*;
     use crate::state::cluster::example;
 
@@ -168,9 +270,7 @@ mod tests {
             assert_eq!(cluster.leader().map(|node| node.id), Some(NodeId(leader)));
             assert_eq!(
                 deposed_leader(&cluster),
-                Some(format!(
-                    "Node {leader} and Node {other} both lead term 2: a node voted twice"
-                ))
+                Some(format!("Node {leader} and Node {other} both lead term 2"))
             );
         }
     }
@@ -207,7 +307,7 @@ mod tests {
         assert_eq!(cluster.leader().map(|node| node.id), Some(NodeId(1)));
         assert_eq!(
             deposed_leader(&cluster).as_deref(),
-            Some("Node 4 (term 3) also believes that it leads; it can commit nothing")
+            Some("Node 4 (term 3) also believes that it leads; it cannot commit a new write")
         );
     }
 
@@ -220,7 +320,7 @@ mod tests {
                 cut(&mut cluster, one, other);
             }
         }
-        assert_eq!(said(&cluster), "no leader yet: 5 of 5 run, 3 needed");
+        assert_eq!(said(&cluster), "the leader has no majority: 5 of 5 run, 3 needed");
         assert_eq!(deposed_leader(&cluster), None);
         cluster.set(NodeId(4), |node| {
             if let Some(status) = &mut node.status {
@@ -230,7 +330,7 @@ mod tests {
         assert_eq!(said(&cluster), "available: 5 of 5 run, 3 needed");
         assert_eq!(
             deposed_leader(&cluster).as_deref(),
-            Some("Node 1 (term 2) also believes that it leads; it can commit nothing")
+            Some("Node 1 (term 2) also believes that it leads; it cannot commit a new write")
         );
         // The new leader crashes. The others still know its term, so the old leader has no followers.
         for id in [3, 5] {
@@ -244,7 +344,7 @@ mod tests {
         assert!(cluster.leader().is_none());
         assert_eq!(
             deposed_leader(&cluster).as_deref(),
-            Some("Node 1 (term 2) believes that it leads; it can commit nothing")
+            Some("Node 1 (term 2) believes that it leads; it cannot commit a new write")
         );
     }
 }

@@ -4,18 +4,19 @@
 //! the past, in a branch, in an opened file) the recorder sends it complete, and [`Cluster::at`] converts it. Views
 //! need not know which of the two they draw.
 
+mod commits;
 mod standing;
 #[cfg(test)]
 mod tests;
+pub use commits::EntryMark;
 #[cfg(test)]
 pub(crate) use tests::example;
 
-use cluster::host::{Arriving, Fact, LogPatch, QueuesSummary, Recovery, Report, Status, Storage};
+use cluster::host::{Arriving, Fact, LogPatch, MessageSummary, QueuesSummary, Recovery, Report, Status, Storage};
 use cluster::slow_disks::{SlowDisks, SlowMajority};
 use ftqueue::Command;
 use raft_core::{
-    CommitHold, Configuration, Duration, EmptyDisk, Entry, Event, Instant, LogIndex, NodeId, Options, Role, Standing,
-    Term,
+    Configuration, Duration, EmptyDisk, Entry, Event, Instant, LogIndex, NodeId, Options, Role, Standing, Term,
 };
 use trace::protocol::{RunId, Shown, ShownNode};
 
@@ -84,14 +85,16 @@ pub struct Node {
     pub recovery: Option<Recovery>,
     /// Its state at its last report. Remains while the node is down.
     pub status: Option<Status>,
-    /// The last entry that its snapshot replaces.
+    /// The last entry on its disk that it knew to be committed before its last crash.
+    committed: LogIndex,
+    /// The leader that last asked it to take over, and that leader's term. Known only in the present.
+    pub chosen_by: Option<(NodeId, Term)>,
+    /// The last entry that its snapshot replaces. In the past, [`Node::log`] can begin later, and this is the entry before it.
     pub snapshot_index: LogIndex,
     /// Its log after the snapshot, at its last report.
     pub log: Vec<Entry<Command>>,
     /// Its queues at its last report.
     pub queues: QueuesSummary,
-    /// The entry that it could not commit, with the reason, as it last reported.
-    pub hold: Option<(LogIndex, CommitHold)>,
     /// The last AppendEntries that it refused, or that a follower refused: when, why, and the section of the Raft
     /// paper.
     pub refusal: Option<(Instant, String, &'static str)>,
@@ -231,7 +234,7 @@ impl Cluster {
     /// the most followers. The term alone does not decide, because a node that has lost its disk follows any leader.
     ///
     /// A node that still believes that it leads does not count when a majority knows of a later term: it can commit
-    /// nothing (§5.1).
+    /// no new entry (§5.1).
     pub fn leader(&self) -> Option<&Node> {
         let leaders = self.nodes().filter(|node| node.role() == Some(Role::Leader));
         let leader = leaders.max_by_key(|node| {
@@ -261,15 +264,6 @@ impl Cluster {
         self.leader().map(Node::term).or_else(greatest).unwrap_or_default()
     }
 
-    /// Returns the highest commit index that any node has reported.
-    pub fn commit_index(&self) -> LogIndex {
-        self.nodes()
-            .filter_map(|node| node.status.as_ref())
-            .map(|status| status.commit_index)
-            .max()
-            .unwrap_or_default()
-    }
-
     /// Marks a node as starting.
     pub fn starting(&mut self, id: NodeId, boot: u32) {
         if let Some(node) = self.node_mut(id) {
@@ -292,9 +286,9 @@ impl Cluster {
             return;
         };
         node.power = RunState::On;
+        node.remember_commits(recovery.last_index);
         node.log.clear();
         node.snapshot_index = LogIndex::ZERO;
-        node.hold = None;
         node.status = None;
         if matches!(storage, Storage::Memory { .. }) {
             node.empty_disk = EmptyDisk::Wiped;
@@ -342,8 +336,8 @@ impl Cluster {
         else {
             return false;
         };
-        let held_or_refused = |node: &Node| (node.hold, node.refusal.as_ref().map(|(at, ..)| *at));
-        let before = held_or_refused(node);
+        let refused_at = |node: &Node| node.refusal.as_ref().map(|(at, ..)| *at);
+        let before = refused_at(node);
         let mut has_changed = report.log.is_some()
             || report.queues.is_some()
             || node
@@ -355,17 +349,25 @@ impl Cluster {
             node.queues = queues;
         }
         let flushed = last_flush(&report.facts);
-        for (at, fact) in report.facts {
-            node.record_fact(at, &fact);
-            self.flights.record(at, &fact, |node| up.contains(&node));
+        for (at, fact) in &report.facts {
+            node.record_fact(*at, fact);
+            self.flights.record(*at, fact, |node| up.contains(&node));
         }
-        has_changed |= held_or_refused(node) != before;
+        has_changed |= refused_at(node) != before;
         if report.status.term > Term(0) {
             node.empty_disk = EmptyDisk::Wiped;
         }
         let flushed = flushed.map(|took| took.filter(|_| node.standing == Standing::Voter));
         let has_other_members = report.status.configuration != self.configuration;
         node.status = Some(report.status);
+        for (_, fact) in &report.facts {
+            if let Fact::Sent { to, summary, .. } = fact
+                && let MessageSummary::TimeoutNow { term } = *summary
+                && let Some(successor) = self.node_mut(*to)
+            {
+                successor.chosen_by = Some((id, term));
+            }
+        }
         if has_other_members {
             self.follow_configuration();
         }
@@ -425,10 +427,11 @@ impl Node {
             lacks_room: None,
             recovery: None,
             status: None,
+            committed: LogIndex::ZERO,
+            chosen_by: None,
             snapshot_index: LogIndex::ZERO,
             log: Vec::new(),
             queues: QueuesSummary::default(),
-            hold: None,
             refusal: None,
             paused: false,
             isolated: false,
@@ -444,6 +447,7 @@ impl Node {
             boot: node.boot,
             storage,
             paused: node.runs && node.status.as_ref().is_some_and(|status| status.paused),
+            committed: (node.status.as_ref()).map_or(LogIndex::ZERO, |status| status.last_index.min(node.committed)),
             status: node.status,
             snapshot_index: node.log.from.prev(),
             log: node.log.entries,
@@ -527,14 +531,8 @@ impl Node {
     }
 
     fn record_fact(&mut self, at: Instant, fact: &Fact) {
-        let Fact::Raft(event) = fact else { return };
-        match event {
-            Event::CommitHeld { index, reason } => self.hold = Some((*index, *reason)),
-            Event::BecameFollower { .. } => self.hold = None,
-            Event::AppendRefused { .. } | Event::Backtracked { .. } => {
-                self.refusal = event.refusal().map(|text| (at, text, event.paper()));
-            }
-            _ => {}
+        if let Fact::Raft(event @ (Event::AppendRefused { .. } | Event::Backtracked { .. })) = fact {
+            self.refusal = event.refusal().map(|text| (at, text, event.paper()));
         }
     }
 }

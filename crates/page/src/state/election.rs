@@ -1,5 +1,7 @@
 //! Explains an election: which nodes voted for a leader or candidate, and why the others did not.
 
+use std::fmt::{self, Display, Formatter};
+
 use raft_core::{LogIndex, NodeId, Standing, Term};
 
 use super::cluster::{Cluster, Node};
@@ -13,10 +15,55 @@ pub struct Vote {
     /// Whether it voted for this candidate.
     pub is_for: bool,
     /// The term and the index of the last entry in the voter's log, as it is now. A node does not vote for a candidate
-    /// whose log ends earlier than its own (§5.4.1).
-    pub log_end: (Term, LogIndex),
+    /// whose log ends earlier than its own (§5.4.1). Nodes do not report the term of an entry in a snapshot.
+    pub log_end: (Option<Term>, LogIndex),
     /// Why it did or did not vote for this candidate.
-    pub why: String,
+    pub why: VoteClaim,
+}
+
+/// What the page claims about a voter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum VoteClaim {
+    /// It is the candidate, and has counted its own vote.
+    OwnVote,
+    /// The candidate has counted its vote.
+    Counted,
+    /// It has voted for the candidate, which has not counted this vote.
+    NotCounted,
+    /// It has lost its disk.
+    Rejoining,
+    /// It is down, and in a term before this one.
+    DownBefore(Term),
+    /// It runs, and is in a term before this one.
+    Before(Term),
+    /// It is in this later term.
+    Later(Term),
+    /// It has voted for itself.
+    ForItself,
+    /// It has voted for this other node.
+    For(NodeId),
+    /// It has not voted, and its log is newer than the candidate's.
+    NewerLog,
+    /// It has not voted in the candidate's term.
+    NoVote,
+}
+
+impl Display for VoteClaim {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self {
+            VoteClaim::OwnVote => f.write_str("voted for itself when it became a candidate"),
+            VoteClaim::Counted => f.write_str("gave its vote"),
+            VoteClaim::NotCounted => f.write_str("gave its vote, but it has not been counted"),
+            VoteClaim::Rejoining => f.write_str("has lost its disk, and has not caught up"),
+            VoteClaim::DownBefore(term) => write!(f, "is down and does not know {term}"),
+            VoteClaim::Before(term) => write!(f, "does not know {term} yet"),
+            VoteClaim::Later(term) => write!(f, "is already in {term}"),
+            VoteClaim::ForItself => f.write_str("voted for itself"),
+            VoteClaim::For(other) => write!(f, "voted for {other}"),
+            VoteClaim::NewerLog => f.write_str("its own log is newer"),
+            VoteClaim::NoVote => f.write_str("knows of no vote of its own in this term"),
+        }
+    }
 }
 
 /// Returns the votes of all voters for `candidate` in its current term. Empty if the node is neither leader nor
@@ -34,10 +81,10 @@ pub fn votes(cluster: &Cluster, candidate: NodeId) -> Vec<Vote> {
             voter: voter.id,
             is_for,
             log_end: log_end(voter),
-            why: if is_for {
-                voted(node, voter)
-            } else {
-                did_not(node, voter)
+            why: match is_for {
+                true if voter.id == node.id => VoteClaim::OwnVote,
+                true => VoteClaim::Counted,
+                false => did_not(node, voter),
             },
         }
     };
@@ -57,37 +104,32 @@ pub fn tally(candidate: &Node) -> Option<Tally> {
     is_older.then(|| Tally::of(&status.configuration, &|id| status.votes.contains(&id)))
 }
 
-fn voted(candidate: &Node, voter: &Node) -> String {
-    if voter.id == candidate.id {
-        "voted for itself when it became a candidate".to_owned()
-    } else {
-        "had not voted yet, and its own log is not newer".to_owned()
-    }
-}
-
-fn did_not(candidate: &Node, voter: &Node) -> String {
+fn did_not(candidate: &Node, voter: &Node) -> VoteClaim {
     let term = candidate.term();
-    let choice = voter
-        .status
-        .as_ref()
-        .and_then(|status| status.durable_hard_state.voted_for);
-    match choice {
-        Some(NodeId::NOBODY) => "has lost its disk, and may not vote yet".to_owned(),
-        _ if voter.term() < term && !voter.is_up() => format!("is down and does not know {term}"),
-        _ if voter.term() < term => format!("does not know {term} yet"),
-        _ if voter.term() > term => format!("is already in {}", voter.term()),
-        Some(other) if other == candidate.id => "its vote arrived too late".to_owned(),
-        Some(other) if other == voter.id => "voted for itself".to_owned(),
-        Some(other) => format!("voted for {other}"),
-        None if log_end(voter) > log_end(candidate) => "its own log is newer".to_owned(),
-        None if tally(candidate).is_none() => "gave no vote in this term".to_owned(),
-        None => "has not answered".to_owned(),
+    // A node that is down has only what it had flushed.
+    let (known, choice) = match &voter.status {
+        Some(status) if voter.is_up() => (status.term, status.voted_for),
+        Some(status) => (status.durable_hard_state.term, status.durable_hard_state.voted_for),
+        None => (voter.term(), None),
+    };
+    let is_newer = |own: (Option<Term>, LogIndex), other: (Option<Term>, LogIndex)| other.0.is_some() && own > other;
+    match choice.filter(|choice| *choice != NodeId::NOBODY) {
+        _ if voter.is_rejoining() => VoteClaim::Rejoining,
+        _ if known < term && !voter.is_up() => VoteClaim::DownBefore(term),
+        _ if known < term => VoteClaim::Before(term),
+        _ if known > term => VoteClaim::Later(known),
+        Some(other) if other == candidate.id => VoteClaim::NotCounted,
+        Some(other) if other == voter.id => VoteClaim::ForItself,
+        Some(other) => VoteClaim::For(other),
+        None if voter.is_up() && is_newer(log_end(voter), log_end(candidate)) => VoteClaim::NewerLog,
+        None => VoteClaim::NoVote,
     }
 }
 
-fn log_end(node: &Node) -> (Term, LogIndex) {
+fn log_end(node: &Node) -> (Option<Term>, LogIndex) {
     let last = node.last_index();
-    (node.entry(last).map(|entry| entry.term).unwrap_or_default(), last)
+    let of_empty_log = (last == LogIndex::ZERO).then_some(Term(0));
+    (node.entry(last).map(|entry| entry.term).or(of_empty_log), last)
 }
 
 #[cfg(test)]
@@ -111,18 +153,21 @@ mod tests {
             node.status.as_mut().unwrap().votes = vec![id(1), id(2), id(5)];
         });
         cluster.set(id(3), |node| {
-            node.status.as_mut().unwrap().durable_hard_state.voted_for = Some(id(3));
+            node.status.as_mut().unwrap().voted_for = Some(id(3));
         });
         cluster.set(id(5), |node| node.power = RunState::Off);
-        let said: Vec<String> = votes(&cluster, id(1)).into_iter().map(|vote| vote.why).collect();
+        let said: Vec<String> = votes(&cluster, id(1))
+            .into_iter()
+            .map(|vote| vote.why.to_string())
+            .collect();
         assert_eq!(
             said,
             [
                 "voted for itself when it became a candidate",
-                "had not voted yet, and its own log is not newer",
+                "gave its vote",
                 "voted for itself",
                 "does not know term 3 yet",
-                "had not voted yet, and its own log is not newer",
+                "gave its vote",
             ]
         );
         assert!(votes(&cluster, id(2)).is_empty(), "a follower was not elected");

@@ -1,9 +1,11 @@
 //! Describes log entries: in a word for the picture of the logs, and in full for the inspector.
 
-use ftqueue::{Command, Sequence, SessionId, Write, shortened};
-use raft_core::{Configuration, Entry, LogIndex, Payload};
+use std::fmt::{self, Display, Formatter};
 
-use super::cluster::{Cluster, Node};
+use ftqueue::{Command, Sequence, SessionId, Write, shortened};
+use raft_core::{Configuration, Entry, LogIndex, NodeId, Payload};
+
+use super::cluster::{Cluster, EntryMark, Node};
 
 /// The most characters of an entry in the picture.
 const LETTERS_MAX: usize = 11;
@@ -28,6 +30,92 @@ pub fn short(entry: &Entry<Command>) -> String {
     shortened(&text, LETTERS_MAX)
 }
 
+/// Describes all logs for screen readers.
+pub fn summary(cluster: &Cluster) -> String {
+    let texts = cluster.nodes().map(|node| {
+        let Some(status) = &node.status else {
+            return format!("{}: its log is not known.", node.label());
+        };
+        // A node that is down has no queues, and so has applied nothing.
+        let applied = if node.is_up() {
+            status.last_applied
+        } else {
+            LogIndex::ZERO
+        };
+        let is_committed = |index: &LogIndex| cluster.mark(node, *index) == Some(EntryMark::CommittedUnawares);
+        let known = node.last_committed();
+        let later = (known.0 + 1..=cluster.commit_index().min(status.last_index).0).map(LogIndex);
+        let committed = later.rev().find(is_committed).unwrap_or(known);
+        match status.last_index.0 {
+            1 => format!("{}: 1 entry, {committed} committed, {applied} applied.", node.label()),
+            last => format!(
+                "{}: {last} entries, {committed} committed, {applied} applied.",
+                node.label()
+            ),
+        }
+    });
+    texts.collect::<Vec<String>>().join(" ")
+}
+
+/// Reports whether a node's snapshot replaces an entry. The past of a long log also lacks entries that none replaces.
+pub fn is_in_snapshot(node: &Node, index: LogIndex) -> bool {
+    node.status
+        .as_ref()
+        .is_some_and(|status| index <= status.snapshot_index)
+}
+
+/// What the inspector claims about an entry of a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum EntryClaim {
+    /// Whether it is on the node's disk.
+    OnDisk(bool),
+    /// It is committed, although the node does not know that.
+    Committed,
+    /// Whether the node knows that it is committed.
+    Known(bool),
+    /// Whether the node has applied it.
+    Applied(bool),
+    /// The logs of these nodes have it.
+    InLogs(Vec<NodeId>),
+}
+
+/// Returns the claims about an entry that a node has.
+pub fn claims(cluster: &Cluster, node: &Node, index: LogIndex) -> Vec<EntryClaim> {
+    let mut claims = Vec::new();
+    if let Some(status) = &node.status {
+        claims.push(EntryClaim::OnDisk(index <= status.durable_index));
+        if cluster.mark(node, index) == Some(EntryMark::CommittedUnawares) {
+            claims.push(EntryClaim::Committed);
+        }
+        if node.is_up() {
+            claims.push(EntryClaim::Known(index <= status.commit_index));
+            claims.push(EntryClaim::Applied(index <= status.last_applied));
+        }
+    }
+    // A node that is down has lost what it had not flushed.
+    let keeps = |other: &&Node| other.is_up() || other.status.as_ref().is_some_and(|its| index <= its.durable_index);
+    let holders = cluster.nodes().filter(|other| other.entry(index) == node.entry(index));
+    let holders: Vec<NodeId> = holders.filter(keeps).map(|other| other.id).collect();
+    claims.extend((!holders.is_empty()).then_some(EntryClaim::InLogs(holders)));
+    claims
+}
+
+impl Display for EntryClaim {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let (is_so, what) = match self {
+            EntryClaim::OnDisk(is_so) => (*is_so, "on this node's disk (figure 2)"),
+            EntryClaim::Committed => (true, "committed by a leader (§5.3, §5.4.2)"),
+            EntryClaim::Known(is_so) => (*is_so, "known to this node as committed (§5.3, §5.4.2)"),
+            EntryClaim::Applied(is_so) => (*is_so, "applied to this node's queues (§5.3)"),
+            EntryClaim::InLogs(holders) => {
+                let holders: Vec<String> = holders.iter().map(NodeId::to_string).collect();
+                return write!(f, "in the logs of {}", holders.join(", "));
+            }
+        };
+        write!(f, "{} {what}", if is_so { "✓" } else { "not yet" })
+    }
+}
+
 /// A title, and the lines that explain it.
 pub type About = (String, Vec<String>);
 
@@ -35,7 +123,11 @@ pub type About = (String, Vec<String>);
 pub fn about(cluster: &Cluster, node: &Node, index: LogIndex) -> About {
     match node.entry(index) {
         Some(entry) => about_entry(cluster, node, index, entry),
-        None if index <= node.snapshot_index => about_snapshot(node),
+        None if is_in_snapshot(node, index) => about_snapshot(node),
+        None if index <= node.snapshot_index => (
+            format!("Entry {index} of {}", node.id),
+            vec!["In the past, the page shows only the end of a long log.".to_owned()],
+        ),
         None => (
             format!("Entry {index} of {}", node.id),
             vec!["This node does not have it.".to_owned()],
@@ -49,7 +141,9 @@ fn about_snapshot(node: &Node) -> About {
         vec![
             format!(
                 "It replaces entries 1 to {}: they were committed, applied and then deleted (§7).",
-                node.snapshot_index
+                node.status
+                    .as_ref()
+                    .map_or(node.snapshot_index, |status| status.snapshot_index)
             ),
             "A follower that lacks some of them receives this snapshot instead (figure 13).".to_owned(),
         ],
@@ -74,26 +168,8 @@ pub fn repeated(node: &Node, index: LogIndex) -> Option<LogIndex> {
 }
 
 fn about_entry(cluster: &Cluster, node: &Node, index: LogIndex, entry: &Entry<Command>) -> About {
-    let same = |other: &Node| other.entry(index).is_some_and(|theirs| theirs == entry);
-    let holders: Vec<String> = cluster
-        .nodes()
-        .filter(|other| same(other))
-        .map(|other| other.id.to_string())
-        .collect();
     let mut lines = vec![entry.to_string(), format!("added by the leader of {}", entry.term)];
-    if let Some(status) = &node.status {
-        let says = |yes: bool, what: &str| format!("{} {what}", if yes { "✓" } else { "not yet" });
-        lines.push(says(index <= status.durable_index, "on this node's disk (figure 2)"));
-        lines.push(says(
-            index <= status.commit_index,
-            "known to this node as committed (§5.3, §5.4.2)",
-        ));
-        lines.push(says(
-            index <= status.last_applied,
-            "applied to this node's queues (§5.3)",
-        ));
-    }
-    lines.push(format!("in the logs of {}", holders.join(", ")));
+    lines.extend(claims(cluster, node, index).iter().map(EntryClaim::to_string));
     if matches!(
         entry.payload,
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. })
@@ -125,7 +201,7 @@ fn purpose(configuration: &Configuration) -> &'static str {
     if configuration.is_joint {
         "Step 2 of a change: elections and commits need a majority of the old voters and one of the new voters (§6)."
     } else if configuration.is_changing() {
-        "Step 1 of a change: the plan. New members catch up as learners, and do not count yet."
+        "Step 1 of a change: the plan. New members catch up as learners, and do not count yet. The paper has no such entry: it needs only the next two (§6)."
     } else {
         "The end of a change: from this entry on, only these voters count."
     }

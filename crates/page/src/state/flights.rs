@@ -3,6 +3,7 @@
 //! This list is short-lived: the recorder stores the whole history.
 
 use std::collections::VecDeque;
+use std::fmt::{self, Display, Formatter};
 
 use cluster::host::{DropReason, Fact, MessageAction, MessageId, MessageSummary};
 use netem::Fate;
@@ -38,6 +39,64 @@ pub struct Flight {
     pub arrives: bool,
     /// Its content in short.
     pub summary: MessageSummary,
+}
+
+/// The claim that so many messages were in flight.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Traffic {
+    /// The messages other than heartbeats.
+    pub messages: usize,
+    /// The heartbeats.
+    pub heartbeats: usize,
+    /// When.
+    pub period: Period,
+}
+
+/// The time in which messages were counted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Period {
+    /// The shown instant.
+    Instant,
+    /// The last second.
+    Second,
+    /// As much of the last second as the page remembers.
+    PartOfSecond,
+}
+
+impl Traffic {
+    fn of<'a>(flights: impl Iterator<Item = &'a Flight>, period: Period) -> Traffic {
+        let (all, heartbeats) = flights.fold((0, 0), |(all, heartbeats), flight| {
+            (all + 1, heartbeats + usize::from(flight.is_heartbeat()))
+        });
+        Traffic {
+            messages: all - heartbeats,
+            heartbeats,
+            period,
+        }
+    }
+}
+
+impl Display for Traffic {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let some = |count: usize, what: &str| match count {
+            0 => None,
+            1 => Some(format!("1 {what}")),
+            _ => Some(format!("{count} {what}s")),
+        };
+        let parts = match self.period {
+            Period::Instant => [some(self.messages, "message"), some(self.heartbeats, "heartbeat")],
+            // The line has no room for both numbers then.
+            _ => [some(self.messages + self.heartbeats, "message"), None],
+        };
+        let parts = parts.into_iter().flatten().collect::<Vec<_>>().join(", ");
+        match self.period {
+            Period::Instant if parts.is_empty() => f.write_str("no messages in flight"),
+            Period::Instant => write!(f, "{parts} in flight"),
+            Period::Second if parts.is_empty() => f.write_str("no messages in the last second"),
+            Period::Second => write!(f, "{parts} in the last second"),
+            Period::PartOfSecond => write!(f, "more than {MESSAGES_MAX} messages in the last second"),
+        }
+    }
 }
 
 impl Flight {
@@ -146,26 +205,23 @@ impl Flights {
             .filter(move |flight| flight.arrives && flight.ends > at)
     }
 
-    /// Describes how many messages were in flight at some time between `since` and `at`.
-    pub fn counted(&self, since: Instant, at: Instant) -> String {
-        let (mut messages, mut heartbeats) = (0, 0);
-        for flight in self.between(since, at).filter(|flight| flight.ends > since) {
-            if flight.is_heartbeat() {
-                heartbeats += 1;
-            } else {
-                messages += 1;
-            }
-        }
-        let some = |count: usize, what: &str| match count {
-            0 => None,
-            1 => Some(format!("1 {what}")),
-            _ => Some(format!("{count} {what}s")),
+    /// Counts the messages that the ring shows at an instant at which time stands still.
+    pub fn at(&self, at: Instant) -> Traffic {
+        let drawn = self.between(at, at).filter(|flight| flight.ends > flight.sent);
+        Traffic::of(drawn, Period::Instant)
+    }
+
+    /// Counts the messages of the second before an instant. While time runs, a count of one instant is outdated before
+    /// anybody can read it.
+    pub fn lately(&self, at: Instant) -> Traffic {
+        let since = Instant(at.0.saturating_sub(Duration::from_millis(1_000).0));
+        let has_forgotten = self.messages.len() == MESSAGES_MAX && self.messages[0].sent > since;
+        let period = if has_forgotten {
+            Period::PartOfSecond
+        } else {
+            Period::Second
         };
-        let parts = [some(messages, "message"), some(heartbeats, "heartbeat")];
-        match parts.into_iter().flatten().collect::<Vec<_>>() {
-            none if none.is_empty() => "no messages in flight".to_owned(),
-            parts => format!("{} in flight", parts.join(", ")),
-        }
+        Traffic::of(self.between(since, at), period)
     }
 
     /// Marks all messages to `node` as lost, because it stopped at `at`.

@@ -10,7 +10,7 @@ pub enum VerdictBadge {
     Broken {
         /// The instant of the violation.
         at: Instant,
-        /// The write that is lost, or else the guarantee.
+        /// The write that is lost, or else the two leaders of one term, or else the guarantee.
         what: String,
         /// The lost data that explains it, or else the instant.
         why: String,
@@ -38,14 +38,19 @@ pub fn pills(verdict: &Verdict) -> Vec<VerdictBadge> {
     let mut pills = Vec::new();
     if let Some((at, text)) = &verdict.violation {
         let guarantee = text.split(" at ").next().unwrap_or(text);
+        // The harm says more than the name of the first guarantee that failed on the way to it.
+        let two_leaders = (verdict.two_leaders).map(|(term, one, other)| format!("{one} and {other} both won {term}"));
         pills.push(VerdictBadge::Broken {
             at: *at,
-            what: verdict.lost_write.clone().unwrap_or_else(|| guarantee.to_owned()),
-            why: verdict.cause.clone().unwrap_or_else(|| match verdict.lost_write {
-                // The write may have been lost much later.
-                Some(_) => format!("first violation at {at}"),
-                None => format!("at {at}"),
-            }),
+            why: verdict
+                .cause
+                .clone()
+                .unwrap_or_else(|| match verdict.lost_write.as_ref().or(two_leaders.as_ref()) {
+                    // The harm may have come much later.
+                    Some(_) => format!("first violation at {at}"),
+                    None => format!("at {at}"),
+                }),
+            what: (verdict.lost_write.clone().or(two_leaders)).unwrap_or_else(|| guarantee.to_owned()),
             title: text.clone(),
         });
         // Nothing that is checked later can change this verdict.
@@ -165,6 +170,14 @@ mod tests {
             ..green()
         };
         assert_eq!(texts(&red), ["Linearizable violated — at 0.007000 s"]);
+        let twice = Verdict {
+            two_leaders: Some((raft_core::Term(2), raft_core::NodeId(1), raft_core::NodeId(3))),
+            ..red.clone()
+        };
+        assert_eq!(
+            texts(&twice),
+            ["Node 1 and Node 3 both won term 2 — first violation at 0.007000 s"]
+        );
         let lost = Verdict {
             lost_write: Some("push 1 99 is gone".to_owned()),
             cause: Some("a disk was wiped".to_owned()),

@@ -1,16 +1,19 @@
 //! Explains why an entry is committed, or why it is not yet. The explanation uses only what the nodes have reported.
 
-use cluster::host::Status;
-use raft_core::{CommitHold, Instant, LogIndex, NodeId, Progress, Standing, Term};
+mod claims;
 
-use super::availability::availability;
-use super::cluster::{Cluster, Node};
+pub use claims::CommitClaim;
+use cluster::host::Status;
+use raft_core::{Instant, LogIndex, NodeId, Progress, Standing, Term};
+
+use super::availability::{Condition, availability};
+use super::cluster::{Cluster, EntryMark, Node};
 use super::quorum::Tally;
 
 /// How old a refusal may be to explain a held entry, in virtual microseconds.
 const REFUSAL_US_MAX: u64 = 2_000_000;
 
-/// The text in the box below the logs.
+/// The content of the box below the logs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommitExplanation {
     /// Whether something prevents the entry from being committed.
@@ -18,9 +21,9 @@ pub struct CommitExplanation {
     /// The term whose colour the box has.
     pub term: Term,
     /// The question or the statement.
-    pub title: String,
-    /// The answer or the reason.
-    pub text: String,
+    pub title: CommitClaim,
+    /// The answer or the reasons.
+    pub reasons: Vec<CommitClaim>,
     /// The section of the Raft paper.
     pub paper: &'static str,
     /// Each node, and whether it has the entry.
@@ -40,8 +43,8 @@ pub enum Copy {
     Down,
 }
 
-/// Explains the entry `selected`; without one, the oldest entry that is not committed.
-pub fn why(cluster: &Cluster, now: Instant, selected: Option<LogIndex>) -> Option<CommitExplanation> {
+/// Explains the entry `selected` of a node; without one, the oldest entry that is not committed.
+pub fn why(cluster: &Cluster, now: Instant, selected: Option<(NodeId, LogIndex)>) -> Option<CommitExplanation> {
     let Some(leader) = cluster.leader() else {
         return Some(leaderless(cluster));
     };
@@ -49,97 +52,126 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<LogIndex>) -> Optio
     if let Some(conflict) = cluster.nodes().find_map(|node| conflict(leader, node)) {
         return Some(conflict);
     }
-    // An entry that the leader does not have will never be committed at this place.
-    let selected = selected.filter(|index| *index <= status.last_index);
     // A new leader may not know yet which entries others know to be committed.
-    let commit_index = cluster.commit_index().max(status.commit_index);
-    if let Some(index) = selected.filter(|index| *index <= commit_index) {
-        return Some(committed(cluster, leader, status, index));
+    let commit_index = cluster.commit_index();
+    if commit_index > status.last_index {
+        return Some(lacks_committed(cluster, leader));
     }
-    if cluster.commit_index() > status.last_index {
-        let committed = cluster.commit_index();
-        let holders: Vec<String> = cluster
-            .nodes()
-            .filter(|node| node.last_index() >= committed)
-            .map(|node| node.id.to_string())
-            .collect();
-        let (title, fate) = if holders.is_empty() {
-            ("Committed entries are lost.", String::new())
-        } else {
-            (
-                "The leader lacks committed entries.",
-                format!(" They are still on {}.", holders.join(", ")),
-            )
-        };
-        return Some(CommitExplanation {
-            held: true,
-            term: status.term,
-            title: title.to_owned(),
-            text: format!(
-                "Entries up to {committed} were committed, but the log of the leader, {}, ends at {}. This happens only \
-                 if nodes lost their logs and then elected or followed it.{fate}",
-                leader.id, status.last_index
-            ),
-            paper: "Raft §5.4.1",
-            copies: Vec::new(),
-        });
+    if let Some(other) = selected.and_then(|(id, index)| other_entry(cluster, leader, cluster.node(id)?, index)) {
+        return Some(other);
     }
-    if commit_index >= status.last_index {
-        let entries = match status.last_index.0 {
-            0 => "There are no entries yet.".to_owned(),
-            1 => "The only entry is committed.".to_owned(),
-            last => format!("All {last} entries are committed."),
-        };
-        let now = availability(cluster);
-        let text = if now.is_available {
-            format!(
-                "Each is on the disks of a majority, and the last one is from {}, the term of the leader, {}. Select an entry to see which nodes have it.",
-                status.term, leader.id
-            )
-        } else {
-            format!(
-                "They stay on the disks. A new entry cannot be committed until {} nodes work and reach each other.",
-                cluster.tally(&Node::is_up).needed
-            )
-        };
-        return Some(CommitExplanation {
-            held: !now.is_available,
-            term: status.term,
-            title: entries,
-            text,
-            paper: "Raft §5.3, §5.4.2",
-            copies: Vec::new(),
-        });
-    }
-    let index = selected.unwrap_or(commit_index.next());
-    let reason = match leader.hold {
-        Some((held, reason)) if held == index => reason,
-        _ => counted(cluster, leader, status, index),
-    };
-    let mut text = match reason {
-        CommitHold::LacksCopies { copies, needed } => {
-            format!("As far as the leader knows, it is on {copies} of the {needed} disks that a majority needs.")
-        }
-        CommitHold::OlderTerm { .. } => format!("{}: {reason}.", leader.id),
-    };
-    if status.configuration.is_joint {
-        text.push_str(" The old and the new voters each need a majority.");
-    }
-    text.push_str(&down(cluster));
-    for node in voters(cluster).filter(|node| node.is_up()) {
-        text.push_str(&lacking(node, status, index, now));
-    }
-    Some(CommitExplanation {
-        held: true,
-        term: status.term,
-        title: format!("Why is entry {index} not committed?"),
-        text,
-        paper: match reason {
-            CommitHold::OlderTerm { .. } => "Raft §5.4.2, figure 8",
-            CommitHold::LacksCopies { .. } => "Raft §5.3, §5.4.2",
-        },
-        copies: copies(cluster, leader, status, index),
+    // An entry that the leader does not have will never be committed at this place.
+    let selected = selected
+        .map(|(_, index)| index)
+        .filter(|index| *index <= status.last_index);
+    Some(match selected {
+        Some(index) if index <= commit_index => committed(cluster, leader, status, index),
+        Some(index) => uncommitted(cluster, leader, status, index, now),
+        None if commit_index == status.last_index => all_committed(cluster, leader),
+        None => uncommitted(cluster, leader, status, commit_index.next(), now),
     })
+}
+
+impl CommitExplanation {
+    fn held(term: Term, title: CommitClaim, reasons: Vec<CommitClaim>, paper: &'static str) -> CommitExplanation {
+        CommitExplanation {
+            held: true,
+            term,
+            title,
+            reasons,
+            paper,
+            copies: Vec::new(),
+        }
+    }
+
+    /// Returns the reasons in words.
+    pub fn text(&self) -> String {
+        let sentences: Vec<String> = self.reasons.iter().map(CommitClaim::to_string).collect();
+        sentences.join(" ")
+    }
+
+    /// Takes back the assurance that entries are safe. Use this from the instant of a violation on.
+    #[must_use]
+    pub fn after_violation(mut self) -> CommitExplanation {
+        if matches!(self.title, CommitClaim::Committed(_) | CommitClaim::AllCommitted(_)) {
+            (self.title, self.reasons) = (CommitClaim::NoLongerSafe, vec![CommitClaim::Violated]);
+        }
+        self
+    }
+}
+
+fn lacks_committed(cluster: &Cluster, leader: &Node) -> CommitExplanation {
+    let committed = cluster.commit_index();
+    let holders = cluster.nodes().filter(|node| node.last_index() >= committed);
+    let holders: Vec<NodeId> = holders.map(|node| node.id).collect();
+    let mut reasons = vec![CommitClaim::LogEndsEarlier {
+        committed,
+        leader: leader.id,
+        last: leader.last_index(),
+    }];
+    let title = if holders.is_empty() {
+        CommitClaim::Lost
+    } else {
+        reasons.push(CommitClaim::StillOn(holders));
+        CommitClaim::LeaderLacks
+    };
+    CommitExplanation::held(leader.term(), title, reasons, "Raft §5.4.1")
+}
+
+fn all_committed(cluster: &Cluster, leader: &Node) -> CommitExplanation {
+    let (now, last, term) = (availability(cluster), leader.last_index(), leader.term());
+    let reasons = if now.is_available {
+        let is_own = leader.entry(last).is_some_and(|entry| entry.term == term);
+        let reason = is_own.then_some(CommitClaim::LastIsOwn(leader.id, term));
+        reason.into_iter().chain([CommitClaim::SelectOne]).collect()
+    } else {
+        vec![CommitClaim::NothingNew]
+    };
+    CommitExplanation {
+        held: !now.is_available,
+        ..CommitExplanation::held(term, CommitClaim::AllCommitted(last), reasons, "Raft §5.3, §5.4.2")
+    }
+}
+
+fn uncommitted(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex, now: Instant) -> CommitExplanation {
+    let reason = counted(cluster, leader, status, index);
+    let paper = match reason {
+        CommitClaim::OlderTerm(..) => "Raft §5.4.2, figure 8",
+        _ => "Raft §5.3, §5.4.2",
+    };
+    let mut reasons = vec![reason];
+    reasons.extend(status.configuration.is_joint.then_some(CommitClaim::BothMajorities));
+    let those = |is_so: fn(&Node) -> bool| {
+        let so: Vec<NodeId> = voters(cluster).filter(|node| is_so(node)).map(|node| node.id).collect();
+        (!so.is_empty()).then_some(so)
+    };
+    reasons.extend(those(|node| !node.is_up()).map(CommitClaim::Down));
+    reasons.extend(those(|node| node.is_up() && node.paused).map(CommitClaim::Paused));
+    let running = voters(cluster).filter(|node| node.is_up());
+    reasons.extend(running.filter_map(|node| lacking(node, status, index, now)));
+    CommitExplanation {
+        copies: copies(cluster, leader, status, index),
+        ..CommitExplanation::held(status.term, CommitClaim::NotCommitted(index), reasons, paper)
+    }
+}
+
+/// Explains that a node's entry is not the one that the leader has at this place, if it is not.
+fn other_entry(cluster: &Cluster, leader: &Node, node: &Node, index: LogIndex) -> Option<CommitExplanation> {
+    let own = node.entry(index)?.term;
+    let reason = match leader.entry(index) {
+        Some(leaders) if leaders.term != own => CommitClaim::OtherTerms(own, leaders.term),
+        None if index > leader.last_index() => CommitClaim::LeaderEndsAt(leader.last_index()),
+        None if matches!(
+            cluster.mark(node, index)?,
+            EntryMark::Undecided | EntryMark::Uncommitted | EntryMark::Unflushed
+        ) =>
+        {
+            CommitClaim::LeaderHasSnapshot
+        }
+        _ => return None,
+    };
+    let title = CommitClaim::NotInLeadersLog(node.id, index);
+    Some(CommitExplanation::held(own, title, vec![reason], "Raft §5.3, figure 7"))
 }
 
 /// Explains that a node and the leader have committed different entries at one place, if they have.
@@ -159,30 +191,13 @@ fn conflict(leader: &Node, node: &Node) -> Option<CommitExplanation> {
     let index = (both.0.saturating_sub(COMPARED_MAX) + 1..=both.0)
         .map(LogIndex)
         .find(differs)?;
-    Some(CommitExplanation {
-        held: true,
-        term: leader.term(),
-        title: "Committed entries differ between nodes.".to_owned(),
-        text: format!(
-            "{} and {} each count a different entry {index} as committed. With all rules and intact disks, this never happens.",
-            leader.id, node.id
-        ),
-        paper: "Raft §5.4.1, §5.4.3",
-        copies: Vec::new(),
-    })
-}
-
-impl CommitExplanation {
-    /// Takes back the assurance that entries are safe. Use this from the instant of a violation on.
-    #[must_use]
-    pub fn after_violation(mut self) -> CommitExplanation {
-        if !self.held {
-            "Committed no longer means safe.".clone_into(&mut self.title);
-            "This run has violated a guarantee, so committed entries may be lost or differ between nodes."
-                .clone_into(&mut self.text);
-        }
-        self
-    }
+    let reasons = vec![CommitClaim::DifferAt(leader.id, node.id, index)];
+    Some(CommitExplanation::held(
+        leader.term(),
+        CommitClaim::Differ,
+        reasons,
+        "Raft §5.4.1, §5.4.3",
+    ))
 }
 
 /// Explains why a committed entry is never lost.
@@ -190,11 +205,9 @@ fn committed(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex)
     CommitExplanation {
         held: false,
         term: leader.entry(index).map_or(status.term, |entry| entry.term),
-        title: format!("Entry {index} is committed."),
-        text: "It is on the disks of a majority. Every later leader needs the vote of one of these nodes, and gets it only \
-               if its own log has this entry. So the entry is never lost."
-            .to_owned(),
-        paper: "Raft §5.4.1, §5.4.3",
+        title: CommitClaim::Committed(index),
+        reasons: vec![CommitClaim::CountedInOwnTerm, CommitClaim::NeverLost],
+        paper: "Raft §5.4.2, §5.4.3",
         copies: copies(cluster, leader, status, index),
     }
 }
@@ -215,8 +228,13 @@ fn is_stored(leader: &Node, status: &Status, id: NodeId, index: LogIndex) -> boo
 }
 
 fn copies(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -> Vec<(NodeId, Copy)> {
-    let is_counted = |node: &Node| is_stored(leader, status, node.id, index) && !node.is_rejoining();
-    let has_it = |node: &Node| index <= node.snapshot_index || node.entry(index) == leader.entry(index);
+    let has_it = |node: &Node| match (node.entry(index), leader.entry(index)) {
+        (Some(own), Some(leaders)) => own.term == leaders.term,
+        (Some(_), None) => index <= node.last_committed() || is_stored(leader, status, node.id, index),
+        (None, _) => index <= node.snapshot_index,
+    };
+    // A node can lose its disk after it has acknowledged the entry.
+    let is_counted = |node: &Node| is_stored(leader, status, node.id, index) && !node.is_rejoining() && has_it(node);
     let copy = |node: &Node| match node {
         node if is_counted(node) => Copy::Counted,
         node if !node.is_up() => Copy::Down,
@@ -228,91 +246,49 @@ fn copies(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) ->
 
 /// Explains why there is no leader.
 fn leaderless(cluster: &Cluster) -> CommitExplanation {
-    let Tally {
-        count: up,
-        needed: majority,
-        all,
-    } = cluster.tally(&Node::is_up);
     let mut followed = voters(cluster)
         .filter(|node| node.is_up())
         .filter_map(|node| node.status.as_ref()?.leader);
     if let Some(leader) = followed.find(|id| cluster.node(*id).is_none()) {
-        return CommitExplanation {
-            held: true,
-            term: cluster.term(),
-            title: format!("{leader} leads, and this page does not observe it."),
-            text: "Operations from this page wait. “ftq client members transfer” makes another node leader.".to_owned(),
-            paper: "Raft §6",
-            copies: Vec::new(),
-        };
+        let (title, advice) = (CommitClaim::Unobserved(leader), vec![CommitClaim::TransferAdvice]);
+        return CommitExplanation::held(cluster.term(), title, advice, "Raft §6");
     }
-    let text = if up < majority {
-        format!(
-            "Only {up} of {all} nodes run, and a leader needs the votes of {majority}. Without a leader, a push makes no entry and waits in the console."
-        )
-    } else if !cluster.tally(&|node| node.is_up() && !node.is_rejoining()).is_enough() {
-        "Too few voters run with their data. The nodes that have lost their disks vote again when all members have answered them.".to_owned()
-    } else if !availability(cluster).is_available {
-        format!(
-            "A leader needs the votes of {majority} nodes, but no node can reach so many. Without a leader, a push makes no entry and waits in the console."
-        )
-    } else {
-        "The next leader needs the votes of a majority first.".to_owned()
-    };
-    CommitExplanation {
-        held: true,
-        term: cluster.term(),
-        title: "No leader, so nothing new is committed.".to_owned(),
-        text,
-        paper: "Raft §5.2",
-        copies: Vec::new(),
-    }
+    let (up, now) = (cluster.tally(&Node::is_up), availability(cluster));
+    let mut reasons = vec![match now.claim.condition {
+        Condition::PartlyShown(_) => CommitClaim::NeedsVotes,
+        _ if !up.is_enough() => CommitClaim::TooFewRun(up),
+        _ if !cluster.tally(&|node| node.is_up() && !node.is_rejoining()).is_enough() => CommitClaim::TooFewWithData,
+        _ if !now.is_available => CommitClaim::NoneReachesMajority,
+        _ => CommitClaim::NeedsVotes,
+    }];
+    reasons.extend(cluster.configuration().is_joint.then_some(CommitClaim::BothMajorities));
+    CommitExplanation::held(cluster.term(), CommitClaim::NoLeader, reasons, "Raft §5.2")
 }
 
-/// Returns the reason that the leader would report for an entry: too few copies that it knows of, or an older term.
-fn counted(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -> CommitHold {
+/// Explains an entry that is not committed by the copies that the leader knows of.
+fn counted(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -> CommitClaim {
     let counts = |id| is_stored(leader, status, id, index) && !cluster.node(id).is_some_and(Node::is_rejoining);
-    let Tally {
-        count: copies, needed, ..
-    } = Tally::of(&status.configuration, &counts);
+    let tally = Tally::of(&status.configuration, &counts);
     match leader.entry(index).map(|entry| entry.term) {
-        Some(term) if copies >= needed && term < status.term => CommitHold::OlderTerm { term },
-        _ => CommitHold::LacksCopies {
-            copies: copies as u8,
-            needed: needed as u8,
+        _ if !tally.is_enough() => CommitClaim::Copies {
+            copies: tally.count,
+            needed: tally.needed,
         },
+        Some(term) if term < status.term => CommitClaim::OlderTerm(leader.id, term),
+        _ => CommitClaim::NotAllCount,
     }
 }
 
-/// Names the nodes that are down and those that are paused, one sentence each.
-fn down(cluster: &Cluster) -> String {
-    let those = |is_so: fn(&Node) -> bool, what: &str| {
-        let so: Vec<String> = voters(cluster)
-            .filter(|node| is_so(node))
-            .map(|node| node.id.to_string())
-            .collect();
-        match so.split_last() {
-            None => String::new(),
-            Some((only, [])) => format!(" {only} is {what}."),
-            Some((last, others)) => format!(" {} and {last} are {what}.", others.join(", ")),
+/// Explains why the leader does not count a running node's copy of an entry.
+fn lacking(node: &Node, leader: &Status, index: LogIndex, now: Instant) -> Option<CommitClaim> {
+    let behind = |progress: &&Progress| progress.id == node.id && progress.match_index < index;
+    match (leader.progress.iter().find(behind)?, &node.refusal) {
+        (_, Some((at, reason, _))) if now.since(*at).0 < REFUSAL_US_MAX => {
+            Some(CommitClaim::Reported(node.id, reason.clone()))
         }
-    };
-    those(|node| !node.is_up(), "down") + &those(|node| node.is_up() && node.paused, "paused")
-}
-
-/// Explains why a running node does not have an entry.
-fn lacking(node: &Node, leader: &Status, index: LogIndex, now: Instant) -> String {
-    let id: NodeId = node.id;
-    let behind = |progress: &&Progress| progress.id == id && progress.match_index < index;
-    match (leader.progress.iter().find(behind), &node.refusal) {
-        (None, _) => String::new(),
-        (Some(_), Some((at, reason, _))) if now.since(*at).0 < REFUSAL_US_MAX => format!(" {id}: {reason}."),
         // A new leader knows nothing of any follower, and the meter shows that.
-        (Some(known), _) if known.match_index == LogIndex::ZERO => String::new(),
-        (Some(known), _) => format!(
-            " The leader knows of {id}'s log only up to entry {}.",
-            known.match_index
-        ),
+        (known, _) if known.match_index == LogIndex::ZERO => None,
+        (known, _) => Some(CommitClaim::KnownUpTo(node.id, known.match_index)),
     }
 }
 
@@ -354,13 +330,13 @@ mod tests {
     }
 
     fn explain(selected: u64) -> CommitExplanation {
-        why(&three(), Instant(0), Some(LogIndex(selected))).unwrap()
+        why(&three(), Instant(0), Some((NodeId(1), LogIndex(selected)))).unwrap()
     }
 
     #[test]
     fn an_entry_of_an_older_term_waits_for_one_of_the_leaders_own() {
         let why = explain(2);
-        assert_eq!(why.title, "Why is entry 2 not committed?");
+        assert_eq!(why.title.to_string(), "Why is entry 2 not committed?");
         assert_eq!(why.paper, "Raft §5.4.2, figure 8");
         let copies = [
             (NodeId(1), Copy::Counted),
@@ -373,14 +349,14 @@ mod tests {
     #[test]
     fn an_entry_that_was_clicked_is_told_of_and_not_the_oldest() {
         let why = explain(3);
-        assert_eq!(why.title, "Why is entry 3 not committed?");
-        assert!(why.text.contains("it is on 1 of the 2 disks"), "{}", why.text);
+        assert_eq!(why.title.to_string(), "Why is entry 3 not committed?");
+        assert!(why.text().contains("it is on 1 of the 2 disks"), "{}", why.text());
         assert_eq!(
             why.copies[1],
             (TWO, Copy::There),
             "the leader does not know about it yet"
         );
-        assert_eq!(explain(1).title, "Entry 1 is committed.");
+        assert_eq!(explain(1).title.to_string(), "Entry 1 is committed.");
     }
 
     #[test]
@@ -395,11 +371,11 @@ mod tests {
         };
         commits(&mut cluster, 2, 4);
         let explain = |cluster: &Cluster| why(cluster, Instant(0), None).unwrap();
-        assert_eq!(explain(&cluster).title, "Committed entries are lost.");
+        assert_eq!(explain(&cluster).title.to_string(), "Committed entries are lost.");
         cluster.set(TWO, |node| node.log.extend(node.log.last().cloned()));
         let why = explain(&cluster);
-        assert_eq!(why.title, "The leader lacks committed entries.");
-        assert!(why.text.contains("still on Node 2."), "{}", why.text);
+        assert_eq!(why.title.to_string(), "The leader lacks committed entries.");
+        assert!(why.text().contains("still on Node 2."), "{}", why.text());
     }
 
     #[test]
@@ -410,13 +386,13 @@ mod tests {
     #[test]
     fn different_committed_entries_are_not_called_committed() {
         let mut cluster = three();
-        let title = |cluster: &Cluster| why(cluster, Instant(0), None).unwrap().title;
+        let title = |cluster: &Cluster| why(cluster, Instant(0), None).unwrap().title.to_string();
         let commit = |node: &mut Node| node.status.as_mut().unwrap().commit_index = LogIndex(3);
         cluster.set(NodeId(1), commit);
         cluster.set(TWO, |node| node.log[2].term = Term(1));
         assert_eq!(title(&cluster), "All 3 entries are committed.");
         cluster.set(TWO, commit);
         assert_eq!(title(&cluster), "Committed entries differ between nodes.");
-        assert!(!explain(1).after_violation().text.contains("never lost"));
+        assert!(!explain(1).after_violation().text().contains("never lost"));
     }
 }

@@ -4,7 +4,7 @@ use ftqueue::{Command, Write};
 use raft_core::{LogIndex, Payload, Role, Standing};
 use trace::protocol::LIVE;
 
-use super::cluster::{Cluster, Node};
+use super::cluster::{Cluster, EntryMark, Node};
 use super::entry::repeated;
 use super::why::Copy;
 
@@ -62,13 +62,15 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: Part) -> Ve
             Write::Pop { .. } => "pop",
         },
     };
-    match status {
-        None => vec![kind, "disk-only"],
-        Some(status) if index <= status.last_applied && part == Part::Bottom => vec![kind, "applied"],
-        Some(status) if index <= status.commit_index => vec![kind, "committed"],
-        Some(status) if index <= status.durable_index => vec![kind, "uncommitted"],
-        Some(_) => vec![kind, "writing"],
-    }
+    let state = match cluster.mark(node, index) {
+        Some(EntryMark::Applied) if part == Part::Bottom => "applied",
+        Some(EntryMark::Applied | EntryMark::Committed) => "committed",
+        Some(EntryMark::CommittedUnawares) => "disk-only",
+        Some(EntryMark::Uncommitted) => "uncommitted",
+        Some(EntryMark::Unflushed) => "writing",
+        Some(EntryMark::Undecided) | None => "undecided",
+    };
+    vec![kind, state]
 }
 
 /// Returns the key for the shape of a node.

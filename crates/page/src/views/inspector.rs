@@ -24,12 +24,14 @@ struct Shown {
     /// What survives a crash, and what does not. `None` if the node has not reported its state.
     halves: Option<(Pairs, Pairs)>,
     is_up: bool,
+    /// Whether the node keeps in memory what it should keep on a disk.
+    has_no_disk: bool,
     /// The votes for it.
     votes: Vec<Vote>,
     tally: Option<Tally>,
     /// The node, if it is a leader.
     winner: Option<NodeId>,
-    /// For each other node, the sentences that say why it did not win.
+    /// For each other node, the sentences about its part in the election.
     losers: Vec<Vec<String>>,
     /// What it knows about its followers, if it is the leader.
     followers: Vec<Progress>,
@@ -129,6 +131,10 @@ impl Shown {
             },
             halves: status.map(|status| (durable(status, node), volatile(node, status, now))),
             is_up: node.is_up(),
+            has_no_disk: matches!(
+                node.storage,
+                Some(Storage::Memory { .. } | Storage::Process { in_memory: true, .. })
+            ) && cluster.place.is_none(),
             votes: votes(&cluster, id),
             tally: tally(node),
             winner: leads.map(|_| id),
@@ -163,15 +169,6 @@ fn durable(status: &Status, node: &Node) -> Pairs {
     if status.is_rejoining {
         pairs.push(("lost its disk", "acts as a learner until it has caught up".to_owned()));
     }
-    let behind = status.last_index.0.saturating_sub(status.durable_index.0);
-    pairs.push((
-        "being written",
-        match behind {
-            0 => "nothing".to_owned(),
-            1 => "1 entry".to_owned(),
-            behind => format!("{behind} entries"),
-        },
-    ));
     pairs.extend(node.lacks_room.clone().map(|why| ("no disk space", why)));
     pairs.extend(node.storage.as_ref().map(|storage| match storage {
         Storage::Opfs => ("on disk", format!("{} bytes, private file", status.disk_bytes)),
@@ -187,11 +184,21 @@ fn durable(status: &Status, node: &Node) -> Pairs {
 fn volatile(node: &Node, status: &Status, now: Instant) -> Pairs {
     let mut pairs = vec![
         ("role", status.role.to_string()),
-        ("term", status.term.0.to_string()),
         ("leader", someone(status.leader)),
         ("commit index", status.commit_index.to_string()),
         ("last applied", status.last_applied.to_string()),
     ];
+    if status.term != status.durable_hard_state.term {
+        pairs.push(("term that is not on disk yet", status.term.0.to_string()));
+    }
+    pairs.push((
+        "being written",
+        match status.last_index.0.saturating_sub(status.durable_index.0) {
+            0 => "nothing".to_owned(),
+            1 => "1 entry".to_owned(),
+            behind => format!("{behind} entries"),
+        },
+    ));
     if node.is_up() && status.deadline != Instant::NEVER {
         let timer = match status.role {
             Role::Leader => "next heartbeat",
@@ -247,6 +254,11 @@ fn body(shown: Shown) -> impl IntoView {
     } else {
         "lost in the crash"
     };
+    let kept = if shown.has_no_disk {
+        "only in memory here: a crash erases it"
+    } else {
+        "survives a crash (figure 2)"
+    };
     let half = |title: &'static str, note: &'static str, class: &'static str, pairs: Pairs| {
         view! {
             <div>
@@ -262,7 +274,7 @@ fn body(shown: Shown) -> impl IntoView {
         {(!shown.losers.is_empty()).then(|| losers(shown.losers))}
         {shown.halves.map(|(durable, volatile)| view! {
             <div class="halves">
-                {half("Durable", "survives a crash (figure 2)", "durable", durable)}
+                {half("Durable", kept, "durable", durable)}
                 {half("Volatile", lost, "volatile", volatile)}
             </div>
         })}
@@ -297,19 +309,23 @@ fn election(votes: Vec<Vote>, tally: Option<Tally>) -> impl IntoView {
             {votes.into_iter().map(|vote| view! {
                 <tr>
                     <th>{vote.voter.0.to_string()}</th><td>{if vote.is_for { "✓" } else { "–" }}</td>
-                    <td>{format!("{}, {}", vote.log_end.1, vote.log_end.0)}</td><td class="why-not">{vote.why}</td>
+                    <td>{match vote.log_end {
+                        (Some(term), index) => format!("{index}, {term}"),
+                        (None, index) => index.to_string(),
+                    }}</td>
+                    <td class="why-not">{vote.why.to_string()}</td>
                 </tr>
             }).collect_view()}
         </table>
     }
 }
 
-/// A paragraph for each node that did not win the election.
+/// A paragraph for each other node of the election.
 fn losers(losers: Vec<Vec<String>>) -> impl IntoView {
     let sentence = |sentence: String| view! { <span>{sentence}</span>" " };
     let loser = |sentences: Vec<String>| view! { <p>{sentences.into_iter().map(sentence).collect_view()}</p> };
     view! {
-        <h3>"Why the others did not win"</h3>
+        <h3>"The others in this election"</h3>
         <div class="losers">{losers.into_iter().map(loser).collect_view()}</div>
     }
 }

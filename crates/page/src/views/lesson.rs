@@ -8,9 +8,7 @@ mod question;
 mod task;
 
 use leptos::prelude::*;
-use raft_core::{Feature, Features};
 use trace::protocol::{ConfirmableAction, LearnRequest, LessonKind, LessonView, LinkUse, NO_ANSWER, PREVIEW, Request};
-use trace::rules::feature_title;
 use web_sys::MouseEvent;
 
 use self::hall::HallButton;
@@ -19,6 +17,7 @@ use super::glossary::explained;
 use super::widgets::{Flag, Item, Text, act, item, list, pressed, request};
 use crate::control::app::app;
 use crate::control::learning::{self, learning};
+use crate::state::variant::Variant;
 
 /// The whole panel.
 #[component]
@@ -135,23 +134,21 @@ fn unfit_cluster(view: &LessonView) -> &'static str {
 
 /// Says which extensions the nodes use in this step.
 fn extensions(view: &LessonView) -> String {
-    let those = |are_on: bool| {
-        let features = Feature::ALL.iter().filter(|it| view.features.has(**it) == are_on);
-        features
-            .map(|it| format!("“{}”", feature_title(*it)))
-            .collect::<Vec<_>>()
-            .join(", ")
-    };
-    let (on, off) = (those(true), those(false));
-    let is_basic = view.features.with(Feature::ChangeMembers, false) == Features::NONE;
-    match view.is_live {
-        true if app().live_features() != view.features => String::new(),
-        _ if off.is_empty() => "The nodes use all extensions of Raft.".to_owned(),
-        true if is_basic => "Until you leave this step, your cluster runs the paper's basic Raft.".to_owned(),
-        true => format!("Until you leave this step, your cluster runs without {off}."),
-        false if on.is_empty() => "The nodes run the paper's basic Raft.".to_owned(),
-        false => format!("The nodes run basic Raft with {on}."),
+    let app = app();
+    app.signals.panel.track();
+    if view.is_live && app.live_features() != view.features {
+        return String::new();
     }
+    let variant = Variant {
+        features: view.features,
+        rules: if view.is_live {
+            app.fleet.borrow().rules
+        } else {
+            app.panel.borrow().ablation.rules
+        },
+        is_live: view.is_live,
+    };
+    variant.to_string()
 }
 
 fn is_asking(view: &LessonView) -> bool {

@@ -14,10 +14,10 @@ use super::glossary::{self, Spot};
 use super::log_terms::{self, TermsButton, cell_height, cell_px, column_px, row_px, scale};
 use super::why::WhyNot;
 use super::widgets;
-use crate::control::app::{App, app};
+use crate::control::app::app;
 use crate::control::language::translated;
-use crate::state::cluster::{Cluster, Node};
-use crate::state::entry::{short, write_of};
+use crate::state::cluster::{Cluster, EntryMark, Node};
+use crate::state::entry::{is_in_snapshot, short, summary, write_of};
 use crate::state::selection::Selection;
 use crate::state::words::{self, Part};
 
@@ -25,8 +25,8 @@ use crate::state::words::{self, Part};
 const LEFT: f64 = 88.0;
 /// The top of the first node's row.
 const TOP: f64 = 22.0;
-/// The opacity of an entry on the disk of a node that is down.
-const DISK_ONLY: f64 = 0.15;
+/// The opacity of a committed entry on a node that does not know this.
+const PALE: f64 = 0.15;
 /// The most characters of an entry at normal size. Longer texts are drawn smaller.
 const LETTERS: usize = 9;
 const FONT: &str = "11px ui-monospace, 'DejaVu Sans Mono', monospace";
@@ -93,7 +93,7 @@ pub(crate) fn Logs() -> impl IntoView {
                 <button hidden=follows on:click=widgets::act(move || handle.latest())>"latest"</button>
                 <TermsButton />
             </h2>
-            <p class="sr-only">{widgets::text(summary)}</p>
+            <p class="sr-only">{widgets::text(|app| summary(&app.shown()))}</p>
             <div class="logs-view" tabindex="0" role="group" aria-label="Entries of the logs" node_ref=handle.scroller
                 data-word="log" data-marks="entry no-op session applied commit-index disk-only snapshot configuration"
                 on:scroll=widgets::on(move |_: Event| handle.scrolled())>
@@ -104,28 +104,6 @@ pub(crate) fn Logs() -> impl IntoView {
             <WhyNot />
         </section>
     }
-}
-
-/// Describes the logs for screen readers.
-fn summary(app: &App) -> String {
-    let model = app.shown();
-    let texts = model.nodes().map(|node| match &node.status {
-        Some(status) if status.last_index.0 == 1 => format!(
-            "{}: 1 entry, {} committed, {} applied.",
-            node.label(),
-            status.commit_index,
-            status.last_applied
-        ),
-        Some(status) => format!(
-            "{}: {} entries, {} committed, {} applied.",
-            node.label(),
-            status.last_index,
-            status.commit_index,
-            status.last_applied
-        ),
-        None => format!("{}: its log is not known.", node.label()),
-    });
-    texts.collect::<Vec<String>>().join(" ")
 }
 
 impl Handle {
@@ -355,7 +333,7 @@ impl Painter<'_> {
         }
         self.context.set_text_align("center");
         for (row, node) in model.nodes().enumerate() {
-            self.log(node, TOP + row as f64 * row_px(), first, last);
+            self.log(model, node, TOP + row as f64 * row_px(), first, last);
         }
         self.context.set_text_align("left");
         self.commits(model);
@@ -441,29 +419,24 @@ impl Painter<'_> {
         context.stroke();
     }
 
-    fn log(&self, node: &Node, y: f64, first: u64, last: u64) {
-        // Of a node that is down, only the disk is known, and the disk does not say which entries are committed.
-        let (commit, applied, durable) = match &node.status {
-            Some(status) if node.is_up() => (status.commit_index.0, status.last_applied.0, status.durable_index.0),
-            _ => (0, 0, u64::MAX),
-        };
-        let is_disk_only = !node.is_up();
+    fn log(&self, model: &Cluster, node: &Node, y: f64, first: u64, last: u64) {
         let writes: Vec<_> = node.log.iter().map(write_of).collect();
         self.context.set_line_width(1.4);
         let base = node.snapshot_index.0;
         if first < base {
-            self.snapshot(base, y);
+            self.snapshot(node, y);
         }
         let (skipped, end) = (first.saturating_sub(base), last.saturating_sub(base));
         for (place, entry) in (base..).zip(&node.log).take(end as usize).skip(skipped as usize) {
             let (x, index) = (self.x(place), place + 1);
             let colour = self.palette.term(entry.term);
             self.context.begin_path();
-            if index <= commit {
+            let mark = model.mark(node, LogIndex(index)).unwrap_or(EntryMark::Undecided);
+            if let EntryMark::Applied | EntryMark::Committed = mark {
                 let _ = self.context.round_rect_with_f64(x, y, cell_px(), cell_height(), 4.0);
                 self.context.set_fill_style_str(colour);
                 self.context.fill();
-                if index <= applied {
+                if mark == EntryMark::Applied {
                     self.context.set_fill_style_str(&self.palette.panel);
                     self.context.set_global_alpha(0.55);
                     self.context
@@ -471,17 +444,29 @@ impl Painter<'_> {
                     self.context.set_global_alpha(1.0);
                 }
                 self.context.set_fill_style_str(&self.palette.panel);
-            } else if is_disk_only {
+            } else if let EntryMark::CommittedUnawares | EntryMark::Undecided = mark {
+                let colour = if mark == EntryMark::Undecided {
+                    &self.palette.dim
+                } else {
+                    colour
+                };
                 let _ = self.context.round_rect_with_f64(x, y, cell_px(), cell_height(), 4.0);
                 self.context.set_fill_style_str(colour);
-                self.context.set_global_alpha(DISK_ONLY);
+                self.context.set_global_alpha(PALE);
                 self.context.fill();
                 self.context.set_global_alpha(1.0);
             } else {
                 let _ = self
                     .context
                     .round_rect_with_f64(x + 0.7, y + 0.7, cell_px() - 1.4, cell_height() - 1.4, 4.0);
-                dashes(self.context, if index > durable { &[1.5, 2.0] } else { &[4.0, 3.0] });
+                dashes(
+                    self.context,
+                    if mark == EntryMark::Unflushed {
+                        &[1.5, 2.0]
+                    } else {
+                        &[4.0, 3.0]
+                    },
+                );
                 self.context.set_stroke_style_str(colour);
                 self.context.stroke();
                 dashes(self.context, &[]);
@@ -536,8 +521,9 @@ impl Painter<'_> {
         context.set_font(FONT);
     }
 
-    /// Draws the entries that a snapshot replaces as one bar.
-    fn snapshot(&self, base: u64, y: f64) {
+    /// Draws the entries before the first one of a node's log as one bar.
+    fn snapshot(&self, node: &Node, y: f64) {
+        let base = node.snapshot_index.0;
         let (left, end) = (
             self.x(self.span.first).max(LEFT),
             self.x(base) - column_px() + cell_px(),
@@ -550,7 +536,7 @@ impl Painter<'_> {
         self.context.set_fill_style_str(&self.palette.line);
         self.context.fill();
         self.context.set_fill_style_str(&self.palette.ink);
-        let text = if width < 2.0 * cell_px() {
+        let text = if width < 2.0 * cell_px() || !is_in_snapshot(node, node.snapshot_index) {
             format!("1–{base}")
         } else {
             translated(&format!("snapshot of 1–{base}"))

@@ -2,18 +2,28 @@
 
 use leptos::html::Input;
 use leptos::prelude::*;
+use trace::protocol::LIVE;
 
 use super::questions::ask_to_delete;
 use super::rules::MissingRule;
 use super::verdict::ViolationNotice;
 use super::widgets::{act, flag, text};
-use crate::control::app::{app, ask_a_person};
+use crate::control::app::{App, app, ask_a_person};
+use crate::control::learning::learning;
 use crate::control::{browser, builds};
 
 /// The notices that were not dismissed yet, and the notice about storage while it applies.
 #[component]
 pub(crate) fn Notices() -> impl IntoView {
-    let notices = app().signals.notices;
+    let (notices, of_live) = (app().signals.notices, app().signals.live_notices);
+    let beside_lesson = Memo::new(|_| {
+        app().signals.version.track();
+        shows_simulated_lesson(&app())
+    });
+    let shown = move || {
+        let waits = move |notice: &String| beside_lesson.get() && of_live.with(|live| live.contains(notice));
+        notices.get().into_iter().filter(move |notice| !waits(notice))
+    };
     browser::spawn(async {
         if let Some(notice) = builds::replaced_site_notice().await {
             app().notify(notice);
@@ -24,7 +34,7 @@ pub(crate) fn Notices() -> impl IntoView {
         <MissingRule />
         <StorageNotice />
         <LinkToCopy />
-            {move || notices.get().into_iter().map(|notice| view! {
+            {move || shown().map(|notice| view! {
                 <div class="notice">
                     <span>{notice.clone()}</span>
                     <button hidden={!notice.to_ascii_lowercase().contains("reload the page")} on:click=act(builds::reload)>"Reload"</button>
@@ -34,6 +44,12 @@ pub(crate) fn Notices() -> impl IntoView {
                 </div>
             }).collect_view()}
     }
+}
+
+/// Reports whether the shown nodes belong to a lesson, and not to the live cluster.
+fn shows_simulated_lesson(app: &App) -> bool {
+    let is_other_run = app.shown().place.as_ref().is_some_and(|place| place.run != LIVE);
+    learning().lesson.with(Option::is_some) && is_other_run
 }
 
 /// The link that the page could not copy. It is selected, so a person only has to copy it.
@@ -68,7 +84,7 @@ fn LinkToCopy() -> impl IntoView {
 #[component]
 fn StorageNotice() -> impl IntoView {
     view! {
-        <div class="notice bad storage-notice" hidden=flag(|app| app.storage.text().is_empty())>
+        <div class="notice bad storage-notice" hidden=flag(|app| app.storage.text().is_empty() || shows_simulated_lesson(app))>
             <span>{text(|app| app.storage.text())}</span>
             <button hidden=flag(|app| app.storage.full.get().is_empty() || app.storage.delete.get().is_empty()) on:click=act(ask_to_delete)>
                 {text(|app| app.storage.delete.get())}

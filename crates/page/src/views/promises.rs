@@ -49,7 +49,11 @@ const PROMISES: [(&str, &str, &str); 13] = [
         "A restarted node still has everything that it flushed.",
         "figure 2",
     ),
-    ("Monotonic", "Terms and commit indexes never decrease.", "§5.1"),
+    (
+        "Monotonic",
+        "The term on a node's disk never decreases. Its commit index decreases only when it restarts.",
+        "§5.1",
+    ),
     ("Applied Once", "A write that a client sends again counts once.", "§8"),
     (
         "Linearizable",

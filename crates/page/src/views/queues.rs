@@ -2,7 +2,7 @@
 //! with the same items.
 
 use cluster::host::{QUEUES_SHOWN_MAX, QueueSummary};
-use ftqueue::{Command, QueueId, Write};
+use ftqueue::{Command, QueueId};
 use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId, Payload};
 use web_sys::Event;
@@ -13,6 +13,7 @@ use crate::control::app::{App, app};
 use crate::control::load;
 use crate::state::cluster::{Cluster, Node};
 use crate::state::entry::repeated;
+use crate::state::no_queues::no_queues;
 use crate::state::words;
 
 /// The content of the panel.
@@ -97,7 +98,7 @@ impl Shown {
         let cluster = app.shown();
         let Some(node) = source(&cluster, chosen).filter(|node| node.queues.count > 0) else {
             return Shown {
-                note: Some(source(&cluster, chosen).filter(|node| has_queues_to_apply(node)).map_or("No queue yet. Try create_queue 7.", |_| "The queues are in the log. This node applies its entries when it knows that they are committed.")),
+                note: Some(no_queues(&cluster, source(&cluster, chosen)).text()),
                 ..Shown::default()
             };
         };
@@ -117,19 +118,6 @@ impl Shown {
             more: node.queues.count.saturating_sub(node.queues.queues.len() as u64),
         }
     }
-}
-
-/// Reports whether the log of a node creates a queue. After a restart, a node has applied none of its entries.
-fn has_queues_to_apply(node: &Node) -> bool {
-    node.log.iter().any(|entry| {
-        matches!(
-            entry.payload,
-            Payload::Command(Command::Write {
-                write: Write::CreateQueue { .. },
-                ..
-            })
-        )
-    })
 }
 
 /// Returns the items that will be added when the remaining entries of the log are applied.

@@ -7,14 +7,14 @@ use std::cell::{Cell, RefCell};
 
 use js_sys::Math;
 use leptos::prelude::*;
-use raft_core::{Instant, LogIndex, NodeId, Role, Term};
+use raft_core::{LogIndex, NodeId, Role, Term};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event};
 
 use super::glossary::{self, Spot};
 use super::node_menu::{NodeMenu, press};
 use super::ring_geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, node_radius, place};
-use super::ring_messages::{GAP_MAX, message_at};
+use super::ring_messages::message_at;
 use super::widgets::{self, act, flag, text};
 use super::{canvas, menu};
 use crate::control::app::{App, app};
@@ -89,12 +89,12 @@ pub(crate) fn RingFoot() -> impl IntoView {
         }
         let cluster = app.shown();
         let at = app.shown_at();
-        // In the present, the ring also shows messages of the last moment.
-        let since = if cluster.place.is_some() || app.is_time_stopped() {
-            at
-        } else {
-            let rate = app.signals.settings.with(|settings| settings.rate).min(1.0);
-            Instant(at.0.saturating_sub((GAP_MAX.0 as f64 * rate) as u64))
+        let traffic = || {
+            if cluster.place.is_some() || app.is_time_stopped() {
+                cluster.flights.at(at)
+            } else {
+                cluster.flights.lately(at)
+            }
         };
         let lagging = || lagging_or_helped(&cluster);
         // An old leader that has fallen far behind is no news any more, but its way to a snapshot is.
@@ -102,7 +102,7 @@ pub(crate) fn RingFoot() -> impl IntoView {
             .filter(|_| behind(&cluster).is_none())
             .or_else(lagging)
             .or_else(|| have_changed(&cluster).then(|| cluster.configuration().to_string()))
-            .unwrap_or_else(|| cluster.flights.counted(since, at))
+            .unwrap_or_else(|| traffic().to_string())
     };
     view! {
         <span class=text(|app| {

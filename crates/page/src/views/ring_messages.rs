@@ -23,7 +23,7 @@ const LABELS_FROM_PX: f64 = 200.0;
 const LABEL_PX: (f64, f64) = (52.0, 11.0);
 
 /// A frame also shows the messages that flew since the last frame, but at most this much earlier.
-pub(super) const GAP_MAX: Duration = Duration::from_millis(60);
+const GAP_MAX: Duration = Duration::from_millis(60);
 /// Messages are drawn this much later than they fly, in wall milliseconds, because the reports of their senders need
 /// time to arrive.
 const LAG_MS: f64 = 40.0;

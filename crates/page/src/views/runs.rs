@@ -94,7 +94,9 @@ fn run(run: RunSummary) -> widgets::Item {
         view! {
             <button data-do=format!("show {}", id.0) title=title aria-pressed=panel_text(move |panel| pressed(is_shown(panel)))
                 on:click=request(move || Request::Show(id))>
-                <span data-own-text=is_own>{name}</span> {branched_from.map(|text| view! { <small>{text}</small> })}
+                <span data-own-text=is_own>{name}</span>
+                {(id == LIVE).then(|| view! { <small hidden=flag(|app| !app.shows_past() || shows_other_run(app))>"its past"</small> })}
+                {branched_from.map(|text| view! { <small>{text}</small> })}
                 {is_ablated.then(|| view! { <small class="ablated">"ablated"</small> })}
             </button>
         }

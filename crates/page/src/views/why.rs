@@ -23,7 +23,7 @@ pub(crate) fn WhyNot() -> impl IntoView {
         let app = app();
         app.signals.version.track();
         let selected = match app.signals.selected.get() {
-            Selection::Entry(_, index) => Some(index),
+            Selection::Entry(node, index) => Some((node, index)),
             _ => None,
         };
         let cluster = app.shown();
@@ -58,10 +58,10 @@ pub(crate) fn WhyNot() -> impl IntoView {
     };
     view! {
         <div class=says(class, "why calm") tabindex="0" role="group" aria-label="Why">
-            <b>{says(|why| why.title, "")}</b>
+            <b>{says(|why| why.title.to_string(), "")}</b>
             " "<span class="copies">{move || copies(shown.get().map(|why| why.copies).unwrap_or_default())}</span>
             <small>{says(|why| why.paper.to_owned(), "")}</small>
-            <p>{says(|why| why.text, "New entries are being replicated.")}</p>
+            <p>{says(|why| why.text(), "New entries are being replicated.")}</p>
         </div>
     }
 }

@@ -45,8 +45,7 @@ pub(crate) fn panel_flag(look: impl Fn(&Panel) -> bool + Send + 'static) -> Flag
 
 /// Returns an instant as the clock shows it, rounded down to milliseconds.
 pub(crate) fn clock(at: Instant) -> String {
-    let ms = at.0 / 1_000;
-    format!("{}.{:03} s", ms / 1_000, ms % 1_000)
+    trace::seconds(at)
 }
 
 /// Returns a click handler.

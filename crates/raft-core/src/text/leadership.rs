@@ -77,7 +77,7 @@ impl LeadershipEvent {
             | LeadershipEvent::AskedToLead { .. }
             | LeadershipEvent::TransferSucceeded { .. }
             | LeadershipEvent::TransferFailed(_) => "dissertation 3.10",
-            LeadershipEvent::HeartbeatUnanswered => "§5.3",
+            LeadershipEvent::HeartbeatUnanswered => "not in the paper",
         }
     }
 }

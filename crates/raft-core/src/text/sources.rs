@@ -4,7 +4,8 @@ use crate::{AppendRefusal, CommitHold, Event, FollowReason, IgnoreReason, VoteRe
 
 impl Event {
     /// Returns the section or figure that explains the event, in the paper by Ongaro and Ousterhout, *In Search of an
-    /// Understandable Consensus Algorithm* (extended version), or in Ongaro's dissertation.
+    /// Understandable Consensus Algorithm* (extended version), or in Ongaro's dissertation. Returns `not in the paper` for an
+    /// addition of FTQueue.
     pub fn paper(&self) -> &'static str {
         match self {
             Event::Leadership(event) => event.paper(),
@@ -69,6 +70,14 @@ impl Event {
                 reason: IgnoreReason::StaleTerm { .. },
                 ..
             } => "§5.1",
+            Event::Ignored {
+                reason:
+                    IgnoreReason::Malformed { .. }
+                    | IgnoreReason::UnreadableSnapshot
+                    | IgnoreReason::UnknownWrite { .. }
+                    | IgnoreReason::RepeatedWrite { .. },
+                ..
+            } => "not in the paper",
             Event::Ignored { .. } => "figure 2",
         }
     }

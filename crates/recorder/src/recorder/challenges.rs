@@ -24,6 +24,7 @@ impl Recorder {
     pub(super) fn show_challenge(&mut self) {
         let Some(open) = &self.learning.open else { return };
         let at = open.bookmark.attempt.last().map_or(open.step().1.at, |(at, _)| *at);
+        self.play(None);
         self.look(Some(at));
         self.show_between(Instant(at.0.saturating_sub(BEFORE.0)), at + AFTER);
         self.judge_challenge();
@@ -31,7 +32,12 @@ impl Recorder {
 
     /// Adds an action to the attempt, if a challenge is shown. Returns whether one is.
     pub(super) fn act_in_challenge(&mut self, action: &UserAction) -> bool {
-        let (shown, at) = (self.view.run, self.shown().1);
+        // During a preview, the challenge's time still stands at the last action. Only a message belongs to the shown instant.
+        let origin = self
+            .playback
+            .origin()
+            .filter(|_| !matches!(action, UserAction::AlterMessage { .. }));
+        let (shown, at) = (self.view.run, origin.unwrap_or(self.shown().1));
         let Some(open) = self
             .learning
             .open
@@ -55,7 +61,10 @@ impl Recorder {
                 open.earlier_attempts.push(before);
             }
             // One click can bring many actions, so the next frame judges them together.
-            open.judged_until = None;
+            (open.judged_until, open.has_acted) = (None, true);
+            if self.playback.has_target() {
+                self.play(None);
+            }
             self.look(Some(at));
             return true;
         };
@@ -124,13 +133,20 @@ impl Recorder {
             .judge
             .replace(judge)
             .is_some_and(|before| before.solved_at.is_some());
-        let Some(at) = solved_at else { return };
+        let has_acted = std::mem::take(&mut open.has_acted);
+        let Some(at) = solved_at else {
+            // While the learner lets time run, the consequences come by themselves.
+            if has_acted && !self.is_playing() {
+                self.preview_changes(end);
+            }
+            return;
+        };
         open.finish_step(0);
         if open.bookmark.best.as_ref().is_none_or(|(best, _)| actions < *best) {
             self.keep_solution(actions, at);
         }
         if !was_solved {
-            self.play_between(self.shown().1, at);
+            self.play_changes(at);
         }
     }
 

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use cluster::host::{Fact, Status};
-use raft_core::{Duration, Event, FollowReason, Instant, LeadershipEvent, NodeId, Role, Standing, Term, VoteRefusal};
+use raft_core::{Duration, Event, FollowReason, Instant, LeadershipEvent, NodeId, Role, Standing, Term};
 use timeline::Span;
 use trace::RunEventKind;
 use trace::protocol::{ElectionAccount, FromRecorder, LIVE};
 
 use super::Recorder;
+use crate::claims::{ElectionClaim, Obstacle};
 use crate::task::{self, Yielder};
 
 /// For how long before the win events are read at most, in microseconds.
@@ -24,8 +25,8 @@ type Decision = (Instant, NodeId, Event);
 #[derive(Default)]
 pub(super) struct Explained {
     leader: Option<NodeId>,
-    /// The term of the last account, and the instant up to which its events were known.
-    sent: Option<(Term, Instant)>,
+    /// The term of the last account, the instant up to which its events were known, and the number of its other winners.
+    sent: Option<(Term, Instant, usize)>,
     /// The identity of the run of the last account.
     run: Rc<()>,
 }
@@ -59,9 +60,14 @@ impl Recorder {
         } else {
             at
         };
-        let sent = Some((term, known.min(from + AFTER)));
+        let sent = Some((term, known.min(from + AFTER), self.rivals(winner, term, at).len()));
         if sent != self.election.sent || !Rc::ptr_eq(&run.identity, &self.election.run) {
-            let losers = self.why_others_lost(winner, term, at);
+            let in_words = |claims: Vec<ElectionClaim>| claims.iter().map(ToString::to_string).collect();
+            let losers = self
+                .explain_election(winner, term, at)
+                .into_iter()
+                .map(in_words)
+                .collect();
             self.election = Explained {
                 leader: Some(winner),
                 sent,
@@ -72,12 +78,24 @@ impl Recorder {
         }
     }
 
-    /// Returns some sentences for each other node, from the events of the shown history up to `at`.
-    pub(super) fn why_others_lost(&self, winner: NodeId, term: Term, at: Instant) -> Vec<Vec<String>> {
+    /// Returns the other nodes that have led the winner's term, up to `at`.
+    fn rivals(&self, winner: NodeId, term: Term, at: Instant) -> Vec<NodeId> {
+        let run = self.run_at(self.run_shown(), at);
+        // With all rules and all data, a term has one leader.
+        let has_violation = !run.chronicle.report().violations.is_empty();
+        let reigns = has_violation
+            .then(|| run.record.reigns(Instant(0)))
+            .into_iter()
+            .flatten();
+        let rivals = reigns.filter(|(node, reign)| *node != winner && reign.term == term && reign.from <= at);
+        rivals.map(|(node, _)| node).collect()
+    }
+
+    /// Explains an election of the shown run by the events up to `at`: one paragraph for each other node, after one about a
+    /// transfer that started the election.
+    pub fn explain_election(&self, winner: NodeId, term: Term, at: Instant) -> Vec<Vec<ElectionClaim>> {
         let Some((from, won)) = self.election_time(winner, term, at) else {
-            return vec![vec![
-                "This election is older than the recorded part of the run.".to_owned(),
-            ]];
+            return vec![vec![ElectionClaim::TooOld]];
         };
         let mut decisions: Vec<Decision> = Vec::new();
         let events = self.shown_events(from, at.min(won + AFTER));
@@ -94,23 +112,32 @@ impl Recorder {
         }));
         let run = self.run_at(self.run_shown(), won);
         let members = run.chronicle.tape.members_at(won);
+        let (rivals, chooser) = (self.rivals(winner, term, at), chooser(&decisions, winner, term));
         let account = |&node: &NodeId| {
-            let stood = decisions.iter().rev().find_map(|(_, by, event)| match event {
-                Event::BecameCandidate { term: own } if *by == node && *own <= term => Some(*own),
+            if rivals.contains(&node) {
+                return vec![ElectionClaim::AlsoWon(node, term)];
+            }
+            let mut own = decisions.iter().rev().filter(|(_, by, _)| *by == node);
+            let stood = own.find_map(|(_, _, event)| match *event {
+                Event::BecameCandidate { term: own } if own <= term => Some(Some(own)),
+                // A candidacy that it won belongs to an earlier election.
+                Event::BecameLeader { term: own, .. } if own < term => Some(None),
                 _ => None,
             });
             let voters = run.record.voters(node, won).len();
-            let mut sentences = stood.map_or_else(
+            let mut claims = stood.flatten().map_or_else(
                 || pre_candidacy(&decisions, node, won),
                 |own| candidacy(&decisions, node, own, voters),
             );
-            if stood != Some(term) {
-                sentences.push(self.why_no_candidate(&decisions, node, term, won));
-                sentences.extend(vote(&decisions, node, winner, term));
+            if stood.flatten() != Some(term) {
+                claims.push(self.why_no_candidate(&decisions, node, (term, won), chooser.is_some()));
+                claims.extend(vote(&decisions, node, winner, term));
             }
-            sentences
+            claims
         };
-        members.iter().filter(|node| **node != winner).map(account).collect()
+        let chosen = chooser.map(|leader| vec![ElectionClaim::Chosen(leader, winner)]);
+        let others = members.iter().filter(|node| **node != winner);
+        chosen.into_iter().chain(others.map(account)).collect()
     }
 
     /// Returns when the first node stood after the previous leader's term, and when `winner` won.
@@ -142,7 +169,13 @@ impl Recorder {
     }
 
     /// Says why a node did not stand in this term.
-    fn why_no_candidate(&self, decisions: &[Decision], node: NodeId, term: Term, won: Instant) -> String {
+    fn why_no_candidate(
+        &self,
+        decisions: &[Decision],
+        node: NodeId,
+        (term, won): (Term, Instant),
+        is_transfer: bool,
+    ) -> ElectionClaim {
         let own = || decisions.iter().filter(|(_, by, _)| *by == node);
         let heard = own().find_map(|(at, _, event)| match event {
             Event::BecameFollower {
@@ -156,33 +189,25 @@ impl Recorder {
         let asked = heard.filter(|(at, _)| own().any(|(when, _, event)| when == at && is_vote(event)));
         let at = asked.or(heard.filter(|(at, _)| *at < won)).map_or(won, |(at, _)| at);
         let Some(status) = self.status_before(node, at) else {
-            return format!("{node} was down.");
+            return ElectionClaim::StayedOut(node, at, Obstacle::Down);
         };
-        let (left, timeout) = (
-            status.deadline.since(at).0.div_ceil(1_000),
-            status.timeout.0.div_ceil(1_000),
-        );
-        let standing = status.configuration.standing(node);
-        match asked {
-            _ if status.paused => format!("{node} was paused."),
-            _ if status.transfer_to.is_some() => format!("{node} transferred its leadership."),
-            _ if status.is_rejoining => format!("{node} had lost its disk, and had not caught up."),
-            _ if standing == Standing::Learner => format!("{node} was a learner, and a learner starts no election."),
-            _ if standing == Standing::Outside => format!("{node} was not a member."),
-            _ if status.term >= term => format!("{node} was already in term {}.", status.term.0),
-            _ if status.role == Role::Leader => format!(
-                "{node} still led term {}, and a leader starts no election.",
-                status.term.0
-            ),
-            _ if status.role == Role::PreCandidate => {
-                format!("{node} had no majority of pre-votes, so it started no new term.")
-            }
-            Some((_, from)) if left == 0 => format!("{node} got the request of {from} just as its own timer ran out."),
-            Some((_, from)) => {
-                format!("{node} had {left} of {timeout} ms left on its timer when the request of {from} came.")
-            }
-            None => format!("{node} had got no request, and had {left} of {timeout} ms left on its timer."),
-        }
+        let obstacle = match status.configuration.standing(node) {
+            _ if status.paused => Obstacle::Paused,
+            _ if status.transfer_to.is_some() => Obstacle::Transferred,
+            _ if status.is_rejoining => Obstacle::Rejoining,
+            Standing::Learner => Obstacle::Learner,
+            Standing::Outside => Obstacle::Outside,
+            _ if status.term >= term => Obstacle::InTerm(status.term),
+            _ if status.role == Role::Leader => Obstacle::Led(status.term),
+            _ if status.role == Role::PreCandidate => Obstacle::LackedPreVotes,
+            _ if is_transfer => Obstacle::NotChosen,
+            Standing::Voter => Obstacle::Timer {
+                left: status.deadline.since(at),
+                timeout: status.timeout,
+                asked_by: asked.map(|(_, from)| from),
+            },
+        };
+        ElectionClaim::StayedOut(node, at, obstacle)
     }
 
     /// Returns a node's state just before an instant, if it ran. Heartbeats restart its timer without an event.
@@ -194,8 +219,19 @@ impl Recorder {
     }
 }
 
+/// Returns the leader that asked the winner to start its election, if one did.
+fn chooser(decisions: &[Decision], winner: NodeId, term: Term) -> Option<NodeId> {
+    let own: Vec<&Decision> = decisions.iter().filter(|(_, by, _)| *by == winner).collect();
+    own.windows(2).find_map(|pair| match (&pair[0].2, &pair[1].2) {
+        (Event::Leadership(LeadershipEvent::AskedToLead { leader }), Event::BecameCandidate { term: begun }) => {
+            (*begun == term).then_some(*leader)
+        }
+        _ => None,
+    })
+}
+
 /// Says how many votes a candidate got, and why nodes refused theirs.
-fn candidacy(decisions: &[Decision], node: NodeId, own: Term, voters: usize) -> Vec<String> {
+fn candidacy(decisions: &[Decision], node: NodeId, own: Term, voters: usize) -> Vec<ElectionClaim> {
     let (mut count, mut answers) = ((0, voters / 2 + 1), BTreeMap::new());
     for (_, voter, event) in decisions {
         match *event {
@@ -212,25 +248,22 @@ fn candidacy(decisions: &[Decision], node: NodeId, own: Term, voters: usize) -> 
             } if (candidate, term) == (node, own) => {
                 answers
                     .entry(*voter)
-                    .or_insert_with(|| Some(refusal(*voter, node, reason)));
+                    .or_insert(Some(ElectionClaim::Refused(*voter, node, reason)));
             }
             _ => {}
         }
     }
     let (got, needed) = count;
-    let mut sentences = vec![format!(
-        "{node} was a candidate in term {}, and got {got} of the {needed} votes that it needed.",
-        own.0
-    )];
+    let mut claims = vec![ElectionClaim::Stood(node, own, got, needed)];
     if answers.is_empty() {
-        sentences.push("Its requests had reached no other node.".to_owned());
+        claims.push(ElectionClaim::ReachedNobody);
     }
-    sentences.extend(answers.into_values().flatten());
-    sentences
+    claims.extend(answers.into_values().flatten());
+    claims
 }
 
 /// Says whether a node asked for pre-votes before `won`, and why nodes refused them in its last attempt.
-fn pre_candidacy(decisions: &[Decision], node: NodeId, won: Instant) -> Vec<String> {
+fn pre_candidacy(decisions: &[Decision], node: NodeId, won: Instant) -> Vec<ElectionClaim> {
     let asks =
         |(at, by, event): &Decision| *by == node && *at <= won && matches!(event, Event::BecamePreCandidate { .. });
     let Some(last) = decisions.iter().rposition(asks) else {
@@ -244,39 +277,25 @@ fn pre_candidacy(decisions: &[Decision], node: NodeId, won: Instant) -> Vec<Stri
         }) = *event
             && candidate == node
         {
-            refusals.entry(*voter).or_insert_with(|| refusal(*voter, node, reason));
+            refusals
+                .entry(*voter)
+                .or_insert(ElectionClaim::Refused(*voter, node, reason));
         }
     }
-    let asked = format!("{node} asked for pre-votes.");
+    let asked = ElectionClaim::AskedForPreVotes(node);
     [asked].into_iter().chain(refusals.into_values()).collect()
 }
 
 /// Says what a node did with its vote in the winner's term.
-fn vote(decisions: &[Decision], node: NodeId, winner: NodeId, won: Term) -> Option<String> {
+fn vote(decisions: &[Decision], node: NodeId, winner: NodeId, won: Term) -> Option<ElectionClaim> {
     let mut own = decisions.iter().filter(|(_, by, _)| *by == node);
-    own.find_map(|(_, _, event)| match *event {
-        Event::VoteGranted { candidate, term } if term == won => Some(format!("It voted for {candidate}.")),
+    own.find_map(|(at, _, event)| match *event {
+        Event::VoteGranted { candidate, term } if term == won => Some(ElectionClaim::Voted(node, candidate, *at)),
         Event::VoteRefused {
             candidate,
             term,
             reason,
-        } if (candidate, term) == (winner, won) => Some(refusal(node, winner, reason)),
+        } if (candidate, term) == (winner, won) => Some(ElectionClaim::Refused(node, winner, reason)),
         _ => None,
     })
-}
-
-fn refusal(voter: NodeId, candidate: NodeId, reason: VoteRefusal) -> String {
-    match reason {
-        VoteRefusal::StaleTerm { ours } => format!("{voter} refused {candidate}: it was already in term {}.", ours.0),
-        VoteRefusal::AlreadyVoted { voted_for } if voted_for == voter => {
-            format!("{voter} refused {candidate}: it had voted for itself.")
-        }
-        VoteRefusal::AlreadyVoted { voted_for } => {
-            format!("{voter} refused {candidate}: it had voted for {voted_for}.")
-        }
-        VoteRefusal::HearsLeader { .. } => format!("{voter} refused {candidate}: the leader was alive."),
-        VoteRefusal::Rejoining => format!("{voter} refused {candidate}: it had lost its disk."),
-        VoteRefusal::Leading => format!("{voter} refused {candidate}: it had already won."),
-        VoteRefusal::LogBehind { .. } => format!("{voter} refused {candidate}: its own log was newer."),
-    }
 }

@@ -1,7 +1,7 @@
 //! Connects the timeline with the runs: carries out gestures, explains the selected item, and paints.
 
 use cluster::host::{Fact, MessageId};
-use raft_core::{Instant, NodeId};
+use raft_core::{Event, Instant, LogIndex, NodeId};
 use serde_json::json;
 use timeline::{MarkKind, Subject, Surface};
 use trace::RunEventKind;
@@ -11,6 +11,7 @@ use translation::{Catalogue, Translator};
 
 use super::Recorder;
 use crate::answers;
+use crate::claims::Quorum;
 use crate::timeline_control::TimelineAction;
 
 impl Recorder {
@@ -96,17 +97,11 @@ impl Recorder {
             let record = &self.run_shown().record;
             if let Subject::Mark(mark) = subject {
                 if let MarkKind::Elected { term, .. } = mark.kind {
-                    lines.extend(self.why_others_lost(mark.node, term, self.run_shown().end()).concat());
+                    let claims = self.explain_election(mark.node, term, self.run_shown().end());
+                    lines.extend(claims.iter().flatten().map(ToString::to_string));
                 }
-                let quorum = timeline::quorum(record, mark).into_iter();
-                let copies: Vec<String> = quorum.map(|copy| copy.id.from.to_string()).collect();
-                if !copies.is_empty() {
-                    let (leader, copies) = (mark.node, copies.join(", "));
-                    lines.push(if timeline::voters_of(record, mark).contains(&leader) {
-                        format!("Its quorum: {leader} itself, and {copies}")
-                    } else {
-                        format!("Its quorum: {copies}. {leader} is no longer a voter")
-                    });
+                if let MarkKind::Committed { to } = mark.kind {
+                    lines.extend(self.quorum(mark.node, to, mark.at).map(|quorum| quorum.to_string()));
                 }
             }
             if let Subject::Entry(index, _) = subject {
@@ -141,6 +136,24 @@ impl Recorder {
             self.choose(flight.map(Subject::Flight));
             self.view.grabbed = Some((to, message));
         }
+    }
+
+    /// Returns the copies that a leader counted when it committed up to an entry at an instant of the shown run.
+    pub fn quorum(&self, leader: NodeId, committed: LogIndex, at: Instant) -> Option<Quorum> {
+        let run = self.run_at(self.run_shown(), at);
+        // The commit itself can put another configuration in force.
+        let voters = run.record.voters(leader, Instant(at.0.saturating_sub(1)));
+        run.happened_at(at).into_iter().find_map(|event| match event.what {
+            RunEventKind::Fact {
+                node,
+                fact: Fact::Raft(Event::CommitAdvanced { to, copies, .. }),
+            } if (node, to) == (leader, committed) && !copies.is_empty() => Some(Quorum {
+                leader,
+                is_voter: voters.contains(&leader),
+                copies,
+            }),
+            _ => None,
+        })
     }
 
     /// Returns what a node decided at an instant, as it reported that, each with its place in the Raft paper.

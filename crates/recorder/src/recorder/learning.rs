@@ -5,8 +5,7 @@ use std::collections::VecDeque;
 use lessons::{Lesson, Simulation, Stage};
 use raft_core::{Duration, Instant};
 use trace::protocol::{
-    Bookmark, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, Lights, NO_ANSWER,
-    PREVIEW, RunId,
+    Bookmark, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonView, Lights, NO_ANSWER, PREVIEW, RunId,
 };
 
 use super::Recorder;
@@ -72,12 +71,7 @@ impl Recorder {
         let mut stage = Simulation::new(&lesson.setup);
         // A script that fails has no picture. It says why when it is opened.
         if let Ok(played) = lessons::play(&lesson, &mut stage) {
-            // Challenges begin alike, so their pictures show the goal.
-            if lesson.about.kind == LessonKind::Challenge
-                && let Ok((actions, until)) = lessons::model_solution(&lesson, &lesson.steps[0], lesson.setup.seed)
-            {
-                lessons::judge_attempt(&lesson.steps[0], &mut stage, played.names, &actions, until);
-            }
+            // The script of a challenge ends where its task begins, so the picture shows nothing of the solution.
             let (start, end) = (empty_start(&lesson.setup, RunId(0)), stage.now() + PICTURE_TAIL);
             let run = scripted_run(&start, RunId(1), &lesson, stage.actions(), end);
             let picture = timeline::thumbnail(&run.record, early_enough(played.steps[0].from, end), end);
@@ -222,6 +216,15 @@ impl Recorder {
             } else {
                 open.run != Some(self.view.run) || !(is_there || may_move)
             };
+            // The learner sees the goal reached before reading about it.
+            if let Some(task) = view
+                .task
+                .as_mut()
+                .filter(|_| open.is_challenge() && self.playback.has_target())
+            {
+                task.reached = task.reached.min(task.goals.len().saturating_sub(1) as u32);
+                view.captions.clear();
+            }
             // Nodes and entries are those of one instant.
             if view.is_elsewhere || !is_there {
                 view.lights = Lights {

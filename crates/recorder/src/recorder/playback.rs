@@ -1,4 +1,5 @@
-//! Moves the shown instant forward by itself: for the button *Play* in the past, and for the steps of lessons.
+//! Moves the shown instant forward by itself: for the button *Play* in the past, for the steps of lessons, and after
+//! an action in a challenge.
 
 use raft_core::{Duration, Instant};
 use trace::protocol::{LIVE, LearnReport, RunId};
@@ -9,6 +10,12 @@ use crate::run::GOES_ON;
 /// A step is played so many times slower than real time, but within these limits of wall milliseconds.
 const SLOWER: f64 = 15.0;
 const STEP_MS: (f64, f64) = (300.0, 2_200.0);
+/// The wall milliseconds from one change to the next, when the consequences of an action are played.
+const CHANGE_MS: f64 = 700.0;
+/// Changes that follow each other faster than this are shown together.
+const TOGETHER: Duration = Duration::from_millis(5);
+/// The most changes that are played one by one: the first and the last ones.
+const CHANGES_MAX: usize = 10;
 /// The fewest wall milliseconds between two instants. The live nodes need the processor, too.
 const FRAME_MS_MIN: f64 = 40.0;
 /// The most wall milliseconds that count between two frames.
@@ -33,9 +40,28 @@ struct Movement {
     /// Virtual time for each unit of wall time.
     speed: f64,
     target: Option<Instant>,
+    /// The targets after that one, last first.
+    further: Vec<Instant>,
+    /// The instant that is shown again after the last target.
+    origin: Option<Instant>,
+}
+
+impl Movement {
+    /// Takes the next target, and the speed that reaches it from the shown instant in [`CHANGE_MS`].
+    fn aim_further(mut self) -> Option<Movement> {
+        let target = self.further.pop()?;
+        self.speed = target.since(self.shown.1).as_millis_f64() / CHANGE_MS;
+        self.target = Some(target);
+        Some(self)
+    }
 }
 
 impl Playback {
+    /// Returns the instant of the action whose consequences are being previewed.
+    pub(super) fn origin(&self) -> Option<Instant> {
+        self.moving.as_ref()?.origin
+    }
+
     /// Reports whether a step is on its way to its instant.
     pub(super) fn has_target(&self) -> bool {
         self.moving.as_ref().is_some_and(|moving| moving.target.is_some())
@@ -66,6 +92,57 @@ impl Recorder {
         self.start_moving(from, ms / (ms * SLOWER).clamp(STEP_MS.0, STEP_MS.1), Some(until));
     }
 
+    /// Plays what follows the shown instant, change by change, and stops at `until`.
+    pub(super) fn play_changes(&mut self, until: Instant) {
+        let mut stops = self.changes_until(until);
+        stops.pop_if(|last| until.since(*last) < TOGETHER);
+        stops.push(until);
+        if self.playback.jumps || until <= self.shown().1 {
+            self.playback.moving = None;
+            return self.look(Some(until));
+        }
+        self.play_stops(stops, None);
+    }
+
+    /// Plays the changes between the shown instant and `until`, if there are any, and then shows that instant again.
+    pub(super) fn preview_changes(&mut self, until: Instant) {
+        let mut stops = self.changes_until(until);
+        if let Some(&last) = stops.last().filter(|_| !self.playback.jumps) {
+            // The last change stays in view for as long as the others.
+            stops.push((last + TOGETHER).min(until));
+            self.play_stops(stops, Some(self.shown().1));
+        }
+    }
+
+    fn changes_until(&self, until: Instant) -> Vec<Instant> {
+        let (run, from) = self.shown();
+        let mut stops: Vec<Instant> = Vec::new();
+        let mut began = Instant(0);
+        for at in run.record.changes(from, until) {
+            if stops.pop_if(|_| at.since(began) < TOGETHER).is_none() {
+                began = at;
+            }
+            stops.push(at);
+        }
+        if stops.len() > CHANGES_MAX {
+            stops.drain(CHANGES_MAX / 2..stops.len() - CHANGES_MAX / 2);
+        }
+        stops
+    }
+
+    fn play_stops(&mut self, mut stops: Vec<Instant>, origin: Option<Instant>) {
+        stops.reverse();
+        self.start_moving(self.shown().1, 0.0, None);
+        self.playback.moving = self.playback.moving.take().and_then(|moving| {
+            let whole = Movement {
+                further: stops,
+                origin,
+                ..moving
+            };
+            whole.aim_further()
+        });
+    }
+
     fn start_moving(&mut self, from: Instant, speed: f64, target: Option<Instant>) {
         self.look(Some(from));
         self.playback.moving = Some(Movement {
@@ -73,6 +150,8 @@ impl Recorder {
             wall_ms: None,
             speed,
             target,
+            further: Vec::new(),
+            origin: None,
         });
     }
 
@@ -107,7 +186,7 @@ impl Recorder {
         if moving.target.is_none() && self.rate > 0.0 {
             moving.speed = self.rate;
         }
-        let at = moving.shown.1 + Duration((passed_ms * moving.speed * 1e3) as u64);
+        let at = moving.shown.1 + Duration((passed_ms * moving.speed * 1e3).ceil() as u64);
         let run = self.runs.get_mut(&moving.shown.0)?;
         if moving.target.is_none() && at >= run.end() && at.since(run.left()) < BRANCH_MAX {
             run.extend(at + GOES_ON);
@@ -115,7 +194,13 @@ impl Recorder {
         let end = moving.target.unwrap_or(run.end());
         let is_present = run.id == LIVE && at >= end && moving.target.is_none();
         self.look((!is_present).then_some(at.min(end)));
-        moving.shown.1 = at;
-        (at < end).then_some(moving)
+        moving.shown.1 = at.min(end);
+        if at < end {
+            return Some(moving);
+        }
+        if let Some(origin) = moving.origin.filter(|_| moving.further.is_empty()) {
+            self.look(Some(origin));
+        }
+        moving.aim_further()
     }
 }

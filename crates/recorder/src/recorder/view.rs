@@ -2,6 +2,7 @@
 //!
 //! Each of these parts is sent only when it has changed.
 
+use cluster::Epoch;
 use cluster::host::Arriving;
 use raft_core::{Instant, NodeId, Rules};
 use trace::UserAction;
@@ -181,6 +182,7 @@ impl Recorder {
             violation: violation.map(|violation| (violation.at, violation.to_string())),
             lost_write: judgement.lost_write,
             cause: judgement.cause,
+            two_leaders: violation.and_then(|violation| run.record.two_leaders(violation.at)),
             judged: judgement.judged,
             upto: judgement.judged_upto,
             calls_unjudged: judgement.calls_unjudged,
@@ -238,7 +240,7 @@ impl Recorder {
         }
         let moment = self.run_at(run, at).chronicle.tape.cluster_at(at);
         let previous = self.view.previous.as_ref().filter(|(of, _)| *of == run.id);
-        let shown = Shown {
+        let mut shown = Shown {
             calls: run.last_calls(at, if run.id == LIVE { 0 } else { CALLS_SHOWN_MAX }),
             founders: self.founders_at(run, &moment),
             options: self.options_at(run, &moment),
@@ -254,6 +256,13 @@ impl Recorder {
                 previous.map(|(_, nodes)| nodes.as_slice()),
             ),
         };
+        // The timeline of a scenario also has the commits that its rollbacks have undone.
+        let mut running = moment.nodes.iter().filter_map(|(_, node)| node.as_ref());
+        if run.scenario.is_none() || running.next().is_some_and(|node| node.epoch() == Epoch::default()) {
+            for node in &mut shown.nodes {
+                node.committed = self.run_at(run, at).record.committed_by(node.id, moment.at);
+            }
+        }
         self.view.rules = self.rules_at(run, &moment);
         self.view.comparison = self.comparison(at, &shown.nodes);
         self.timeline.show(Some(at), end);

@@ -1,11 +1,12 @@
 //! Lessons and challenges as the page gets them, and playing the past.
 
+use cluster::host::MessageSummary;
 use lessons::{Lesson, Simulation, Stage};
-use raft_core::{Instant, NodeId};
+use raft_core::{Instant, LogIndex, NodeId, Role};
 use trace::UserAction;
 use trace::protocol::{
     Bookmark, FromRecorder, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, NO_ANSWER, Request, Shown,
-    ToRecorder,
+    ToRecorder, ViewRequest,
 };
 
 use crate::page::{Page, notices, shown};
@@ -36,6 +37,23 @@ impl Learner {
     fn sends(&mut self, message: ToRecorder) {
         self.page.hear(message);
         let said = self.page.frame();
+        self.takes(said);
+    }
+
+    /// Lets the page play until it stops. Returns what it shows, every 50 wall milliseconds, and whether it says “solved”.
+    fn watches(&mut self) -> Vec<(Shown, bool)> {
+        let mut frames = Vec::new();
+        while self.page.is_playing() {
+            assert!(frames.len() < 400, "it plays for more than 20 s");
+            let said = self.page.frame_at(51.0 + 50.0 * frames.len() as f64);
+            self.takes(said);
+            let task = self.view.task.as_ref().unwrap();
+            frames.push((self.shown().clone(), task.reached as usize == task.goals.len()));
+        }
+        frames
+    }
+
+    fn takes(&mut self, said: Vec<FromRecorder>) {
         self.notices.extend(notices(&said).into_iter().map(str::to_owned));
         for message in said {
             match message {
@@ -234,4 +252,158 @@ fn playing_continues_a_situation_until_a_person_looks_elsewhere() {
     assert!(learner.page.is_playing());
     learner.looks_at(from);
     assert!(!learner.page.is_playing());
+}
+
+#[test]
+fn a_solved_challenge_shows_the_entry_for_a_while_before_it_is_erased() {
+    let erase = file("erase-an-entry");
+    let lesson = Lesson::read(&erase.text, None).unwrap();
+    let (actions, _) = lessons::model_solution(&lesson, &lesson.steps[0], lesson.setup.seed).unwrap();
+    let mut learner = Learner::open(erase, Bookmark::default());
+    learner.wants(LearnRequest::ReduceMotion(false));
+    for (_, action) in &actions {
+        learner.sends(ToRecorder::Act(action.clone()));
+    }
+    let frames = learner.watches();
+    let has_push = |shown: &Shown| {
+        let mut entries = shown.nodes.iter().flat_map(|node| &node.log.entries);
+        // The client sends its push again, to the next leader.
+        entries.any(|entry| entry.term.0 == 1 && entry.to_string().contains("push 1 42"))
+    };
+    let with_role = |role| {
+        let is_seen = |shown: &Shown| {
+            shown
+                .nodes
+                .iter()
+                .flat_map(|node| &node.status)
+                .any(|it| it.role == role)
+        };
+        frames.iter().filter(|(shown, _)| is_seen(shown)).count()
+    };
+    assert!(frames.iter().filter(|(shown, _)| has_push(shown)).count() >= 30);
+    assert!(with_role(Role::Candidate) >= 10, "{}", with_role(Role::Candidate));
+    assert!(frames.iter().all(|(shown, is_solved)| !(has_push(shown) && *is_solved)));
+    assert!(frames.last().is_some_and(|(_, is_solved)| *is_solved));
+}
+
+#[test]
+fn a_challenge_plays_what_an_action_caused_and_returns_to_its_instant() {
+    let mut learner = Learner::open(file("make-it-unavailable"), Bookmark::default());
+    learner.wants(LearnRequest::ReduceMotion(false));
+    let leader = |shown: &Shown| {
+        let mut running = shown.nodes.iter().filter(|node| node.runs);
+        running
+            .find(|node| node.status.as_ref().unwrap().role == Role::Leader)
+            .map(|node| node.id.0)
+    };
+    let (at, first) = (learner.shown().at, leader(learner.shown()).unwrap());
+    learner.crashes(first);
+    let frames = learner.watches();
+    assert!(
+        frames.iter().any(|(shown, _)| leader(shown).is_some()),
+        "the election is shown"
+    );
+    assert_eq!((learner.shown().at, leader(learner.shown())), (at, None));
+
+    learner.crashes(first % 5 + 1);
+    let said = learner.page.frame_at(301.0);
+    learner.takes(said);
+    assert!(learner.shown().at > at);
+    learner.crashes((first + 1) % 5 + 1);
+    assert!(learner.view.bookmark.attempt.iter().all(|(acted, _)| *acted == at));
+}
+
+#[test]
+fn the_picture_of_a_challenge_does_not_depend_on_its_solution() {
+    let picture = |file: LessonFile| {
+        let mut page = Page::after(1);
+        page.hear(ToRecorder::Learn(LearnRequest::Describe(file)));
+        while page.work(1) {}
+        let mut said = page.take_out().into_iter().rev();
+        said.find_map(|message| match message {
+            FromRecorder::Learn(LearnReport::Card(_, _, picture)) => Some(picture),
+            _ => None,
+        })
+    };
+    let (usual, mut other) = (file("erase-an-entry"), file("erase-an-entry"));
+    other.text = usual.text.replace("do: cut from boss to all", "do: crash boss");
+    assert_ne!(other.text, usual.text);
+    let usual = picture(usual).unwrap();
+    assert!(!usual.is_empty() && Some(usual) == picture(other));
+}
+
+#[test]
+fn the_heartbeat_that_tells_the_old_leader_who_leads_is_an_arrow() {
+    let mut learner = Learner::open(file("when-the-leader-fails"), Bookmark::default());
+    learner.wants(LearnRequest::Go(3));
+    let said = learner.page.wants(Request::View(ViewRequest::Key("m".to_owned())));
+    let chosen = said.iter().find_map(|message| match message {
+        FromRecorder::Chosen(Some((title, _))) => Some(title),
+        _ => None,
+    });
+    assert!(chosen.is_some_and(|title| title.contains("heartbeat")), "{chosen:?}");
+}
+
+#[test]
+fn the_shortest_arc_answers_who_takes_over() {
+    let mut learner = Learner::open(file("when-the-leader-fails"), Bookmark::default());
+    learner.wants(LearnRequest::Go(1));
+    let running = learner.shown().nodes.iter().filter(|node| node.runs);
+    let mut timers: Vec<_> = running
+        .map(|node| (node.status.as_ref().unwrap().deadline, node.id))
+        .collect();
+    timers.sort();
+    learner.wants(LearnRequest::Answer(NO_ANSWER));
+    let right = learner.view.question.clone().unwrap().reply.unwrap().right;
+    assert_eq!(right, [u32::from(timers[0].1.0) - 1]);
+    // A full circle stands for 300 ms, so this is 18 degrees.
+    assert!(timers[1].0.since(timers[0].0).0 >= 15_000, "{timers:?}");
+}
+
+#[test]
+fn the_four_dots_of_a_push_are_its_copies_and_have_left_the_leader() {
+    let learner = Learner::open(file("push-to-three-disks"), Bookmark::default());
+    let shown = learner.shown();
+    let dots: Vec<_> = shown.nodes.iter().flat_map(|node| &node.arriving).collect();
+    assert_eq!(dots.len(), 4, "{dots:?}");
+    for dot in dots {
+        assert!(matches!(dot.summary, MessageSummary::Append { .. }), "{dot:?}");
+        assert!(
+            4 * shown.at.since(dot.sent).0 >= dot.arrives.since(dot.sent).0,
+            "{dot:?}"
+        );
+    }
+}
+
+#[test]
+fn the_past_remembers_what_a_crashed_leader_had_committed() {
+    let mut learner = Learner::open(file("figure-7"), Bookmark::default());
+    let known = |shown: &Shown| {
+        let of_nodes = shown.nodes.iter().map(|node| node.committed);
+        of_nodes
+            .chain(
+                shown
+                    .nodes
+                    .iter()
+                    .flat_map(|node| &node.status)
+                    .map(|it| it.commit_index),
+            )
+            .max()
+    };
+    let before = known(learner.shown());
+    (1..=7).for_each(|node| learner.crashes(node));
+    assert!(
+        before > Some(LogIndex::ZERO) && known(learner.shown()) == before,
+        "{before:?}"
+    );
+}
+
+#[test]
+fn the_verdict_names_two_leaders_of_one_term() {
+    let learner = Learner::open(file("forgotten-vote"), Bookmark::default());
+    let panel = learner.page.panel_text();
+    assert!(
+        panel.contains("two_leaders: Some((Term(2), NodeId(1), NodeId(3)))"),
+        "{panel}"
+    );
 }

@@ -1,10 +1,10 @@
 //! Draws the lines of the present and of the shown instant, and the flag with its time.
 
 use raft_core::Instant;
+use trace::seconds;
 
 use super::Painter;
 use crate::layout::RIGHT;
-use crate::subject::seconds;
 use crate::surface::{Pen, Surface};
 
 impl<S: Surface> Painter<'_, S> {

@@ -4,7 +4,7 @@ use std::fmt;
 
 use cluster::host::Arriving;
 use cluster::host::{LogPatch, MessageId, QueuesSummary, Status};
-use raft_core::{Instant, NodeId, Options, Rules};
+use raft_core::{Instant, LogIndex, NodeId, Options, Rules, Term};
 use serde::{Deserialize, Serialize};
 
 use super::{ConfirmableAction, RunId};
@@ -48,6 +48,8 @@ pub struct ShownNode {
     pub runs: bool,
     /// Its state. For a crashed member, the state from which it would start; `None` if the tape knows nothing of the member.
     pub status: Option<Status>,
+    /// The last entry that it committed as a recent leader and still has. A node that restarts no longer knows this.
+    pub committed: LogIndex,
     /// The end of its log: at most [`ENTRIES_SHOWN_MAX`] entries.
     pub log: LogPatch,
     /// Its queues.
@@ -128,6 +130,8 @@ pub struct Verdict {
     pub lost_write: Option<String>,
     /// A sentence about the nodes whose lost data explains the violation.
     pub cause: Option<String>,
+    /// Two nodes that led the same term, at the violation or after it.
+    pub two_leaders: Option<(Term, NodeId, NodeId)>,
     /// The number of client calls that were found linearizable.
     pub judged: u64,
     /// The time at which the last of them returned.

@@ -155,7 +155,7 @@ impl App {
                 Remedy::Wipe => "It cannot take part until its disk is wiped. Its menu has this command.",
                 Remedy::Reload => "Reload the page.",
             };
-            self.notify(format!("{text}. {advice}"));
+            self.notify_of_live(format!("{text}. {advice}"));
         }
         self.mark_stopped(id, now, failure.map(|(why, _)| why));
         self.begin_fault(now, crash_key(id), text);

@@ -149,7 +149,7 @@ impl App {
             before.is_some_and(|status| status.disk_bytes > 0)
         };
         if storage == Storage::Opfs && recovery.bytes == 0 && had_files(&self.live.borrow()) {
-            self.notify(format!(
+            self.notify_of_live(format!(
                 "{id} has lost its files, because the site's data was cleared. It has forgotten its term, its vote and its log. It starts with an empty log and gets the entries from the other nodes. If a majority loses its files, acknowledged writes may be lost."
             ));
         }
@@ -180,7 +180,7 @@ impl App {
             && let Some(slow) = self.live.borrow().standstill(now, shortest)
         {
             self.timers.warned_of_slow_disks.set(true);
-            self.notify(format!("{slow} A slower speed helps, too."));
+            self.notify_of_live(format!("{slow} A slower speed helps, too."));
         }
     }
 

@@ -5,9 +5,7 @@ use cluster::host::{
     Status, Storage,
 };
 use netem::Fate;
-use raft_core::{
-    CommitHold, Duration, Entry, Event, FollowReason, HardState, Instant, LogIndex, NodeId, Payload, Role, Term,
-};
+use raft_core::{Duration, Entry, Event, HardState, Instant, LogIndex, NodeId, Payload, Role, Term};
 
 use trace::protocol::OnTheWay;
 
@@ -195,29 +193,14 @@ fn the_log_follows_its_patches() {
 }
 
 #[test]
-fn why_an_entry_is_held_is_remembered_until_the_node_follows() {
+fn while_time_runs_a_message_counts_for_a_second_after_its_flight() {
     let mut cluster = three();
-    let reason = CommitHold::LacksCopies { copies: 1, needed: 2 };
-    report_facts(
-        &mut cluster,
-        ONE,
-        ms(1),
-        vec![Fact::Raft(Event::CommitHeld {
-            index: LogIndex(4),
-            reason,
-        })],
-    );
-    assert_eq!(
-        cluster.node(ONE).and_then(|node| node.hold),
-        Some((LogIndex(4), reason))
-    );
-    let follows = Event::BecameFollower {
-        term: Term(2),
-        leader: Some(TWO),
-        reason: FollowReason::LeaderAppeared,
-    };
-    report_facts(&mut cluster, ONE, ms(2), vec![Fact::Raft(follows)]);
-    assert_eq!(cluster.node(ONE).and_then(|node| node.hold), None);
+    report_facts(&mut cluster, ONE, ms(10), vec![sent(1, vote(), arrives(ms(30)))]);
+    let flights = &cluster.flights;
+    assert_eq!(flights.at(ms(20)).to_string(), "1 message in flight");
+    assert_eq!(flights.at(ms(100)).to_string(), "no messages in flight");
+    assert_eq!(flights.lately(ms(100)).to_string(), "1 message in the last second");
+    assert_eq!(flights.lately(ms(1_100)).to_string(), "no messages in the last second");
 }
 
 #[test]

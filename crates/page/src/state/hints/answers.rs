@@ -116,6 +116,11 @@ fn election(cluster: &Cluster, leader: &Node) -> Vec<String> {
     let Some(Tally { count: votes, all, .. }) = tally(leader) else {
         return vec![format!("{id} won {term} with a majority of the voters of that time.")];
     };
+    if let Some((before, _)) = leader.chosen_by.filter(|(_, asked_in)| asked_in.next() == term) {
+        return vec![format!(
+            "{before} asked {id} to take over. It still needed votes, and won {term} with {votes} of {all}."
+        )];
+    }
     let mut answer = vec![format!(
         "{id} asked for votes, and won {term} with {votes} of {all} votes."
     )];
@@ -188,7 +193,7 @@ fn two_leaders(seen: &Seen) -> Option<Vec<String>> {
         "They may be, because this run has violated a guarantee. The red verdict says which.".to_owned()
     } else if reached < needed {
         format!(
-            "No: {} has only {reached} of the {needed} nodes that it needs to commit anything.",
+            "No: {} has only {reached} of the {needed} nodes that it needs to commit a new write.",
             old.id
         )
     } else {

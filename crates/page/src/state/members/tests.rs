@@ -56,6 +56,15 @@ fn a_joint_configuration_needs_both_majorities() {
 }
 
 #[test]
+fn the_top_line_counts_both_kinds_of_voters() {
+    let joint = cluster(&[1, 2, 3], &[1, 2, 3, 4, 5], true);
+    assert_eq!(
+        availability(&joint).text,
+        "available: 3 of 3 old and 5 of 5 new run, 2 and 3 needed"
+    );
+}
+
+#[test]
 fn a_learner_does_not_count_and_its_plan_can_be_withdrawn() {
     let mut plan = cluster(&[1, 2, 3], &[1, 2, 3, 4], false);
     assert_eq!(plan.node(NodeId(4)).unwrap().label(), "Node 4, learner, term 1");
@@ -98,5 +107,11 @@ fn members_that_the_page_does_not_observe_are_not_called_down() {
     assert_eq!(availability(&wide).text, "2 of 5 run, 3 not shown, 3 needed");
     crash(&mut wide, &[1]);
     wide.set(NodeId(2), |node| node.status.as_mut().unwrap().leader = Some(NodeId(8)));
-    assert!(why(&wide, Instant(0), None).unwrap().title.starts_with("Node 8 leads"));
+    assert!(
+        why(&wide, Instant(0), None)
+            .unwrap()
+            .title
+            .to_string()
+            .starts_with("Node 8 leads")
+    );
 }

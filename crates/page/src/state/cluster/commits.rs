@@ -1,0 +1,67 @@
+//! Which entries are committed. A node forgets its commit index in a crash, but the entries stay committed.
+
+use raft_core::LogIndex;
+
+use super::{Cluster, Node};
+
+/// What the picture of the logs claims about an entry of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EntryMark {
+    /// It is committed, and the node has applied it.
+    Applied,
+    /// It is committed, and the node knows that.
+    Committed,
+    /// It is committed, but the node is down or has not heard of that.
+    CommittedUnawares,
+    /// It is on the node's disk, and not committed.
+    Uncommitted,
+    /// The node has not flushed it.
+    Unflushed,
+    /// Some entry is committed at this index, but no log shows any more whether it is this one.
+    Undecided,
+}
+
+impl Cluster {
+    /// Returns the last entry that any node has known to be committed. It falls only if that node loses the entry.
+    pub fn commit_index(&self) -> LogIndex {
+        self.nodes().map(Node::last_committed).max().unwrap_or_default()
+    }
+
+    /// Returns the mark of a node's entry; `None` if its log has none at this index.
+    pub fn mark(&self, node: &Node, index: LogIndex) -> Option<EntryMark> {
+        let (term, status) = (node.entry(index)?.term, node.status.as_ref()?);
+        if node.is_up() && index <= status.last_applied {
+            return Some(EntryMark::Applied);
+        }
+        if node.is_up() && index <= status.commit_index {
+            return Some(EntryMark::Committed);
+        }
+        if index > status.durable_index {
+            return Some(EntryMark::Unflushed);
+        }
+        // Two entries with the same index and term are the same entry (§5.3).
+        let witnesses = || {
+            let all = [node].into_iter().chain(self.nodes());
+            all.filter(|witness| witness.last_committed() >= index)
+        };
+        Some(match witnesses().find_map(|witness| witness.entry(index)) {
+            Some(committed) if committed.term == term => EntryMark::CommittedUnawares,
+            None if witnesses().next().is_some() => EntryMark::Undecided,
+            _ => EntryMark::Uncommitted,
+        })
+    }
+}
+
+impl Node {
+    /// Returns the last entry of its log that it knows to be committed, or knew before a crash.
+    pub fn last_committed(&self) -> LogIndex {
+        let known = self.status.as_ref().map(|status| status.commit_index);
+        known.unwrap_or_default().max(self.committed)
+    }
+
+    /// Notes the commits of the boot that has ended, as far as the entries were flushed and are still on the disk.
+    pub(super) fn remember_commits(&mut self, on_disk: LogIndex) {
+        let flushed = (self.status.as_ref()).map(|status| status.commit_index.min(status.durable_index));
+        self.committed = flushed.unwrap_or_default().max(self.committed).min(on_disk);
+    }
+}

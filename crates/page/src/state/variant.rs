@@ -1,0 +1,68 @@
+//! Says which Raft the nodes of a lesson run: with which extensions, and without which rules.
+
+use std::fmt::{self, Display, Formatter};
+
+use raft_core::{Feature, Features, Rules};
+use trace::rules::{feature_title, titles};
+
+/// The claim that the nodes run Raft with these extensions and rules.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Variant {
+    /// The extensions.
+    pub features: Features,
+    /// The rules.
+    pub rules: Rules,
+    /// Whether the nodes are those of the live cluster, whose extensions a task has set.
+    pub is_live: bool,
+}
+
+impl Display for Variant {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let those = |are_on: bool| {
+            let features = Feature::ALL.iter().filter(|it| self.features.has(**it) == are_on);
+            let titles: Vec<String> = features.map(|it| format!("“{}”", feature_title(*it))).collect();
+            titles.join(", ")
+        };
+        let (on, off, missing) = (those(true), those(false), self.rules.ablated());
+        let is_basic = self.features.with(Feature::ChangeMembers, false) == Features::NONE;
+        match self.is_live {
+            _ if !missing.is_empty() => write!(
+                f,
+                "This is not correct Raft: the nodes run without {}.",
+                titles(&missing)
+            ),
+            _ if off.is_empty() => f.write_str("The nodes use all extensions of Raft."),
+            true if is_basic => f.write_str("Until you leave this step, your cluster runs the paper's basic Raft."),
+            true => write!(f, "Until you leave this step, your cluster runs without {off}."),
+            false if on.is_empty() => f.write_str("The nodes run the paper's basic Raft."),
+            false => write!(f, "The nodes run basic Raft with {on}."),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raft_core::Rule;
+
+    use super::*;
+
+    #[test]
+    fn raft_without_any_one_rule_is_not_called_the_papers_raft() {
+        for (rule, is_live) in Rule::ALL.iter().flat_map(|rule| [(*rule, false), (*rule, true)]) {
+            let with = |rules| {
+                Variant {
+                    features: Features::NONE,
+                    rules,
+                    is_live,
+                }
+                .to_string()
+            };
+            assert!(with(Rules::default()).contains("the paper's basic Raft"));
+            let ablated = with(Rules::without(rule));
+            assert!(
+                !ablated.contains("basic Raft") && ablated.contains(trace::rules::title(rule)),
+                "{ablated}"
+            );
+        }
+    }
+}

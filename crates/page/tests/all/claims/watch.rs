@@ -1,0 +1,170 @@
+//! Runs a simulated world instant by instant, and lets the oracle judge what the page claims at each.
+
+use cluster::Epoch;
+use cluster::node::Node;
+use lessons::Setup;
+use raft_core::{Duration, Instant, NodeId};
+use sim::chronicle::CheckedRun;
+use sim::{Scenario, World};
+use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape, TapeSegment};
+use trace::{RunEvent, UserAction};
+
+use super::findings::Findings;
+use super::oracle::{self, Promises};
+use super::recorded;
+use super::screens::Screens;
+use super::truth::Truth;
+
+struct Watch<'a> {
+    members: Vec<NodeId>,
+    epoch: Epoch,
+    truth: Truth,
+    screens: Screens,
+    promises: Promises,
+    /// The inputs of all nodes, for the recorder.
+    segments: Vec<NodeSegment>,
+    findings: &'a mut Findings,
+}
+
+/// Checks a run in which a person acts.
+pub(super) fn script(
+    name: &str,
+    setup: &Setup,
+    actions: &[(Instant, UserAction)],
+    end: Instant,
+    findings: &mut Findings,
+) {
+    let mut watch = Watch::new(name, setup.members(), findings);
+    let mut start = Tape::new(&setup.members(), TAPE_BYTES_MAX);
+    for NodeSegment { node, boot, piece } in setup.empty_disks() {
+        start.add_segment(node, boot, piece).unwrap();
+    }
+    let mut world = World::from_tape(&start, Instant(0), Vec::new(), setup.seed, None);
+    let mut checked = CheckedRun::new(&setup.members(), TAPE_BYTES_MAX);
+    let mut look = |world: &mut World<'_>| {
+        world.run_until(world.now(), |_| false).unwrap();
+        let (segments, mut events) = (world.take_segments(), Vec::new());
+        for NodeSegment { node, boot, piece } in segments.iter().cloned() {
+            checked.add_segment(node, boot, piece).unwrap();
+        }
+        while checked.replay_next(&mut |event| events.push(event)) {}
+        events.extend(world.take_events());
+        watch.look(world, segments, events);
+    };
+    look(&mut world);
+    let stops = actions.iter().map(|(at, action)| (*at, Some(action)));
+    for (at, action) in stops.chain([(end, None)]) {
+        while world.step(at).unwrap() {
+            look(&mut world);
+        }
+        world.run_until(at, |_| false).unwrap();
+        if let Some(action) = action {
+            world.act(action).unwrap();
+            look(&mut world);
+        }
+    }
+    watch.finish(end);
+}
+
+/// Checks a scenario up to the end of its faults.
+pub(super) fn scenario(name: &str, scenario: &Scenario, findings: &mut Findings) {
+    let members = (1..=scenario.settings.nodes).map(NodeId).collect();
+    let (mut watch, end) = (
+        Watch::new(name, members, findings),
+        Instant(scenario.settings.duration.0),
+    );
+    let mut world = World::watched(scenario).unwrap();
+    world.record_inputs();
+    loop {
+        world.run_until(world.now(), |_| false).unwrap();
+        let (segments, events) = (world.take_segments(), world.take_events().collect());
+        watch.look(&world, segments, events);
+        if !world.step(end).unwrap() {
+            return watch.finish(end);
+        }
+    }
+}
+
+impl<'a> Watch<'a> {
+    fn new(name: &str, members: Vec<NodeId>, findings: &'a mut Findings) -> Watch<'a> {
+        name.clone_into(&mut findings.place.0);
+        Watch {
+            epoch: Epoch::default(),
+            truth: Truth::new(&members, false),
+            screens: Screens::new(&members),
+            promises: Promises::default(),
+            segments: Vec::new(),
+            members,
+            findings,
+        }
+    }
+
+    fn look(&mut self, world: &World<'_>, segments: Vec<NodeSegment>, events: Vec<RunEvent>) {
+        let (at, running): (Instant, Vec<&Node>) = (world.now(), world.nodes().collect());
+        let disk = |segment: &NodeSegment| match &segment.piece {
+            TapeSegment::Down { starts_as, .. } => {
+                Some((segment.node, starts_as.as_ref().map(|state| Node::load(state).unwrap())))
+            }
+            _ => None,
+        };
+        let disks: Vec<(NodeId, Option<Node>)> = segments.iter().filter_map(disk).collect();
+        let mut all = running.iter().copied().chain(disks.iter().flat_map(|(_, node)| node));
+        if let Some(node) = all.find(|node| node.epoch().0 > self.epoch.0) {
+            self.roll_back(at, node.epoch());
+        }
+        let has_other_disks = !disks.is_empty();
+        for (id, starts_as) in disks {
+            // A node refuses the log of an undone history.
+            let starts_as = starts_as.filter(|node| node.epoch() == self.epoch);
+            self.truth.set_disk(at, id, starts_as.as_ref());
+            self.screens.set_disk(id, starts_as);
+        }
+        self.segments.extend(segments);
+        let changed = self.truth.look(at, &running, &events);
+        self.screens.follow(at, &running, events, &changed);
+        self.findings.place.2 = at;
+        // No claim about states depends on a timer. So if nothing else has changed, they are all the same.
+        let is_same = changed.is_empty() && !has_other_disks;
+        let has_flights = running.iter().any(|node| node.arriving().next().is_some());
+        if is_same && !has_flights {
+            return;
+        }
+        let past = self.screens.past(at, &running);
+        self.findings.place.1 = "past";
+        oracle::traffic(&past, at, &running, self.findings);
+        if !is_same {
+            self.promises.check(&self.truth, self.findings);
+            oracle::judge(&past, at, &self.truth, &mut self.promises, self.findings);
+            self.findings.place.1 = "live";
+            oracle::judge(&self.screens.live, at, &self.truth, &mut self.promises, self.findings);
+        }
+    }
+
+    /// Begins another history, as the page does.
+    fn roll_back(&mut self, at: Instant, epoch: Epoch) {
+        self.finish(at);
+        self.epoch = epoch;
+        self.truth = Truth::new(&self.members, true);
+        (self.screens, self.promises) = (Screens::new(&self.members), Promises::default());
+    }
+
+    fn finish(&mut self, end: Instant) {
+        let mut segments = std::mem::take(&mut self.segments);
+        // The recorder replays an instant only when it knows that no node has an earlier input.
+        let last_of = |id: &NodeId| segments.iter().rfind(|segment| segment.node == *id);
+        let running = self.truth.members.keys().filter(|id| self.truth.runs(**id));
+        let ends = running.filter_map(last_of).map(|last| NodeSegment {
+            node: last.node,
+            boot: last.boot,
+            piece: TapeSegment::Ended { at: end + Duration(1) },
+        });
+        segments.extend(ends.collect::<Vec<_>>());
+        self.findings.place.1 = "timeline";
+        recorded::gaps(&self.screens.timeline, end, &self.truth, self.findings);
+        // A recorder follows a rollback only if a page leads it through one.
+        if !self.truth.is_resumed {
+            self.findings.place.1 = "recorder";
+            recorded::judge(&self.members, segments, end, &self.truth, self.findings);
+        }
+    }
+}
