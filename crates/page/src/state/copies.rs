@@ -31,8 +31,10 @@ pub enum Content {
         term: Term,
         /// The item that it pushes, or the sign of a pop. Empty for other entries.
         sign: String,
-        /// Whether the node knows that it is committed.
+        /// Whether the node knows that it is committed, or knew before a crash.
         is_committed: bool,
+        /// Whether the entry before it has another term. Their colours alone may not show that.
+        begins_term: bool,
     },
 }
 
@@ -48,15 +50,14 @@ pub enum Shown {
 /// Returns the end of a node's log. The indexes are the same for all nodes, so that their logs can be compared.
 pub fn log_end(cluster: &Cluster, node: &Node) -> Vec<Slot> {
     let last = cluster.members_only().map(Node::last_index).max().unwrap_or_default();
-    let status = node.status.as_ref();
-    let commit_index = status.map(|status| status.commit_index).unwrap_or_default();
     let slot = |index: LogIndex| Slot {
         index,
         content: match node.entry(index) {
             Some(entry) => Content::Entry {
                 term: entry.term,
                 sign: sign(&entry.payload),
-                is_committed: index <= commit_index,
+                is_committed: index <= node.last_committed(),
+                begins_term: node.entry(index.prev()).is_some_and(|before| before.term != entry.term),
             },
             None if index <= node.snapshot_index => Content::InSnapshot,
             None => Content::Missing,

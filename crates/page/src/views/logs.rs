@@ -430,6 +430,12 @@ impl Painter<'_> {
         for (place, entry) in (base..).zip(&node.log).take(end as usize).skip(skipped as usize) {
             let (x, index) = (self.x(place), place + 1);
             let colour = self.palette.term(entry.term);
+            // Terms take turns with five colours, so a bar separates two that have the same.
+            let before = node.entry(LogIndex(place)).map(|before| before.term);
+            if before.is_some_and(|term| term != entry.term && self.palette.term(term) == colour) {
+                self.context.set_fill_style_str(&self.palette.ink);
+                self.context.fill_rect(x - 2.5, y - 2.0, 2.0, cell_height() + 4.0);
+            }
             self.context.begin_path();
             let mark = model.mark(node, LogIndex(index)).unwrap_or(EntryMark::Undecided);
             if let EntryMark::Applied | EntryMark::Committed = mark {

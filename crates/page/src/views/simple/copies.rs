@@ -138,8 +138,9 @@ fn slot(Slot { index, content }: Slot) -> Item {
             term,
             sign,
             is_committed,
+            begins_term,
         } => {
-            let hue = format!("hue-{}", term.0 % 5);
+            let hue = format!("hue-{}", term.0 % 5) + if begins_term { " apart" } else { "" };
             if is_committed {
                 (hue + " firm", sign, "A committed entry: it is final")
             } else {
