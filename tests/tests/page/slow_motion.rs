@@ -79,6 +79,13 @@ fn first_visit(page: &Page, press: &dyn Fn(&str)) {
     assert!(story.contains(&format!("Node {second} has 3 of 5 votes")), "{story}");
     assert!(story.ends_with("Nothing is lost: 42 is on four nodes."), "{story}");
 
+    eventually(10.0, "the last sentence in sight", || {
+        let is_in_sight =
+            "const bottom = (selector) => document.querySelector(selector).getBoundingClientRect().bottom;
+                           return bottom('.episode.current li:last-child') <= bottom('.story-log') + 1";
+        (page.eval(is_in_sight) == true).then_some(())
+    });
+
     // Time stands as soon as the leader shows the entry, so the crash comes before the commit on any machine.
     page.eval(&format!(
         "const log = document.querySelector('[data-copy=\"{second}\"] .copy-log');
@@ -263,6 +270,17 @@ fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
             );
         }
         assert!(page.eval("return await ftqueue.past()").is_null());
+
+        // An action during a replay goes to the real cluster.
+        page.eval(
+            "document.querySelector('.episode-titles button').click(); document.querySelector('#play-button').click()",
+        );
+        says(page, ".pace-state", "A replay");
+        let follower = page.follower();
+        page.click(&node(follower));
+        story_of(page, &format!("You crashed Node {follower}"));
+        page.choose(follower, "Add node");
+        story_of(page, "You added Node 6");
     });
 }
 

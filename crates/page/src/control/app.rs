@@ -277,6 +277,19 @@ impl App {
         self.touch();
     }
 
+    /// Reports whether the simple layout is shown.
+    pub(crate) fn is_simple(&self) -> bool {
+        self.signals.layout.get_untracked() == Layout::Simple
+    }
+
+    /// Shows a layout.
+    pub(crate) fn set_layout(&self, layout: Layout) {
+        layout.apply();
+        self.signals.layout.set(layout);
+        self.signals.slow_motion.set(layout.has_slow_motion());
+        self.touch();
+    }
+
     /// Selects something and shows it in the inspector.
     pub(crate) fn select(&self, selection: Selection) {
         let Signals { selected, side_tab, .. } = self.signals;

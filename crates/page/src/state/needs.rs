@@ -28,7 +28,7 @@ pub fn needs(
     let asks_for_instant = in_lesson(&|view| view.question.as_ref().is_some_and(|it| it.between.is_some()));
     let lights_logs = lights(Area::Logs) || lights(Area::Terms) || in_lesson(&|view| view.lights.entry.is_some());
     // The logs and the recorder's timeline take the same place.
-    let time = asks_for_instant || lights(Area::Timeline) || (!lights_logs && (is_challenge || names("Timeline")));
+    let time = asks_for_instant || lights(Area::Timeline) || is_challenge || (!lights_logs && names("Timeline"));
     let logs = !time && (lights_logs || (acts && names("Logs")));
     let inspector = is_challenge || names("Inspector");
     let console = acts || inspector || lights(Area::Console) || lights(Area::Queues) || names("Console");

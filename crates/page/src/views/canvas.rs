@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use raft_core::Term;
-use wasm_bindgen::JsCast;
+use wasm_bindgen::prelude::*;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlElement, MediaQueryList};
 
 use crate::control::app::app;
@@ -145,6 +145,16 @@ pub(crate) fn ready(canvas: &HtmlCanvasElement) -> Option<(CanvasRenderingContex
 /// simple layout has none below 14.
 pub(crate) fn magnification(letters_px: f64) -> f64 {
     if app().is_simple() { 14.0 / letters_px } else { 1.0 }
+}
+
+/// Asks for a new frame whenever the size of an element changes.
+pub(crate) fn watch_size(frame: &web_sys::Element) {
+    let resized = Closure::<dyn FnMut()>::new(|| app().touch());
+    if let Ok(observer) = web_sys::ResizeObserver::new(resized.as_ref().unchecked_ref()) {
+        observer.observe(frame);
+    }
+    // The element lasts as long as the page.
+    resized.forget();
 }
 
 /// Draws a straight line.

@@ -189,8 +189,14 @@ fn run_next() {
     let next = NEXT.with_borrow_mut(VecDeque::pop_front);
     ARE_RUNNING.set(next.is_some());
     if let Some(command) = next {
+        // Slow motion shows only the last one, so that the commands do not wait for it.
+        let caller = if NEXT.with_borrow(VecDeque::is_empty) {
+            Caller::Person
+        } else {
+            Caller::Script
+        };
         // A refused command has its result at once. As a task of its own, the next one does not end on its stack.
-        app().enter(&command, Caller::Person, |_| {
+        app().enter(&command, caller, |_| {
             browser::after(0, run_next);
         });
     }

@@ -6,7 +6,7 @@ use raft_core::{NodeId, Role, Standing};
 use trace::UserAction;
 
 use super::widgets::{self, act, flag, text};
-use super::{members, menu, questions};
+use super::{members, menu, questions, rules};
 use crate::control::app::{App, app};
 use crate::control::layout::Layout;
 use crate::state::cluster::Node;
@@ -122,6 +122,24 @@ const DOWNLOAD_ACTIVITY: NodeAct = NodeAct {
     does: |id| app().download_activity(id),
     is_possible: |_, _| true,
 };
+/// What the workbench has buttons for, and the simple layout only the menu.
+const ONLY_SIMPLE: [NodeAct; 3] = [
+    NodeAct {
+        label: |_, _| "Fire its timer",
+        does: |id| app().act(UserAction::FireTimer(id)),
+        is_possible: |_, node| node.is_up(),
+    },
+    NodeAct {
+        label: |_, _| "Add node",
+        does: |_| members::add(Standing::Voter),
+        is_possible: |_, _| true,
+    },
+    NodeAct {
+        label: |_, _| "Rules",
+        does: |_| rules::open(),
+        is_possible: |_, _| true,
+    },
+];
 
 impl NodeAct {
     /// Reports whether the action is possible for the node as it is now.
@@ -155,18 +173,21 @@ pub(super) fn NodeMenu(id: NodeId, menu_id: String) -> impl IntoView {
         DOWNLOAD_STATE,
         DOWNLOAD_ACTIVITY,
     ];
+    let layout = app().signals.layout;
+    let button = move |node_act: NodeAct| {
+        let NodeAct { label, does, .. } = node_act;
+        view! {
+            <button role="menuitem" disabled=flag(move |app| !node_act.can_be_done(app, id))
+                on:click=act(move || { menu::hide_popover(&format!("menu-{}", id.0)); does(id); })>
+                {text(move |app| label(app, id).to_owned())}
+            </button>
+        }
+    };
     view! {
         <div id=menu_id popover="auto" role="menu" class="menu" aria-label=format!("Menu of {id}")
             on:toggle=widgets::on(|event| menu::focus_menu(&event)) on:keydown=widgets::on(|event| menu::move_in_menu(&event))>
-            {items.into_iter().map(|node_act| {
-                let NodeAct { label, does, .. } = node_act;
-                view! {
-                    <button role="menuitem" disabled=flag(move |app| !node_act.can_be_done(app, id))
-                        on:click=act(move || { menu::hide_popover(&format!("menu-{}", id.0)); does(id); })>
-                        {text(move |app| label(app, id).to_owned())}
-                    </button>
-                }
-            }).collect_view()}
+            {items.into_iter().map(button).collect_view()}
+            {move || (layout.get() == Layout::Simple).then(|| ONLY_SIMPLE.map(button).collect_view())}
         </div>
     }
 }

@@ -99,6 +99,7 @@ fn shown_qid(app: &App) -> Option<QueueId> {
 pub(super) fn push() {
     let press = PUSHES.replace(PUSHES.get() + 1);
     let app = app();
+    app.leave_replay();
     app.touch();
     if WAITS_FROM.get().is_some() {
         return;
@@ -109,10 +110,19 @@ pub(super) fn push() {
         return send_push(qid, press);
     }
     WAITS_FROM.set(Some(press));
-    app.enter(&format!("create_queue {LABEL}"), Caller::Person, |outcome| {
+    // A person has asked for the push. The story tells the creation only if that has to wait.
+    let caller = if app.shown().leader().is_some() {
+        Caller::Script
+    } else {
+        Caller::Person
+    };
+    app.enter(&format!("create_queue {LABEL}"), caller, |outcome| {
         let presses = WAITS_FROM.take().unwrap_or_default()..PUSHES.get();
         match outcome.value.and_then(|qid| u64::try_from(qid).ok()) {
-            Some(qid) => presses.for_each(|press| send_push(QueueId(qid), press)),
+            Some(qid) => {
+                self::app().narration.created.set(Some(QueueId(qid)));
+                presses.for_each(|press| send_push(QueueId(qid), press));
+            }
             None => PUSHES.set(presses.start),
         }
     });
@@ -124,6 +134,7 @@ fn send_push(qid: QueueId, press: usize) {
 
 /// Takes the oldest item.
 pub(super) fn pop() {
+    app().leave_replay();
     if let Some(qid) = shown_qid(&app()) {
         app().enter(&format!("pop {qid}"), Caller::Person, |_| {});
     }

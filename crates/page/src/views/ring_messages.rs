@@ -223,7 +223,8 @@ impl Sheet<'_> {
         self.context.set_global_alpha(1.0);
     }
 
-    /// Draws each message as a pill with its word. Where pills would overlap, the later message is a dot.
+    /// Draws each message as a pill with its word. Where that would hide an earlier pill or the number of a node, the
+    /// message is a dot.
     fn pills(&self, worded: &[(&Flight, String)]) {
         let context = self.context;
         let size = (self.width * WORD_SIZE).max(WORD_PX_MIN).round();
@@ -240,7 +241,12 @@ impl Sheet<'_> {
             let is_apart = |(_, _, (other_x, other_y), other_half): &(_, _, (f64, f64), f64)| {
                 (x - other_x).abs() > half + other_half + 2.0 || (y - other_y).abs() > 2.0 * radius + 2.0
             };
-            if pills.iter().all(is_apart) {
+            let hides_number = |id: u8| {
+                let (node_x, node_y) = place(NodeId(id), self.count);
+                (x - node_x * self.width).abs() < half + size / 2.0
+                    && (y - node_y * self.width).abs() < radius + size / 2.0
+            };
+            if pills.iter().all(is_apart) && !(1..=self.count as u8).any(hides_number) {
                 pills.push((flight, word, (x, y), half));
             } else {
                 self.dot(flight, 1.0);

@@ -53,7 +53,7 @@ fn is_locked(app: &App) -> bool {
 }
 
 /// Opens the dialog with the rules at the shown instant.
-fn open() {
+pub(super) fn open() {
     form().ticked.set(in_force(&app()));
     form().features.set(app().options().features);
     form().search.set(String::new());

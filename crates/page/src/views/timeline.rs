@@ -10,7 +10,6 @@ use leptos::prelude::*;
 use raft_core::Instant;
 use trace::protocol::{COLOURS, Gesture, TimelineView, ToRecorder};
 use wasm_bindgen::JsCast;
-use wasm_bindgen::prelude::Closure;
 use web_sys::{HtmlCanvasElement, MouseEvent, PointerEvent, WheelEvent};
 
 use super::canvas;
@@ -32,7 +31,7 @@ pub(crate) fn Timeline() -> impl IntoView {
         // A canvas can be handed over only once.
         *app().timeline.borrow_mut() = canvas.transfer_control_to_offscreen().ok();
     });
-    frame.on_load(|frame| watch_size(&frame));
+    frame.on_load(|frame| canvas::watch_size(&frame));
     explain_marks();
     let sent = RefCell::new((String::new(), (0.0, 0.0)));
     app().on_frame(move || {
@@ -220,14 +219,4 @@ fn send_looks(canvas: &HtmlCanvasElement, (sent_theme, sent_size): &mut Looks) {
         *sent_theme = theme;
         send_gesture(Gesture::Colours(COLOURS.map(canvas::resolved).to_vec()));
     }
-}
-
-/// Asks for a new frame whenever the size of the picture changes.
-fn watch_size(frame: &web_sys::Element) {
-    let resized = Closure::<dyn FnMut()>::new(|| app().touch());
-    if let Ok(observer) = web_sys::ResizeObserver::new(resized.as_ref().unchecked_ref()) {
-        observer.observe(frame);
-    }
-    // The timeline lasts as long as the page.
-    resized.forget();
 }

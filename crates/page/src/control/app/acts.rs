@@ -35,9 +35,8 @@ impl App {
 
     /// Carries out an action at the shown instant: in the real cluster if this is the present, else in a branch.
     pub(crate) fn act(self: &Rc<Self>, act: UserAction) {
-        self.leave_unasked_replay();
+        self.leave_replay();
         if self.shows_past() {
-            self.end_replay();
             return self.send_to_recorder(&ToRecorder::Act(act));
         }
         self.tell_action(&act);
@@ -197,6 +196,7 @@ impl App {
 
     /// Crashes a running node, or starts a node that is down.
     pub(crate) fn toggle(self: &Rc<Self>, id: NodeId) {
+        self.leave_replay();
         let runs = self.shown().node(id).is_some_and(Node::runs);
         self.act(if runs {
             UserAction::Crash(id)

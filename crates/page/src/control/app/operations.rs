@@ -19,7 +19,7 @@ use crate::state::results::ResultOutcome;
 pub(crate) enum Caller {
     /// A person. The story tells the operation, and slow motion shows it.
     Person,
-    /// A script, which is never slowed.
+    /// A script, or a list of commands. It gets no slow motion.
     Script,
 }
 
@@ -28,7 +28,7 @@ impl App {
     ///
     /// While the past is shown, the operation runs in a branch.
     pub(crate) fn enter(self: &Rc<Self>, line: &str, caller: Caller, then: impl FnOnce(ResultOutcome) + 'static) {
-        self.leave_unasked_replay();
+        self.leave_replay();
         let line = line.trim().to_owned();
         let number = self.results.borrow_mut().start(&line);
         self.touch();

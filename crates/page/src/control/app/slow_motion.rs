@@ -1,24 +1,24 @@
 //! Slow motion: slows the real cluster after a person's action, and replays episodes from the recording.
 //!
 //! One [`Pacer`] sets the speed of both. In the present it sets the clock of all nodes, so a click acts on what a person
-//! sees. In a replay the page asks the recorder for one instant after the other.
+//! sees.
+
+mod replay;
 
 use std::cell::Cell;
 
 use leptos::prelude::*;
-use raft_core::{Duration, Instant};
-use trace::protocol::{LIVE, Request, ViewRequest};
+use raft_core::Instant;
+use trace::protocol::{Request, ViewRequest};
 
+use self::replay::Replay;
 use super::{App, app};
 use crate::control::browser::{self, Alarm, wall_ms};
-use crate::control::layout::Layout;
 use crate::control::stored_settings;
 use crate::state::pace::{Pace, Pacer};
 
 /// How often the pace is decided while no node reports anything, in wall milliseconds.
 const TICK_MS: f64 = 25.0;
-/// The most wall milliseconds that count between two instants of a replay.
-const STEP_MS_MAX: f64 = 100.0;
 /// Above this speed, no eye can follow messages and timers.
 const FOLLOWED_RATE_MAX: f64 = 0.25;
 
@@ -38,19 +38,6 @@ pub(super) struct Motion {
     tick: Alarm,
 }
 
-#[derive(Clone, Copy)]
-struct Replay {
-    /// The instant that the recorder was asked for, and the one that was shown then.
-    asked: Instant,
-    before: Option<Instant>,
-    /// The wall time of that question, in milliseconds.
-    asked_wall_ms: f64,
-    until: Instant,
-    is_paused: bool,
-    /// Whether it stands in for the slow motion of server processes.
-    is_unasked: bool,
-}
-
 /// What the controls of slow motion show.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Slowed {
@@ -62,10 +49,11 @@ pub(crate) struct Slowed {
 }
 
 impl App {
-    /// Returns the state of the slow motion or replay that runs.
+    /// Returns the state of the slow motion or replay that is shown.
     pub(crate) fn slowed(&self) -> Option<Slowed> {
         let motion = &self.motion;
-        let pacer = motion.pacer.get()?;
+        let is_shown = motion.replay.get().is_some() || !self.shows_past();
+        let pacer = motion.pacer.get().filter(|_| is_shown)?;
         Some(Slowed {
             slowest: pacer.slowest(),
             is_paused: (motion.replay.get()).map_or(self.signals.stopped.get_untracked(), |replay| replay.is_paused),
@@ -88,19 +76,6 @@ impl App {
             && !self.shows_past()
             && !self.is_time_stopped()
             && (self.is_simple() || browser::prefers_reduced_motion())
-    }
-
-    /// Reports whether the simple layout is shown.
-    pub(crate) fn is_simple(&self) -> bool {
-        self.signals.layout.get_untracked() == Layout::Simple
-    }
-
-    /// Shows a layout.
-    pub(crate) fn set_layout(&self, layout: Layout) {
-        layout.apply();
-        self.signals.layout.set(layout);
-        self.signals.slow_motion.set(layout.has_slow_motion());
-        self.touch();
     }
 
     /// Switches slow motion on or off, for this layout and for later visits.
@@ -199,7 +174,9 @@ impl App {
     pub(super) fn end_slow_motion(&self) {
         let motion = &self.motion;
         motion.unseen_from.set(None);
-        self.leave_unasked_replay();
+        if motion.replay.get().is_some_and(|replay| replay.is_unasked) {
+            self.leave_replay();
+        }
         if motion.replay.get().is_none() && motion.pacer.take().is_some() {
             if motion.pace.take().is_some_and(|pace| pace.is_still) {
                 self.signals.stopped.set(false);
@@ -228,8 +205,6 @@ impl App {
         if let Some(mut replay) = motion.replay.get() {
             replay.is_paused = !slowed.is_paused;
             motion.replay.set(Some(replay));
-        } else if self.shows_past() {
-            return false;
         }
         if slowed.is_paused {
             self.with_pacer(|pacer| pacer.leave_still(self.shown_at()));
@@ -239,111 +214,5 @@ impl App {
         }
         self.touch();
         true
-    }
-
-    /// Replays the live run between two instants in slow motion, and then shows the present again.
-    pub(crate) fn replay(&self, from: Instant, until: Instant) {
-        match self.may_ask_recorder() {
-            Ok(()) => self.start_replay(from, until, false),
-            Err(why) => self.notify(format!("There is nothing to replay: {why}")),
-        }
-    }
-
-    fn start_replay(&self, from: Instant, until: Instant, is_unasked: bool) {
-        if self.may_ask_recorder().is_err() {
-            return;
-        }
-        self.end_replay();
-        self.end_slow_motion();
-        let before = self.shown().place.as_ref().map(|place| place.at);
-        self.look_at_live(from);
-        self.motion.replay.set(Some(Replay {
-            asked: from,
-            before,
-            asked_wall_ms: wall_ms(),
-            until,
-            is_paused: false,
-            is_unasked,
-        }));
-        self.motion.pacer.set(Some(self.new_pacer(from)));
-        self.decide_pace(from);
-        self.touch();
-        if !self.motion.is_stepping.replace(true) {
-            browser::next_frame(|| app().step_replay());
-        }
-    }
-
-    /// Shows an instant of the live run, and ends a replay.
-    pub(crate) fn look_at_live(&self, at: Instant) {
-        self.end_replay();
-        if self.shown().place.as_ref().is_some_and(|place| place.run != LIVE) {
-            self.request(Request::Show(LIVE));
-        }
-        self.request(Request::LookAt(Some(at)));
-    }
-
-    /// Shows the present of the live run, and ends a replay.
-    pub(crate) fn show_present(&self) {
-        self.end_replay();
-        self.request(Request::Show(LIVE));
-        self.request(Request::LookAt(None));
-    }
-
-    /// Asks for the next instant of the replay, as soon as the last one is shown.
-    fn step_replay(&self) {
-        let motion = &self.motion;
-        let shown = self.shown().place.as_ref().map(|place| (place.run, place.at));
-        if let Some(mut replay) = motion.replay.get() {
-            if shown == Some((LIVE, replay.asked)) {
-                self.advance_replay(&mut replay);
-            } else if shown.map(|(_, at)| at) != replay.before {
-                // A person has gone elsewhere.
-                self.end_replay();
-            }
-        }
-        motion.is_stepping.set(motion.replay.get().is_some());
-        if motion.is_stepping.get() {
-            browser::next_frame(|| app().step_replay());
-        }
-    }
-
-    fn advance_replay(&self, replay: &mut Replay) {
-        let passed_ms = (wall_ms() - replay.asked_wall_ms).min(STEP_MS_MAX);
-        (replay.before, replay.asked_wall_ms) = (Some(replay.asked), wall_ms());
-        if !replay.is_paused
-            && let Some((pace, _)) = self.decide_pace(replay.asked)
-        {
-            if replay.asked >= replay.until {
-                return self.skip_slow_motion();
-            }
-            replay.is_paused = pace.is_still;
-            if pace.is_still {
-                self.touch();
-            } else {
-                let next = replay.asked + Duration(((passed_ms * pace.rate * 1e3) as u64).max(1));
-                replay.asked = next.min(pace.until.unwrap_or(next)).min(replay.until);
-                self.request(Request::LookAt(Some(replay.asked)));
-            }
-        }
-        self.motion.replay.set(Some(*replay));
-    }
-
-    /// Ends a replay at the shown instant. Returns whether one ran.
-    pub(super) fn end_replay(&self) -> bool {
-        let ran = self.motion.replay.take().is_some();
-        if ran {
-            self.motion.pacer.set(None);
-            self.motion.pace.set(None);
-            self.touch();
-        }
-        ran
-    }
-
-    /// Shows the present at once if the page replays what server processes have just done. An action is meant for them.
-    pub(super) fn leave_unasked_replay(&self) {
-        if self.motion.replay.get().is_some_and(|replay| replay.is_unasked) {
-            self.skip_slow_motion();
-            self.show(None);
-        }
     }
 }

@@ -74,7 +74,7 @@ fn select_touched(event: Event) {
 
 fn selected(app: &App) -> NodeId {
     match app.signals.selected.get() {
-        Selection::Node(id) | Selection::Entry(id, _) => id,
+        Selection::Node(id) | Selection::Entry(id, _) if app.shown().node(id).is_some_and(|it| !it.is_removed()) => id,
         _ => app.shown().leader().map_or(NodeId(1), |leader| leader.id),
     }
 }

@@ -21,6 +21,7 @@ const EPISODES_SHOWN: usize = 20;
 #[component]
 pub(crate) fn StoryPanel() -> impl IntoView {
     let log = NodeRef::<Div>::new();
+    log.on_load(|log| canvas::watch_size(&log));
     follow_newest(log);
     let episodes = list(Box::new(|| {
         let app = app();
@@ -35,6 +36,9 @@ pub(crate) fn StoryPanel() -> impl IntoView {
     view! {
         <section class="story" aria-label="Story" tabindex="-1">
             <h3>"What happens"</h3>
+            <p class="branch-note">
+                "You have changed the past. A simulation shows what would have happened: press ▶ to see it. The real cluster keeps running."
+            </p>
             <NextStep />
             <div class="story-log" role="log" aria-label="What happens" node_ref=log>{episodes}</div>
         </section>

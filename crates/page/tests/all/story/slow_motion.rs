@@ -6,10 +6,10 @@ use ftqueue::{Label, Operation, QueueId, Write};
 use page::state::message_words::{Meaning, meaning};
 use page::state::pace::Pacer;
 use page::state::settings::Settings;
-use page::state::story::Deed;
+use page::state::story::{Deed, Suggestion};
 use raft_core::{Duration, Features, Instant};
 
-use super::golden::calm;
+use super::golden::{calm, follow};
 use super::stage::{Sight, Stage};
 
 /// The page decides at least this often, in wall milliseconds.
@@ -96,5 +96,45 @@ fn a_push_and_an_election_take_the_time_that_an_eye_needs() {
         let (least, median, most) = (seconds[0], seconds[seconds.len() / 2], seconds[seconds.len() - 1]);
         println!("{what}: {least} to {most} s, median {median} s");
         assert!(range.contains(&least) && range.contains(&most), "{what}: {seconds:?}");
+    }
+}
+
+/// The tests in a browser follow the same way, and rely on these sentences.
+#[test]
+fn a_push_survives_the_crash_of_its_leader_in_every_election() {
+    for seed in 0..200 {
+        let mut scenario = calm(5, Features::default());
+        scenario.settings.seed = seed;
+        let mut stage = Stage::new(&scenario, Sight::default());
+        stage.run(REST);
+        follow(&mut stage, &Suggestion::Push);
+        let crash_leader = |stage: &mut Stage| {
+            watch(stage, Deed::Crash(stage.cluster.leader().unwrap().id));
+            stage.run(REST);
+            let episode = stage
+                .story
+                .episodes()
+                .iter()
+                .rfind(|it| !it.heading.is_empty())
+                .unwrap();
+            let sentences: Vec<String> = episode.sentences.iter().map(|it| it.claim.to_string()).collect();
+            sentences.join(" ")
+        };
+        let story = crash_leader(&mut stage);
+        assert!(story.contains("has 3 of 5 votes"), "seed {seed}: {story}");
+        assert!(
+            story.ends_with("Nothing is lost: 42 is on four nodes."),
+            "seed {seed}: {story}"
+        );
+        let (qid, item) = (QueueId(1), 7);
+        stage.act([Deed::Call(Operation::Write(Write::Push { qid, item }))]);
+        // From before the leader has the entry until just before the first answer of a follower.
+        stage.run(Duration(seed * 70));
+        let story = crash_leader(&mut stage);
+        assert!(story.contains("“push 7”"), "seed {seed}: {story}");
+        assert!(
+            story.ends_with("Nothing is lost: 42 and 7 are on three nodes."),
+            "seed {seed}: {story}"
+        );
     }
 }
