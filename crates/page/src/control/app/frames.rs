@@ -46,6 +46,8 @@ pub(super) struct Frames {
     texts_wall_ms: Cell<f64>,
     /// The timer for the next frame, while the page dozes.
     dozes: Cell<Option<u32>>,
+    /// The timer for the next frame, while the page pauses after the last one.
+    rests: Cell<Option<u32>>,
     painters: RefCell<Vec<Box<dyn Fn()>>>,
 }
 
@@ -137,11 +139,19 @@ impl App {
             0.0
         };
         let rest_ms = (took_ms * times).min(rest_ms_max).max(rest_ms_min);
-        let draw = || browser::next_frame(|| app().draw());
         if rest_ms < FRAME_MS {
-            draw();
+            browser::next_frame(|| app().draw());
         } else {
-            browser::after(rest_ms as i32, draw);
+            let timer = browser::after(rest_ms as i32, || app().end_rest());
+            self.frames.rests.set(Some(timer));
+        }
+    }
+
+    /// Asks for the next frame at once if the page pauses. Slow motion must be seen from its start.
+    pub(super) fn end_rest(&self) {
+        if let Some(timer) = self.frames.rests.take() {
+            browser::cancel(timer);
+            browser::next_frame(|| app().draw());
         }
     }
 }

@@ -107,6 +107,9 @@ impl App {
         motion.replay.set(None);
         motion.pace.set(None);
         motion.pacer.set(Some(self.new_pacer(at)));
+        // The controls appear together with the episode.
+        self.signals.version.update(|version| *version += 1);
+        self.end_rest();
         self.follow_story();
     }
 
