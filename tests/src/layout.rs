@@ -17,7 +17,8 @@ pub fn as_first_visitor(test: impl FnOnce()) {
 pub(crate) fn address(address: &str) -> String {
     let (before, hash) = address.split_at(address.find('#').unwrap_or(address.len()));
     let (path, query) = before.split_once('?').unwrap_or((before, ""));
-    let is_page = path.starts_with("http") && (path.ends_with('/') || path.ends_with("/index.html"));
+    let is_host = path.matches('/').count() == 2;
+    let is_page = path.starts_with("http") && (is_host || path.ends_with('/') || path.ends_with("/index.html"));
     if IS_FIRST_VISITOR.get() || !is_page || query.contains("view=") {
         return address.to_owned();
     }

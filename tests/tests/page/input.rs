@@ -112,7 +112,7 @@ fn typed_commands_stay_among_the_results() {
         eventually(5.0, "the command again", || {
             (page.text("[aria-label=Results]").matches("pop 1").count() >= 2).then_some(())
         });
-        assert_eq!(page.names("[role=log]"), ["Results"]);
+        assert_eq!(page.names("[role=log]"), ["Results", "What happens"]);
     });
 }
 

@@ -235,7 +235,11 @@ fn a_situation_grows_from_three_nodes_to_five() {
 #[test]
 fn a_task_switches_pre_vote_off_until_the_lesson_is_closed() {
     drive("?nodes=3&learn=terms-and-votes", |page| {
-        says(page, ".lesson-features", "the paper's basic Raft");
+        says(
+            page,
+            ".lesson-features",
+            "the nodes run without “store the vote on disk”",
+        );
         while !page.text(".lesson-features").contains("without “pre-vote”") {
             let before = page.text(".lesson");
             page.click("[data-do=lesson-next]");

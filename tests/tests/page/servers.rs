@@ -294,22 +294,20 @@ fn the_simple_layout_replays_what_processes_did() {
         page.wait();
         page.leader_within(30.0);
         page.eval("await ftqueue.timings()");
-        // The replay begins by itself, and stands still here.
+        // The processes elect a leader at full speed. The replay begins by itself, and shows how.
         page.eval(
-            "const state = document.querySelector('.pace-state');
-             const watch = new MutationObserver(() => {
-               if (state.textContent !== 'A replay') return;
-               watch.disconnect();
-               document.querySelector('[data-do=slow-pause]').click();
-             });
-             watch.observe(state, { characterData: true, childList: true, subtree: true });",
+            "window.replayed = new Set();
+             const note = () => {
+               if (document.querySelector('.pace-state').textContent === 'A replay') replayed.add(document.querySelector('.headline h3').textContent);
+             };
+             new MutationObserver(note).observe(document.querySelector('.cluster'), { characterData: true, childList: true, subtree: true });",
         );
         page.click(".node.leader");
-        says(page, "[data-do=slow-pause]", "Go on");
-        says(page, ".headline", "No leader");
         says(page, ".story", "It is the new leader");
-        page.click("[data-do=slow-pause]");
-        says(page, ".headline", "leads");
+        eventually(30.0, "the election in a replay", || {
+            let is_shown = "return [...replayed].some((headline) => headline.startsWith('No leader'))";
+            (page.eval(is_shown) == true).then_some(())
+        });
         eventually(30.0, "the present", || (!is_slow(page)).then_some(()));
         assert!(page.eval("return await ftqueue.past()").is_null());
     });
