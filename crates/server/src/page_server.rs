@@ -203,6 +203,14 @@ async fn index(State(context): State<Arc<Context>>, request: Request) -> Respons
     if !priorities.is_empty() {
         options += &format!("&priorities={}", priorities.join(","));
     }
+    // A visitor still chooses how the page looks, and which lesson it opens.
+    let is_visitors = |field: &&str| {
+        let name = field.split('=').next().unwrap_or_default();
+        ["view", "theme", "lang", "learn", "embed", "hall"].contains(&name)
+    };
+    for field in request.uri().query().unwrap_or_default().split('&').filter(is_visitors) {
+        options += &format!("&{field}");
+    }
     Redirect::temporary(&format!(
         "/?election_min={}&election_max={}&heartbeat={}&snapshot={}&delay=0&jitter=0{options}",
         ms(timing.election_min),
