@@ -20,7 +20,6 @@ fn of_a_push_and_an_election() {
     drive("?view=simple&theme=light", |page| {
         page.resize(1340, 800);
         first_screen(page);
-        page.value_of("create_queue 7");
         // A list for the concat demuxer of FFmpeg: each frame with the time until the next.
         let (mut list, mut count) = (String::new(), 0);
         let mut take = |seconds: Option<f64>| {
