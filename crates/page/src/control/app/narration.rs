@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 
 use cluster::client::Failure;
 use cluster::host::{Fact, Report};
-use ftqueue::{Answer, Operation, QueueId, Read, Write};
+use ftqueue::{Answer, Operation, QueueError, QueueId, Read, Write};
 use leptos::prelude::*;
 use raft_core::{Duration, Event, Instant, NodeId};
 use trace::UserAction;
@@ -99,6 +99,10 @@ impl App {
         if let Ok(Answer::Qid(qid)) = result {
             narration.queue.set(Some(*qid));
             narration.created.set(Some(*qid));
+        }
+        // All disks may have been wiped since.
+        if let Err(Failure::Queue(QueueError::NoSuchQueue)) = result {
+            narration.created.set(None);
         }
         narration.story.borrow_mut().answered(episode, self.now(), result);
         self.update_story();
