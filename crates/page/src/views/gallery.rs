@@ -15,45 +15,54 @@ use crate::state::progress;
 /// The key under which the browser stores that the gallery was offered.
 const OFFERED: &str = "learn-offered";
 
-/// A heading, its explanation, and the cards below it: those of a kind, and perhaps of one level.
-type Group = (&'static str, &'static str, LessonKind, Option<Level>);
+/// A heading, its explanation, and the cards below it: those of a kind and of some levels.
+type Group = (&'static str, &'static str, LessonKind, &'static [Level]);
 
-const GROUPS: [Group; 6] = [
+const ALL_LEVELS: &[Level] = &[Level::FirstContact, Level::Paper, Level::StorageAndTime];
+
+/// The first two groups assume nothing, and are in sight without scrolling.
+const GROUPS: [Group; 7] = [
     (
         "Start here",
         "lessons that assume nothing",
         LessonKind::Lesson,
-        Some(Level::FirstContact),
+        &[Level::FirstContact],
+    ),
+    (
+        "First challenges",
+        "reach a goal with as few actions as you can",
+        LessonKind::Challenge,
+        &[Level::FirstContact],
     ),
     (
         "The paper",
         "lessons about the rules of Raft",
         LessonKind::Lesson,
-        Some(Level::Paper),
+        &[Level::Paper],
     ),
     (
         "Storage and time",
         "lessons about disks and timers",
         LessonKind::Lesson,
-        Some(Level::StorageAndTime),
+        &[Level::StorageAndTime],
     ),
     (
         "Situations",
         "a cluster in that very state, for you to play and change",
         LessonKind::Situation,
-        None,
+        ALL_LEVELS,
     ),
     (
         "Misconceptions",
         "what many believe, and a run that refutes it",
         LessonKind::Misconception,
-        None,
+        ALL_LEVELS,
     ),
     (
-        "Challenges",
-        "reach a goal with as few actions as you can",
+        "Harder challenges",
+        "they need the rules of the paper",
         LessonKind::Challenge,
-        None,
+        &[Level::Paper, Level::StorageAndTime],
     ),
 ];
 
@@ -196,8 +205,8 @@ fn count_done() -> String {
     format!("{} of {} done", done.count(), cards.len())
 }
 
-fn group((title, note, kind, level): Group, fits: impl Fn(&About) -> bool + Send + 'static) -> AnyView {
-    let belongs = move |about: &About| about.kind == kind && level.is_none_or(|level| about.level == level);
+fn group((title, note, kind, levels): Group, fits: impl Fn(&About) -> bool + Send + 'static) -> AnyView {
+    let belongs = move |about: &About| about.kind == kind && levels.contains(&about.level);
     let cards = list(Box::new(move || {
         let shown = learning()
             .cards
