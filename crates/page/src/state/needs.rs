@@ -3,9 +3,15 @@
 //! A step of a lesson needs what it lights, what its text names, and what a learner acts with.
 
 use raft_core::LogIndex;
-use trace::protocol::{Area, LIVE, LessonKind, LessonView};
+use trace::protocol::{Area, LIVE, LessonKind, LessonView, Level};
 
 use super::cluster::Cluster;
+
+/// The actions of a challenge that need the console, and the buttons on the links.
+const OPERATIONS: &str = "run operations";
+const LINKS: &str = "change links";
+/// The actions of a challenge that do not need the inspector.
+const PLAIN_ACTIONS: [&str; 5] = ["crash nodes", "start nodes", "pause nodes", LINKS, OPERATIONS];
 
 /// Returns the names of the needed parts, as the style sheet knows them. `lesson` is the open one, and `translated`
 /// returns a label of the page in the language of that lesson.
@@ -22,6 +28,10 @@ pub fn needs(
     // A learner acts in a task, and may play with a situation.
     let acts = in_lesson(&|view| view.task.is_some() || view.about.kind == LessonKind::Situation);
     let is_challenge = in_lesson(&|view| view.about.kind == LessonKind::Challenge);
+    // A challenge refuses all other actions, so their controls stay away.
+    let score = lesson.and_then(|view| view.task.as_ref()?.score.as_ref());
+    let allowed = || score.iter().flat_map(|score| &score.allowed).map(String::as_str);
+    let may = |action: &str| acts && (!is_challenge || allowed().any(|it| it == action));
     let is_branch = shown.place.as_ref().is_some_and(|place| place.run != LIVE);
     let mut statuses = shown.nodes().filter_map(|node| node.status.as_ref());
     let has_changed_members = statuses.any(|status| status.configuration_index > LogIndex::ZERO);
@@ -30,27 +40,33 @@ pub fn needs(
     // The logs and the recorder's timeline take the same place.
     let time = asks_for_instant || lights(Area::Timeline) || is_challenge || (!lights_logs && names("Timeline"));
     let logs = !time && (lights_logs || (acts && names("Logs")));
-    let inspector = is_challenge || names("Inspector");
-    let console = acts || inspector || lights(Area::Console) || lights(Area::Queues) || names("Console");
+    let inspector = names("Inspector") || allowed().any(|action| !PLAIN_ACTIONS.contains(&action));
+    let console = may(OPERATIONS) || inspector || lights(Area::Console) || lights(Area::Queues) || names("Console");
     let is_free = lesson.is_none();
     let parts = [
         ("lesson", !is_free),
         ("acts", acts),
         (
             "cuts",
-            acts || (is_free && shown.nodes().any(|node| !node.cut.is_empty())),
+            may(LINKS) || (is_free && shown.nodes().any(|node| !node.cut.is_empty())),
         ),
         (
             "members",
-            (is_free && has_changed_members) || is_challenge || names("Add node"),
+            (is_free && has_changed_members) || score.is_some_and(|it| it.allows_members) || names("Add node"),
         ),
         ("rules", has_other_rules || names("Rules") && acts),
         ("console", is_free || console),
         ("inspector", inspector),
+        ("tabs", inspector || names("Console")),
         ("load", names("Start load")),
         ("logs", logs),
+        // The explanation below the logs uses words that the first lessons have yet to explain.
+        (
+            "why",
+            logs && (acts || in_lesson(&|view| view.about.level != Level::FirstContact)),
+        ),
         ("verdict", lights(Area::Verdict)),
-        ("transport", is_branch && (is_free || acts || time)),
+        ("transport", is_branch && (is_free || acts)),
         ("recording", time || (is_branch && is_free)),
         ("episodes", !is_branch && !time),
     ];
@@ -65,6 +81,9 @@ fn text_of(view: &LessonView) -> String {
     let all = view.captions.iter().chain(question).chain(task);
     all.fold(String::new(), |all, text| all + " " + &text.to_lowercase())
 }
+
+#[cfg(test)]
+mod gallery_tests;
 
 #[cfg(test)]
 mod tests {

@@ -45,7 +45,10 @@ pub(crate) fn LessonPanel() -> impl IntoView {
             <div class="lesson-body" tabindex="0" role="group" aria-labelledby="step-title">
                 <h2 id="step-title" data-own-text="">{lesson_text(|view| view.title.clone())}</h2>
                 <div aria-live="polite">{list(Box::new(|| with_lesson(parts)))}</div>
-                <p class="how lesson-features" data-word="extension">{lesson_text(extensions)}</p>
+                <p class="how lesson-features">
+                    <span class="warn" data-word="ablated" hidden=lesson_flag(|view| !view.about.is_ablated || view.is_live)>"ablated"</span>
+                    <span data-word="extension">{lesson_text(extensions)}</span>
+                </p>
                 <p class="lesson-tools">
                     <button data-do="lesson-restart" on:click=send(LearnRequest::Restart)>"Start again"</button>
                     <button data-do="lesson-live" hidden=lesson_flag(|view| view.task.is_some() || view.is_elsewhere)

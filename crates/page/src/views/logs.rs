@@ -11,7 +11,7 @@ use web_sys::{CanvasRenderingContext2d, Event, HtmlCanvasElement, HtmlElement, M
 
 use super::canvas::{self, Palette, dashes};
 use super::glossary::{self, Spot};
-use super::log_terms::{self, TermsButton, cell_height, cell_px, column_px, row_px, scale};
+use super::log_terms::{self, TermsButton, cell_height, cell_px, column_px, row_px};
 use super::why::WhyNot;
 use super::widgets;
 use crate::control::app::app;
@@ -31,8 +31,15 @@ const PALE: f64 = 0.15;
 const LETTERS: usize = 9;
 const FONT: &str = "11px ui-monospace, 'DejaVu Sans Mono', monospace";
 const SMALL: &str = "9px ui-monospace, 'DejaVu Sans Mono', monospace";
+/// The only font of the simple layout. Its narrow letters let whole commands fit an entry.
+const PLAIN: &str = "11px system-ui, sans-serif";
 /// The largest width that browsers can scroll. Longer logs scroll faster.
 const SCROLL_PX_MAX: f64 = 16_000_000.0;
+
+/// Returns the factor by which the layout enlarges the picture. The simple layout has letters of 11 px, none of 9.
+fn scale() -> f64 {
+    (log_terms::scale() * 9.0 / 11.0).max(1.0)
+}
 
 #[derive(Clone, Copy)]
 struct Handle {
@@ -101,6 +108,10 @@ pub(crate) fn Logs() -> impl IntoView {
                     <canvas node_ref=handle.canvas aria-hidden="true" on:click=widgets::on(move |event: MouseEvent| handle.click(&event))></canvas>
                 </div>
             </div>
+            <p class="log-key">
+                <span data-word="no-op">"no-op: a new leader's first, empty entry"</span>
+                <span data-word="session">"new client: a client introduces itself"</span>
+            </p>
             <WhyNot />
         </section>
     }
@@ -180,10 +191,11 @@ impl Handle {
         let span = Span::of(&model);
         let along = x - LEFT + self.offset_px(&scroller, &canvas, span);
         let is_low = (y - TOP) % row_px() >= row_px() - TRIANGLE.1;
+        let has_triangles = is_low && !app.is_simple();
         let part = match along % column_px() {
             inside if inside >= cell_px() - 1.0 => Part::RightEdge,
-            inside if is_low && inside >= cell_px() - TRIANGLE.0 => Part::BottomRight,
-            inside if is_low && inside <= TRIANGLE.0 => Part::BottomLeft,
+            inside if has_triangles && inside >= cell_px() - TRIANGLE.0 => Part::BottomRight,
+            inside if has_triangles && inside <= TRIANGLE.0 => Part::BottomLeft,
             _ if is_low => Part::Bottom,
             _ => Part::Middle,
         };
@@ -253,6 +265,7 @@ impl Handle {
             offset: self.offset_px(&scroller, &canvas, span),
             span,
             selected: next.selected,
+            is_simple: app.is_simple(),
             has_repeats: Cell::new(false),
         };
         painter.paint(&model);
@@ -303,10 +316,15 @@ struct Painter<'a> {
     offset: f64,
     span: Span,
     selected: Option<LogIndex>,
+    is_simple: bool,
     has_repeats: Cell<bool>,
 }
 
 impl Painter<'_> {
+    fn set_font(&self, in_workbench: &str) {
+        self.context.set_font(if self.is_simple { PLAIN } else { in_workbench });
+    }
+
     fn paint(&self, model: &Cluster) {
         let first = self.span.first + (self.offset / column_px()).floor() as u64;
         let last = self.span.first + ((self.offset + self.width - LEFT) / column_px()).ceil().max(0.0) as u64;
@@ -316,7 +334,7 @@ impl Painter<'_> {
         self.context.begin_path();
         self.context.rect(LEFT, 0.0, (self.width - LEFT).max(0.0), 4_000.0);
         self.context.clip();
-        self.context.set_font(FONT);
+        self.set_font(FONT);
         self.context.set_fill_style_str(&self.palette.accent);
         if let Some(index) = self.selected {
             self.context.set_global_alpha(0.14);
@@ -337,7 +355,9 @@ impl Painter<'_> {
         }
         self.context.set_text_align("left");
         self.commits(model);
-        self.positions(model);
+        if !self.is_simple {
+            self.positions(model);
+        }
         self.context.restore();
     }
 
@@ -393,7 +413,7 @@ impl Painter<'_> {
             Some(_) => colour,
             None => &self.palette.faint,
         });
-        context.set_font("650 10px system-ui, sans-serif");
+        self.set_font("650 10px system-ui, sans-serif");
         context.set_text_align("center");
         let _ = context.fill_text(&id.0.to_string(), 18.0, y + 0.5);
         context.set_text_align("left");
@@ -497,7 +517,7 @@ impl Painter<'_> {
             };
             let small = is_repeat || text.chars().count() > LETTERS;
             if small {
-                self.context.set_font(SMALL);
+                self.set_font(SMALL);
             }
             let middle = x + cell_px() / 2.0 - if is_repeat { 5.0 } else { 0.0 };
             let room = cell_px() - if is_repeat { 14.0 } else { 4.0 };
@@ -505,7 +525,7 @@ impl Painter<'_> {
                 .context
                 .fill_text_with_max_width(&text, middle, y + cell_height() / 2.0, room);
             if small {
-                self.context.set_font(FONT);
+                self.set_font(FONT);
             }
             if is_repeat {
                 self.has_repeats.set(true);
@@ -522,9 +542,9 @@ impl Painter<'_> {
         context.set_fill_style_str(&self.palette.ink);
         context.fill();
         context.set_fill_style_str(&self.palette.panel);
-        context.set_font(SMALL);
+        self.set_font(SMALL);
         let _ = context.fill_text("2", x, y + 0.5);
-        context.set_font(FONT);
+        self.set_font(FONT);
     }
 
     /// Draws the entries before the first one of a node's log as one bar.
@@ -547,10 +567,10 @@ impl Painter<'_> {
         } else {
             translated(&format!("snapshot of 1–{base}"))
         };
-        self.context.set_font(SMALL);
+        self.set_font(SMALL);
         let middle = left + width.min(self.width - left) / 2.0;
         let _ = self.context.fill_text(&text, middle, y + cell_height() / 2.0);
-        self.context.set_font(FONT);
+        self.set_font(FONT);
     }
 
     /// Draws what the leader knows of each follower: a filled triangle below the last entry that matches, an empty one
