@@ -5,7 +5,8 @@
 //!
 //! No node ever waits for the recorder. It works for a few milliseconds and then rests, because the nodes need the processor. So it can fall
 //! behind the nodes; the page then says how far. For the same reason it rests after each picture of the timeline, except when a person has
-//! changed the view: see [`Host::paint`]. While the cluster is idle, it works and paints four times a second.
+//! changed the view: see [`Host::paint`]. While the cluster is idle, it works and paints four times a second. If the page does not show its
+//! timeline, it then works once a second and asks for no frames.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -389,8 +390,8 @@ impl Host {
         }
         // Inputs that arrive within a moment are replayed together.
         if self.is_calm() {
-            self.calm_timer
-                .set(Some(self.after(CALM_GATHER_MS, Host::work_and_rest)));
+            let gather_ms = if self.is_seen() { CALM_GATHER_MS } else { JUDGE_EVERY_MS };
+            self.calm_timer.set(Some(self.after(gather_ms, Host::work_and_rest)));
         } else {
             self.after(GATHER_MS, Host::work_and_rest);
         }
@@ -398,6 +399,11 @@ impl Host {
 
     fn is_calm(&self) -> bool {
         self.wall_ms() - self.heard_ms.get() > ALERT_MS && self.recorded(|recorder| recorder.is_calm()) == Some(true)
+    }
+
+    /// Reports whether the page shows the recorder's timeline.
+    fn is_seen(&self) -> bool {
+        self.recorded(|recorder| recorder.size().1 > 0.0) == Some(true)
     }
 
     /// Works for a few milliseconds, and again after a rest if more work remains.
@@ -417,7 +423,11 @@ impl Host {
         } else {
             self.working.set(false);
         }
-        self.frame();
+        if self.is_calm() && !self.is_seen() {
+            self.show();
+        } else {
+            self.frame();
+        }
     }
 
     /// Updates the page and paints the timeline before the next frame of the screen. A hidden page has no frames. It gets its updates after a moment

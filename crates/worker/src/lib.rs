@@ -12,11 +12,13 @@
 pub mod host;
 pub mod platform;
 pub mod port;
+mod reports;
 pub mod scheduler;
 pub mod scope;
 pub mod storage;
 mod whole_state;
 
+use std::cell::RefCell;
 use std::panic;
 use std::rc::Rc;
 
@@ -27,6 +29,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::MessageEvent;
 
 use crate::host::Host;
+use crate::reports::Reports;
 
 /// A hash of the sources of this build. The page compares it with its own, so that page and Workers always fit together.
 pub const BUILD: &str = match option_env!("FTQUEUE_BUILD") {
@@ -43,15 +46,14 @@ pub fn start_node() {
         send(&Batch::of(Instant(0), FromNode::Died { message }));
         scope::global().close();
     }));
-    let host = Host::new(|mut batch| {
-        for message in &mut batch.messages {
-            if let FromNode::Report(report) = message {
-                report.facts.retain(|(_, fact)| fact.is_shown_live());
-            }
+    let reports = Rc::new(RefCell::new(Reports::default()));
+    let passing = Rc::clone(&reports);
+    let host = Host::new(move |batch| {
+        if let Some(batch) = passing.borrow_mut().pass(batch, scope::wall_ms()) {
+            send(&batch);
         }
-        send(&batch);
     });
-    listen(host);
+    listen(host, reports);
     let ready = FromNode::Ready {
         build: BUILD.to_string(),
         wall_ms: scope::own_wall_ms(),
@@ -61,9 +63,14 @@ pub fn start_node() {
 }
 
 /// Passes the page's messages to the host for as long as the Worker lives.
-fn listen(host: Rc<Host>) {
-    let receive =
-        Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| host.handle_message(&event.data()));
+fn listen(host: Rc<Host>, reports: Rc<RefCell<Reports>>) {
+    let receive = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
+        let parcel = event.data();
+        if let Some(batch) = reports.borrow_mut().set_page_dozes(port::page_dozes(&parcel)) {
+            send(&batch);
+        }
+        host.handle_message(&parcel);
+    });
     scope::global().set_onmessage(Some(receive.as_ref().unchecked_ref()));
     receive.forget();
 }

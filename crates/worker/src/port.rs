@@ -98,6 +98,10 @@ extern "C" {
     fn set_bytes(this: &Parcel, bytes: &Uint8Array);
     #[wasm_bindgen(method, getter)]
     fn port(this: &Parcel) -> JsValue;
+    #[wasm_bindgen(method, getter)]
+    fn dozes(this: &Parcel) -> JsValue;
+    #[wasm_bindgen(method, setter)]
+    fn set_dozes(this: &Parcel, dozes: bool);
 }
 
 /// Wraps bytes in the object in which they travel between a page and a Worker.
@@ -105,6 +109,16 @@ pub fn parcel(bytes: &[u8]) -> Object {
     let parcel: Parcel = Object::new().unchecked_into();
     parcel.set_bytes(&Uint8Array::from(bytes));
     parcel.into()
+}
+
+/// Notes in a [`parcel`] that the page dozes: it shows no heartbeats until it sends a parcel without this note.
+pub fn note_that_page_dozes(parcel: &Object) {
+    parcel.unchecked_ref::<Parcel>().set_dozes(true);
+}
+
+/// Reports whether a [`parcel`] says that the page dozes.
+pub fn page_dozes(parcel: &JsValue) -> bool {
+    parcel.is_object() && parcel.unchecked_ref::<Parcel>().dozes().is_truthy()
 }
 
 /// Returns the bytes in a [`parcel`], and the port that was transferred with them.

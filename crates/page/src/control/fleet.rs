@@ -48,6 +48,8 @@ pub(crate) struct Fleet {
     links: Vec<((NodeId, NodeId), LinkSettings)>,
     /// The rules of Raft with which nodes start.
     pub(crate) rules: Rules,
+    /// Whether the page shows no heartbeats, so that reports of them can wait.
+    page_dozes: Cell<bool>,
 }
 
 /// A node and its Worker, if it runs.
@@ -84,6 +86,7 @@ impl Fleet {
             founders,
             links: Vec::new(),
             rules: Rules::default(),
+            page_dozes: Cell::new(false),
         };
         fleet.set_node_count(founders, link);
         fleet
@@ -323,6 +326,20 @@ impl Fleet {
         }
     }
 
+    /// Reports whether the Workers were told that the page dozes.
+    pub(crate) fn page_dozes(&self) -> bool {
+        self.page_dozes.get()
+    }
+
+    /// Tells the Workers whether their reports of mere heartbeats can wait, if that has changed.
+    pub(crate) fn set_page_dozes(&self, dozes: bool) {
+        if self.page_dozes.replace(dozes) != dozes {
+            for id in self.members() {
+                self.send_all(id, Vec::new());
+            }
+        }
+    }
+
     /// Returns the nodes to which this node's messages are cut off.
     pub(crate) fn cut_from(&self, id: NodeId) -> Vec<NodeId> {
         let cut = self.links.iter().filter(|((from, _), link)| *from == id && link.cut);
@@ -376,7 +393,11 @@ impl Fleet {
     /// Returns the object to post to a Worker: the messages, with the time at which they are sent.
     fn parcel(&self, messages: Vec<ToNode>) -> Object {
         let sent_at = self.clock.borrow_mut().now(browser::wall_ms());
-        worker::port::parcel(&codec::encode(&Batch { sent_at, messages }))
+        let parcel = worker::port::parcel(&codec::encode(&Batch { sent_at, messages }));
+        if self.page_dozes.get() {
+            worker::port::note_that_page_dozes(&parcel);
+        }
+        parcel
     }
 
     fn slot(&self, id: NodeId) -> Option<&NodeSlot> {

@@ -80,6 +80,8 @@ pub(super) fn start() {
         untrack(|| app().touch());
     });
     browser::on(&browser::window(), "resize", || app().touch());
+    // A click may crash a node, which must have reported its last heartbeats by then.
+    browser::on(&browser::window(), "pointerdown", || app().touch());
     // A teacher writes a lesson with all panels at hand.
     Effect::new(|| {
         if editor().is_open.get() {

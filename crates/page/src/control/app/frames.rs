@@ -6,6 +6,7 @@
 //! - While only time passes, it draws 20 frames a second and renews its texts four times a second.
 //! - While the cluster only exchanges heartbeats that are too quick for the eye, it *dozes*: it draws four frames a
 //!   second. While nothing moves, it dozes and draws none. Any change wakes it at once.
+//! - While a calm simple layout dozes, the Workers collect their reports of heartbeats.
 //! - After an expensive frame it pauses: messages from nodes and clients arrive through the same thread, and without a
 //!   graphics card, drawing takes processor time from the nodes.
 
@@ -72,9 +73,8 @@ impl App {
     /// Draws a frame if anything has changed, and schedules the next. The browser requests no frames for a hidden page.
     pub(crate) fn draw(&self) {
         let (frames, began_wall_ms) = (&self.frames, wall_ms());
-        // In the past, nothing moves by itself. In a calm simple layout, nothing shows that time passes.
-        let is_calm = self.is_simple() && self.is_calm() && self.clients.borrow().are_idle();
-        let moving = !self.shows_past() && !self.is_time_stopped() && !is_calm;
+        // In the past, nothing moves by itself.
+        let moving = !self.shows_past() && !self.is_time_stopped() && !self.hides_time();
         let is_idle = self.clients.borrow().are_idle();
         if let Some((lines, errors_removed)) = self.results.borrow_mut().take_changed(is_idle) {
             self.signals.lines.set(lines);
@@ -83,6 +83,7 @@ impl App {
         if frames.touched.take() {
             frames.touched_wall_ms.set(began_wall_ms);
         }
+        self.tell_whether_dozing();
         let changed = frames.changed.take();
         if changed {
             self.signals.changes.update(|changes| *changes += 1);
@@ -91,9 +92,7 @@ impl App {
             frames.texts_wall_ms.set(began_wall_ms);
             self.signals.version.update(|version| *version += 1);
         } else if !moving {
-            // A clock that nobody reads counts as stopped, and nothing else may read it now.
-            self.now();
-            return self.doze();
+            return self.doze_without_frames();
         }
         for paint in frames.painters.borrow().iter() {
             paint();
@@ -114,6 +113,34 @@ impl App {
 
     fn doze(&self) {
         self.frames.dozes.set(Some(browser::after(DOZE_MS, || app().wake())));
+    }
+
+    /// Dozes until something changes. Even a frame that draws nothing costs the browser more than a heartbeat.
+    fn doze_without_frames(&self) {
+        // A clock that nobody reads counts as stopped, and nothing else may read it now.
+        self.now();
+        self.tell_whether_dozing();
+        let timer = browser::after(DOZE_MS, || {
+            let app = app();
+            if app.hides_time() && !app.frames.changed.get() {
+                app.doze_without_frames();
+            } else {
+                app.wake();
+            }
+        });
+        self.frames.dozes.set(Some(timer));
+    }
+
+    /// Reports whether nothing on the page shows that time passes.
+    fn hides_time(&self) -> bool {
+        self.is_simple() && self.is_calm() && self.clients.borrow().are_idle()
+    }
+
+    /// Tells the Workers whether their reports of heartbeats can wait.
+    pub(super) fn tell_whether_dozing(&self) {
+        let is_lively = wall_ms() - self.frames.touched_wall_ms.get() < LIVELY_MS;
+        let dozes = self.hides_time() && self.slowed().is_none() && !is_lively && browser::processes().is_none();
+        self.fleet.borrow().set_page_dozes(dozes);
     }
 
     fn wake(&self) {

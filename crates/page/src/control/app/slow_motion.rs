@@ -110,6 +110,7 @@ impl App {
         // The controls appear together with the episode.
         self.signals.version.update(|version| *version += 1);
         self.end_rest();
+        self.tell_whether_dozing();
         self.follow_story();
     }
 

@@ -21,6 +21,8 @@ use crate::state::cluster::Node;
 
 /// The time between two checks of files and free space, in wall milliseconds.
 const LOOK_EVERY_MS: i32 = 2_000;
+/// While the page dozes, the nodes write nothing, so only one of so many checks takes place.
+const TURNS_WHILE_DOZING: u8 = 5;
 
 /// The state of the browser's storage, and the notices about it.
 #[derive(Default)]
@@ -136,9 +138,11 @@ impl App {
             browser::spawn(look_for_files())
         });
         browser::spawn(async {
-            loop {
+            for turn in (0..TURNS_WHILE_DOZING).cycle() {
                 browser::sleep(LOOK_EVERY_MS).await;
-                look_for_files().await;
+                if turn == 0 || !app().fleet.borrow().page_dozes() {
+                    look_for_files().await;
+                }
             }
         });
     }
