@@ -123,7 +123,7 @@ impl Story {
             scene.gesture.add(&deed, cluster);
             let leader = scene.leader.map(|(id, _)| id);
             (episode.title, episode.heading) = scene.gesture.names(leader);
-            self.tried.note(&scene.gesture, leader);
+            self.tried.note(&scene.gesture, leader, cluster);
         }
         self.count
     }

@@ -170,6 +170,9 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
         let deeds = (0..8).find_map(|_| dice.gesture(&stage.cluster).filter(|deeds| !deeds.is_empty()));
         stage.act(deeds.unwrap_or_default());
     }
+    if seed.is_multiple_of(4) && !stage.is_wrecked() {
+        bring_back_a_node(&mut stage, &mut dice, longest);
+    }
     let mut errors = std::mem::take(&mut stage.errors);
     errors.extend(faults_of_form(stage.story.episodes()));
     errors.truncate(3);
@@ -177,6 +180,27 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
         .into_iter()
         .map(|error| format!("seed {seed}, {late} late, {:?}, {error}", options.ablate));
     (errors.collect(), stage.kinds, stage.texts)
+}
+
+/// Cuts a node off from a mended cluster, and brings it back. Random deeds hardly ever do just that.
+fn bring_back_a_node(stage: &mut Stage, dice: &mut Dice, longest: Duration) {
+    let settle = |stage: &mut Stage, deeds: Vec<Deed>| {
+        stage.act(deeds);
+        stage.run_until(longest, |stage| !stage.story.is_open());
+    };
+    settle(stage, start_all(&stage.cluster));
+    settle(stage, repair(&stage.cluster));
+    stage.set_features(
+        stage
+            .cluster
+            .options
+            .features
+            .with(Feature::PreVote, dice.below(2) == 0),
+    );
+    if let Some(id) = dice.node(&stage.cluster, Node::is_up) {
+        settle(stage, isolation(&stage.cluster, id));
+        settle(stage, repair(&stage.cluster));
+    }
 }
 
 /// Returns what is wrong with the lengths of episodes, and with their explanations.
@@ -267,7 +291,7 @@ fn tour(nodes: u8, features: Features, sight: Sight) -> String {
     stage.run(Duration::from_millis(1_000));
     let mut accepted = Vec::new();
     while accepted.last() != Some(&Suggestion::Learn) {
-        assert!(accepted.len() < 30, "{accepted:?}");
+        assert!(accepted.len() < 40, "{accepted:?}");
         let suggestion = stage
             .story
             .suggestion(&stage.cluster)
@@ -292,7 +316,8 @@ fn the_suggestions_lead_to_the_lessons_and_do_no_harm() {
     let (all, plain) = (Features::default(), Sight::default());
     assert_eq!(
         tour(5, all, plain),
-        "Push CrashLeader Start Crash Crash Crash StartAll Isolate RepairAll AddNode Transfer Remove Wipe Start Pop Learn"
+        "Push CrashLeader Start Crash Crash Crash StartAll Isolate RepairAll Disturb RepairAll Disturb RepairAll \
+         Transfer Wipe Start Pop AddNode AddAnother RemoveLeader Learn"
     );
     let in_memory = Sight {
         in_memory: true,
@@ -300,7 +325,8 @@ fn the_suggestions_lead_to_the_lessons_and_do_no_harm() {
     };
     assert_eq!(
         tour(5, all, in_memory),
-        "Push CrashLeader Start Isolate RepairAll AddNode Transfer Remove Pop Learn"
+        "Push CrashLeader Start Isolate RepairAll Disturb RepairAll Disturb RepairAll \
+         Transfer Pop AddNode AddAnother RemoveLeader Learn"
     );
     assert_eq!(
         tour(

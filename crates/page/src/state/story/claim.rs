@@ -61,7 +61,7 @@ pub enum Detour {
 #[derive(Clone, Debug, PartialEq)]
 #[expect(missing_docs, reason = "the comment of each variant explains its fields")]
 pub enum Statement {
-    /// These nodes are down. With `led`, the only one was the leader; with `keeps_disk`, their logs are in files.
+    /// These nodes are down. With `led`, the only one led others; with `keeps_disk`, their logs are in files.
     Gone {
         nodes: Vec<NodeId>,
         led: bool,
@@ -81,11 +81,12 @@ pub enum Statement {
     Links { cut: usize },
 
     /// The node's election timer runs out; with `is_first`, before any other in this episode. The node starts `term`,
-    /// or without one a pre-vote. With `is_unheard`, all its messages get lost.
+    /// or without one a pre-vote. With `is_unheard`, all its messages get lost; with `is_alone`, it is the only voter.
     TimesOut {
         node: NodeId,
         is_first: bool,
         is_unheard: bool,
+        is_alone: bool,
         term: Option<Term>,
     },
     /// The node becomes a candidate; with `after_trial`, because it has won a pre-vote.
@@ -119,6 +120,15 @@ pub enum Statement {
     /// The leader begins to transfer its leadership.
     HandsOver { from: NodeId, to: NodeId },
 
+    /// The node is a candidate in `term`, and the leader leads the earlier term `behind`.
+    RaisedTerm {
+        node: NodeId,
+        term: Term,
+        leader: NodeId,
+        behind: Term,
+    },
+    /// The node asks for pre-votes, and is in the leader's term.
+    KeptTerm { node: NodeId, term: Term },
     /// The node begins to follow a leader.
     Follows { node: NodeId, leader: NodeId },
     /// The node acts as a learner, because it may have lost its disk.
@@ -186,13 +196,18 @@ pub enum Statement {
 
     /// The leader is followed by `count` of `all` voters, itself included. They are a majority.
     GoesOn { leader: NodeId, count: usize, all: usize },
+    /// The leader has led this term since before the episode.
+    Undisturbed { leader: NodeId, term: Term },
+    /// In this episode, the term of the node has deposed `old`. Now `leader` leads.
+    Disturbed { node: NodeId, old: NodeId, leader: NodeId },
     /// The leader has every write that was ever committed. These nodes have a queue of `size` items that begins with
-    /// `items`.
+    /// `items`. With `has_others`, the leader has further queues.
     NothingLost {
         leader: NodeId,
         qid: QueueId,
         size: u64,
         items: Vec<i64>,
+        has_others: bool,
         nodes: Vec<NodeId>,
     },
     /// The leader lacks a write that was committed at `index`.

@@ -45,7 +45,7 @@ pub(super) struct Gesture {
     /// The directions of links that were not cut before.
     cuts: Vec<(NodeId, NodeId)>,
     /// Whether a link was repaired.
-    repairs: bool,
+    pub(super) repairs: bool,
     /// The node that the cuts separate from all others, if they do nothing else.
     pub(super) isolated: Option<NodeId>,
 }

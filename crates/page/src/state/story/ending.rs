@@ -119,7 +119,14 @@ impl<'a> Telling<'a> {
         }
 
         self.tell_earlier_answers();
-        let was_behind = |node: &&Node| self.scene.behind.contains(&node.id) && node.id != leader.id && is_level(node);
+        // A node that joins has caught up before it got its vote, and its own sentences say so.
+        let joins = |node: &Node| {
+            let mut named = self.request.iter().flat_map(|request| goals(&request.body));
+            named.any(|(id, _)| *id == node.id)
+        };
+        let was_behind = |node: &&Node| {
+            self.scene.behind.contains(&node.id) && node.id != leader.id && is_level(node) && !joins(node)
+        };
         let nodes: Vec<_> = reached().filter(was_behind).map(|node| node.id).collect();
         if !nodes.is_empty() {
             self.tell(Rank::Detail, Statement::CaughtUp { nodes, index: goal });
@@ -170,12 +177,14 @@ impl<'a> Telling<'a> {
                 leader: leader.id,
             };
         }
-        let team = team(self.cluster, leader);
-        let goes_on = Statement::GoesOn {
-            leader: leader.id,
-            count: team.count,
-            all: team.all,
-        };
+        if let (Some(node), Some((old, _))) = (self.scene.disturber, self.scene.leader) {
+            return Statement::Disturbed {
+                node,
+                old,
+                leader: leader.id,
+            };
+        }
+        let goes_on = self.goes_on(leader);
         let Some(kept) = self.items_kept(leader).filter(|_| audit == Audit::Whole) else {
             return goes_on;
         };
@@ -184,6 +193,22 @@ impl<'a> Telling<'a> {
             self.tell(Rank::Detail, goes_on);
         }
         kept
+    }
+
+    /// Returns the sentence that a steady leader works.
+    fn goes_on(&self, leader: &Node) -> Statement {
+        if !self.needs_election() && self.told(&|told| matches!(told, Statement::KeptTerm { .. })) > 0 {
+            return Statement::Undisturbed {
+                leader: leader.id,
+                term: leader.term(),
+            };
+        }
+        let team = team(self.cluster, leader);
+        Statement::GoesOn {
+            leader: leader.id,
+            count: team.count,
+            all: team.all,
+        }
     }
 
     /// Returns what has become of the episode's own call, if it has one.
@@ -244,6 +269,7 @@ impl<'a> Telling<'a> {
                 leader: leader.id,
                 qid: queue.qid,
                 size: queue.size,
+                has_others: leader.queues.count > 1,
                 items: queue.items.iter().copied().take(ITEMS_NAMED_MAX).collect(),
                 nodes: self
                     .cluster

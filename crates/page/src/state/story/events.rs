@@ -134,6 +134,10 @@ impl Telling<'_> {
 
             Event::BecameFollower { term, reason, .. } if self.scene.leading.contains(&id) => {
                 let hands_over = |told: &Statement| matches!(told, Statement::HandsOver { from, .. } if *from == id);
+                if let FollowReason::NewerTerm { from } = reason {
+                    let returned = |told: &Statement| matches!(*told, Statement::RaisedTerm { node, leader, .. } if (node, leader) == (from, id));
+                    self.scene.disturber = self.scene.disturber.or((self.told(&returned) > 0).then_some(from));
+                }
                 let newer = match reason {
                     FollowReason::NewerTerm { .. } if self.told(&hands_over) == 0 => Some(term),
                     FollowReason::NoMajority { .. } => None,
@@ -200,6 +204,7 @@ impl Telling<'_> {
                 node: node.id,
                 is_first,
                 is_unheard: !is_heard && !node.cut.is_empty(),
+                is_alone: (node.status.iter()).all(|own| own.configuration.ids().eq([node.id])),
                 term: starts_term.then_some(term),
             };
             self.draft(at, term, Rank::Detail, 1, statement);

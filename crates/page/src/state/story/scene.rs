@@ -1,7 +1,7 @@
 //! The open episode: what it remembers, how it begins, and which sentences get one of its six places.
 
 use cluster::host::{AdminRequest, Storage};
-use raft_core::{Instant, LogIndex, NodeId, Term, Timing};
+use raft_core::{Instant, LogIndex, NodeId, Role, Term, Timing};
 
 use super::calls::Calls;
 use super::claim::{Claim, Statement, Words};
@@ -22,6 +22,10 @@ pub(super) struct Scene {
     pub(super) is_opened: bool,
     /// The leader before the deeds, with its term.
     pub(super) leader: Option<(NodeId, Term)>,
+    /// Whether a majority worked with that leader.
+    was_steady: bool,
+    /// The node that has returned, and has deposed that leader with its higher term.
+    pub(super) disturber: Option<NodeId>,
     /// The nodes that have acted as leader, and have not stepped down.
     pub(super) leading: Vec<NodeId>,
     /// The nodes in a pre-vote that began in this episode.
@@ -56,7 +60,9 @@ impl Scene {
             gesture,
             is_opened: false,
             leader: leader.map(|leader| (leader.id, leader.term())),
-            leading: ids(&|node| node.role() == Some(raft_core::Role::Leader)),
+            was_steady: steady_leader(cluster).is_some(),
+            disturber: None,
+            leading: ids(&|node| node.role() == Some(Role::Leader)),
             trying: Vec::new(),
             away: ids(&is_away),
             behind: ids(&|node| is_away(node) && node.last_index() < cluster.commit_index()),
@@ -146,7 +152,7 @@ impl Telling<'_> {
         let nodes = gesture.nodes.clone();
         let statement = match gesture.first {
             Deed::Crash(id) if all(&|node| !node.runs()) => Some(Statement::Gone {
-                led: nodes.len() == 1 && Some(id) == leader,
+                led: nodes.len() == 1 && Some(id) == leader && cluster.members_only().count() > 1,
                 keeps_disk: all(&keeps_log),
                 nodes,
             }),
@@ -190,6 +196,31 @@ impl Telling<'_> {
             let term = self.scene.leader.map_or(cluster.term(), |(_, term)| term);
             self.tell_at(began, term, Rank::Turn, statement);
         }
+        if let Some((term, statement)) = self.term_of_returning() {
+            self.tell_at(began, term, Rank::Detail, statement);
+        }
+    }
+
+    /// Returns what a node has done with its term while it was cut off, if a repair brings it back to a working cluster.
+    fn term_of_returning(&self) -> Option<(Term, Statement)> {
+        let (cluster, scene) = (self.cluster, &*self.scene);
+        let (id, behind) = scene.leader.filter(|_| scene.gesture.repairs && scene.was_steady)?;
+        let leader = cluster.node(id)?;
+        let away = scene.away.iter().filter_map(|id| cluster.node(*id));
+        let back = away.filter(|node| is_reached(cluster, leader, node));
+        let back = back.max_by_key(|node| node.term())?;
+        let (node, term) = (back.id, back.term());
+        let statement = match back.role()? {
+            Role::Candidate if term > behind => Statement::RaisedTerm {
+                node,
+                term,
+                leader: id,
+                behind,
+            },
+            Role::PreCandidate if term == behind => Statement::KeptTerm { node, term },
+            _ => return None,
+        };
+        Some((term, statement))
     }
 
     /// Reports whether the leader from before the deeds does not go on.

@@ -27,14 +27,23 @@ pub enum Suggestion {
     StartAll,
     /// Cut all links of this node, which leads.
     Isolate(NodeId),
+    /// Switch pre-vote on or off, and cut all links of this follower.
+    Disturb {
+        /// The follower.
+        node: NodeId,
+        /// Whether pre-vote is on afterwards.
+        pre_vote: bool,
+    },
     /// Repair all links.
     RepairAll,
     /// Resume this paused node.
     Resume(NodeId),
     /// Add a voter.
     AddNode,
-    /// Remove this member.
-    Remove(NodeId),
+    /// Add a voter to this even number of them.
+    AddAnother(usize),
+    /// Remove this member, which leads.
+    RemoveLeader(NodeId),
     /// Transfer the leadership to this node.
     Transfer(NodeId),
     /// Wipe the disk of this follower.
@@ -54,10 +63,13 @@ impl Suggestion {
             Suggestion::Start(id) => format!("Start {id}"),
             Suggestion::StartAll => "Start all".to_owned(),
             Suggestion::Isolate(_) => "Cut off the leader".to_owned(),
+            Suggestion::Disturb { pre_vote: false, .. } => "Try without pre-vote".to_owned(),
+            Suggestion::Disturb { pre_vote: true, .. } => "Try with pre-vote".to_owned(),
             Suggestion::RepairAll => "Repair the network".to_owned(),
             Suggestion::Resume(id) => format!("Resume {id}"),
             Suggestion::AddNode => "Add a node".to_owned(),
-            Suggestion::Remove(id) => format!("Remove {id}"),
+            Suggestion::AddAnother(_) => "Add another".to_owned(),
+            Suggestion::RemoveLeader(_) => "Remove the leader".to_owned(),
             Suggestion::Transfer(id) => format!("Let {id} lead"),
             Suggestion::Wipe(id) => format!("Wipe the disk of {id}"),
             Suggestion::Learn => "Open the lessons".to_owned(),
@@ -74,10 +86,15 @@ impl Suggestion {
             Suggestion::Start(_) => "Does it find its way back?",
             Suggestion::StartAll => "Is everything still there?",
             Suggestion::Isolate(_) => "Can there be two leaders at once?",
+            Suggestion::Disturb { pre_vote: false, .. } => "What do trial rounds (pre-vote) prevent?",
+            Suggestion::Disturb { pre_vote: true, .. } => "Do trial rounds (pre-vote) prevent that?",
             Suggestion::RepairAll => "Do the nodes agree again?",
             Suggestion::Resume(_) => "Does it notice what it has missed?",
             Suggestion::AddNode => "Can the cluster grow while it runs?",
-            Suggestion::Remove(_) => "Can the cluster shrink while it runs?",
+            Suggestion::AddAnother(count) => {
+                return format!("{count} nodes survive no more crashes than {}.", count - 1);
+            }
+            Suggestion::RemoveLeader(_) => "Can even the leader leave?",
             Suggestion::Transfer(_) => "Can the leader change without a crash?",
             Suggestion::Wipe(_) => "What if a node forgets everything?",
             Suggestion::Learn => "Why does all this work?",
@@ -87,13 +104,17 @@ impl Suggestion {
 }
 
 /// A step of the tour.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 enum Step {
     Push,
     CrashLeader,
     Start,
     LoseMajority,
     Isolate,
+    /// A follower is cut off while pre-vote is off.
+    Disturb,
+    /// A follower is cut off while pre-vote is on.
+    KeepPeace,
     Add,
     Transfer,
     Remove,
@@ -103,17 +124,23 @@ enum Step {
 
 /// The steps that a person has taken, in any order.
 #[derive(Debug, Default)]
-pub(super) struct Tried(u16);
+pub(super) struct Tried {
+    all: u16,
+    /// The last one. What continues it comes before the rest of the tour.
+    last: Option<Step>,
+}
 
 impl Tried {
-    /// Notes a gesture. `leader` led before it.
-    pub(super) fn note(&mut self, gesture: &Gesture, leader: Option<NodeId>) {
+    /// Notes a gesture that is about to be carried out. `leader` led before it.
+    pub(super) fn note(&mut self, gesture: &Gesture, leader: Option<NodeId>, cluster: &Cluster) {
         let step = match &gesture.first {
             Deed::Call(Operation::Write(Write::Push { .. } | Write::PushAll { .. })) => Step::Push,
             Deed::Call(Operation::Write(Write::Pop { .. })) => Step::Pop,
             Deed::Crash(_) if leader.is_some_and(|leader| gesture.nodes.contains(&leader)) => Step::CrashLeader,
             Deed::Start(_) if self.has(Step::CrashLeader) => Step::Start,
             Deed::Link { .. } if leader.is_some() && gesture.isolated == leader => Step::Isolate,
+            Deed::Link { .. } if gesture.isolated.is_some() && cluster.options.features.pre_vote => Step::KeepPeace,
+            Deed::Link { .. } if gesture.isolated.is_some() => Step::Disturb,
             Deed::Wipe(_) => Step::Wipe,
             Deed::Admin(AdminRequest::TransferLeadership(_)) => Step::Transfer,
             Deed::Admin(request) => match goals(request) {
@@ -122,18 +149,19 @@ impl Tried {
             },
             _ => return,
         };
-        self.0 |= 1 << step as u16;
+        self.all |= 1 << step as u16;
+        self.last = Some(step);
     }
 
     /// Notes the state in which an episode has ended.
     pub(super) fn note_outcome(&mut self, cluster: &Cluster) {
         if shortage(cluster).is_some() && cluster.commit_index().0 > 0 {
-            self.0 |= 1 << Step::LoseMajority as u16;
+            self.all |= 1 << Step::LoseMajority as u16;
         }
     }
 
     fn has(&self, step: Step) -> bool {
-        self.0 & (1 << step as u16) != 0
+        self.all & (1 << step as u16) != 0
     }
 
     /// Returns what mends the cluster, or else the first step that is open and harmless.
@@ -177,6 +205,18 @@ impl Tried {
         let has_items = leader.queues.queues.iter().any(|queue| queue.size > 0);
         let can_crash = if has_disks { is_toy || can_spare } else { can_forget };
         let can_add = can_change && cluster.nodes().count() < WORKERS_MAX;
+        let disturb = |pre_vote| {
+            let node = follower.filter(|_| is_toy && can_spare)?;
+            Some(Suggestion::Disturb { node, pre_vote })
+        };
+        let remove = (can_change && spare.all > 1).then_some(Suggestion::RemoveLeader(leader.id));
+        let continuation = match self.last {
+            Some(Step::Disturb) if !features.pre_vote => disturb(true),
+            Some(Step::KeepPeace) if !self.has(Step::Disturb) => disturb(false),
+            Some(Step::Add) if can_add && spare.all.is_multiple_of(2) => Some(Suggestion::AddAnother(spare.all)),
+            Some(Step::Add) if !self.has(Step::Remove) => remove.clone(),
+            _ => None,
+        };
         let steps = [
             (Step::Push, Some(Suggestion::Push)),
             (
@@ -187,9 +227,8 @@ impl Tried {
                 Step::Isolate,
                 (is_toy && can_spare).then_some(Suggestion::Isolate(leader.id)),
             ),
-            (Step::Add, can_add.then_some(Suggestion::AddNode)),
+            (Step::Disturb, disturb(false).filter(|_| features.pre_vote)),
             (Step::Transfer, follower.map(Suggestion::Transfer)),
-            (Step::Remove, follower.filter(|_| can_change).map(Suggestion::Remove)),
             (
                 Step::Wipe,
                 follower
@@ -197,10 +236,12 @@ impl Tried {
                     .map(Suggestion::Wipe),
             ),
             (Step::Pop, (is_toy && has_items).then_some(Suggestion::Pop)),
+            (Step::Add, can_add.then_some(Suggestion::AddNode)),
+            (Step::Remove, remove),
         ];
         let open = steps
             .into_iter()
             .find_map(|(step, suggestion)| suggestion.filter(|_| !self.has(step)));
-        Some(open.unwrap_or(Suggestion::Learn))
+        Some(continuation.or(open).unwrap_or(Suggestion::Learn))
     }
 }

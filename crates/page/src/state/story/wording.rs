@@ -108,6 +108,7 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
             node,
             is_first,
             is_unheard,
+            is_alone,
             term,
         } => {
             let timer = gloss(Timer);
@@ -117,6 +118,7 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
                 format!("At {node}, the timer{timer} runs out.")
             };
             let effect = match term {
+                Some(_) if *is_alone => format!("It starts a new term{}.", gloss(Term)),
                 Some(_) => format!("It starts a new term{} and asks for votes{}.", gloss(Term), gloss(Vote)),
                 None => format!("In a trial round{}, it asks who would elect it.", gloss(Trial)),
             };
@@ -193,6 +195,19 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
         S::StillBelieves { node } => format!("{node} has been replaced, but still believes that it leads."),
         S::HandsOver { from, to } => format!("{from} asks {to} to take over as leader{}.", gloss(Leader)),
 
+        S::RaisedTerm { node, term, behind, .. } => format!(
+            "With each attempt, {node} has raised its term{}, up to {}. The leader{} is still at {}.",
+            gloss(Term),
+            term.0,
+            gloss(Leader),
+            behind.0
+        ),
+        S::KeptTerm { node, term } => format!(
+            "{node} has won no trial round{}, so its term{} is still {}.",
+            gloss(Trial),
+            gloss(Term),
+            term.0
+        ),
         S::Follows { node, leader } => {
             format!(
                 "{node} hears from {leader}, and follows it as the leader{}.",
@@ -287,7 +302,7 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
         }
         S::Waits { operation } => format!("“{}” has no answer yet. The page keeps trying.", name(operation)),
 
-        S::Learns { node, .. } => format!("{node} is now a learner{}.", gloss(Learner)),
+        S::Learns { node, .. } => format!("{node} is now a learner{}. First it must catch up.", gloss(Learner)),
         S::PlansLeave { leader, node } if leader == node => format!(
             "{leader} notes in its log{} that it will give up its own say.",
             gloss(Log)
@@ -329,9 +344,22 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
             "The cluster works: {leader} leads, and {count} of {all} nodes are a majority{}.",
             gloss(Majority)
         ),
-        S::NothingLost { size, items, nodes, .. } => {
+        S::Undisturbed { leader, .. } => format!("The cluster was not disturbed: {leader} still leads."),
+        S::Disturbed { node, leader, .. } => format!(
+            "{node} has disturbed the cluster: its high term{} forced an election. Now {leader} leads.",
+            gloss(Term)
+        ),
+        S::NothingLost {
+            qid,
+            size,
+            items,
+            has_others,
+            nodes,
+            ..
+        } => {
             let place = on_nodes(nodes.len());
             match &items[..] {
+                _ if *has_others => format!("Nothing is lost: queue {qid}, for example, is whole {place}."),
                 _ if *size > items.len() as u64 => format!("Nothing is lost: all {size} items are {place}."),
                 [item] => format!("Nothing is lost: {item} is {place}."),
                 _ => format!("Nothing is lost: {} are {place}.", listed(items)),

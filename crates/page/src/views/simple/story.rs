@@ -5,7 +5,7 @@ use std::cell::Cell;
 use cluster::host::AdminRequest;
 use leptos::html::Div;
 use leptos::prelude::*;
-use raft_core::{Instant, NodeId, Standing};
+use raft_core::{Feature, Instant, NodeId, Standing};
 use trace::UserAction;
 
 use crate::control::app::{App, app};
@@ -157,10 +157,16 @@ fn carry_out(suggestion: Suggestion) {
         Suggestion::Start(id) => app.act(UserAction::Start(id)),
         Suggestion::StartAll => app.start_all(),
         Suggestion::Isolate(id) => app.toggle_isolated(id),
+        Suggestion::Disturb { node, pre_vote } => {
+            // The settings stay as they are, so a reload ends the experiment.
+            let features = app.options().features.with(Feature::PreVote, pre_vote);
+            app.act(UserAction::SetFeatures(features));
+            app.toggle_isolated(node);
+        }
         Suggestion::RepairAll => links::repair_all(),
         Suggestion::Resume(id) => app.act(UserAction::SetPaused(id, false)),
-        Suggestion::AddNode => members::add(Standing::Voter),
-        Suggestion::Remove(id) => members::change(id, Standing::Outside),
+        Suggestion::AddNode | Suggestion::AddAnother(_) => members::add(Standing::Voter),
+        Suggestion::RemoveLeader(id) => members::change(id, Standing::Outside),
         Suggestion::Transfer(id) => app.act(transfer(id)),
         Suggestion::Wipe(id) => questions::ask_to_wipe(id),
         Suggestion::Learn => gallery::open(),

@@ -62,10 +62,16 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
         Suggestion::Start(id) => vec![Deed::Start(id)],
         Suggestion::StartAll => start_all(&stage.cluster),
         Suggestion::Isolate(id) => isolation(&stage.cluster, id),
+        Suggestion::Disturb { node, pre_vote } => {
+            stage.set_features(stage.cluster.options.features.with(Feature::PreVote, pre_vote));
+            isolation(&stage.cluster, node)
+        }
         Suggestion::RepairAll => repair(&stage.cluster),
         Suggestion::Resume(id) => vec![Deed::SetPaused(id, false)],
-        Suggestion::AddNode => change(NodeId(stage.cluster.nodes().count() as u8 + 1), Standing::Voter),
-        Suggestion::Remove(id) => change(id, Standing::Outside),
+        Suggestion::AddNode | Suggestion::AddAnother(_) => {
+            change(NodeId(stage.cluster.nodes().count() as u8 + 1), Standing::Voter)
+        }
+        Suggestion::RemoveLeader(id) => change(id, Standing::Outside),
         Suggestion::Transfer(id) => vec![Deed::Admin(AdminRequest::TransferLeadership(Some(id)))],
         Suggestion::Wipe(id) => vec![Deed::Wipe(id)],
         Suggestion::Learn => Vec::new(),

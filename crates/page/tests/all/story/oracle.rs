@@ -3,7 +3,9 @@
 use cluster::host::{AdminRequest, Fact, MessageSummary, Status};
 use ftqueue::{Command, Operation, Write};
 use page::state::story::{Detour, Headline, Objection, Shortage, Statement};
-use raft_core::{Configuration, Duration, Entry, Event, Instant, LogIndex, NodeId, Payload, Role, Standing, Term};
+use raft_core::{
+    Configuration, Duration, Entry, Event, FollowReason, Instant, LogIndex, NodeId, Payload, Role, Standing, Term,
+};
 
 use super::truth::{State, Truth};
 
@@ -51,8 +53,8 @@ impl Oracle<'_> {
                 self.by_members(|members| count(&|id| members.member(id).is_some() || self.is(id, leads)) == *cut)
             }
 
-            S::TimesOut { node, is_first, is_unheard, term } => {
- let is_lost = |peer: NodeId| peer == *node || self.truth.cuts.contains(&(*node, peer)) || !self.is(peer, |_| true);
+            S::TimesOut { node, is_first, is_unheard, is_alone, term } => {
+                let is_lost = |peer: NodeId| peer == *node || self.truth.cuts.contains(&(*node, peer)) || !self.is(peer, |_| true);
                 let role = if term.is_some() { Role::Candidate } else { Role::PreCandidate };
                 let is_timeout = |event: &Event| matches!(event, Event::ElectionTimedOut { .. });
                 let earlier = self.facts_from(self.began).filter(|(at, id, _)| *at < self.at && id.0 <= self.observed);
@@ -61,7 +63,9 @@ impl Oracle<'_> {
                     && self.turns(*node, |_, now| {
                         (now.role == role || leads(now)) && term.is_none_or(|term| term == now.term)
                     })
-                    && (!is_unheard || self.truth.ids().all(is_lost)) && !(*is_first && earlier.next().is_some())
+                    && (!is_unheard || self.truth.ids().all(is_lost))
+                    && (!is_alone || self.is(*node, |own| own.configuration.voters().eq([*node])))
+                    && !(*is_first && earlier.next().is_some())
             }
             S::Stands { node, term, after_trial } => self.turns(*node, |before, now| {
                 before.term < *term
@@ -69,11 +73,11 @@ impl Oracle<'_> {
                     && (!after_trial || before.role == Role::PreCandidate)
             }),
             S::Competes { node, term } => {
-   let stood = |id: NodeId| self.ever(id, |state| (state.status.term, state.status.voted_for) == (*term, Some(id)));
-   self.turns(*node, |before, now| before.term < *term && (now.term, now.voted_for) == (*term, Some(*node)))
-      && self.truth.ids().any(|id| id != *node && stood(id))
- }
- S::Refuses { voter, candidate, why } => {
+                let stood = |id: NodeId| self.ever(id, |state| (state.status.term, state.status.voted_for) == (*term, Some(id)));
+                self.turns(*node, |before, now| before.term < *term && (now.term, now.voted_for) == (*term, Some(*node)))
+                    && self.truth.ids().any(|id| id != *node && stood(id))
+            }
+            S::Refuses { voter, candidate, why } => {
                 let is_reason = |state: &State| match why {
                     Objection::HearsLeader => state.status.leader.is_some_and(|leader| leader != *voter),
                     Objection::NewerLog => self.ever(*candidate, |asking| {
@@ -91,7 +95,7 @@ impl Oracle<'_> {
                 self.decides(*voter, refuses) && self.has(*voter, is_reason)
             }
             S::Wins { leader, term, is_retry, votes } => self.turns(*leader, |before, now| {
-   let stood_earlier = |(.., fact): &(Instant, NodeId, Fact)| matches!(fact, Fact::Raft(Event::BecameCandidate { term: earlier }) if earlier < term);
+                let stood_earlier = |(.., fact): &(Instant, NodeId, Fact)| matches!(fact, Fact::Raft(Event::BecameCandidate { term: earlier }) if earlier < term);
                 let voters: Vec<NodeId> = before.configuration.voters().collect();
                 let count = now.votes.iter().filter(|id| voters.contains(id)).count();
                 self.wins(before, now, *term) && (!is_retry || self.facts_from(self.began).any(stood_earlier)) && votes.is_none_or(|votes| votes == (count, voters.len()) && 2 * count > voters.len())
@@ -106,10 +110,20 @@ impl Oracle<'_> {
                 leads(old) && self.truth.ids().any(|id| self.is(id, |new| leads(new) && new.term > old.term))
             }),
             S::HandsOver { from, to } => self.turns(*from, |before, now| {
-   // A removed leader names its successor and steps down in one step.
-   let asks = |fact: &Fact| matches!(fact, Fact::Sent { to: asked, summary: MessageSummary::TimeoutNow { .. }, .. } if asked == to);
-   (leads(now) && now.transfer_to == Some(*to)) || (leads(before) && self.facts_of(*from).any(asks)) }) || self.decides_on_resuming(*from, |event| matches!(event, Event::Leadership(raft_core::LeadershipEvent::TransferStarted { to: asked, .. }) if asked == to)),
+                // A removed leader names its successor and steps down in one step.
+                let asks = |fact: &Fact| matches!(fact, Fact::Sent { to: asked, summary: MessageSummary::TimeoutNow { .. }, .. } if asked == to);
+                (leads(now) && now.transfer_to == Some(*to)) || (leads(before) && self.facts_of(*from).any(asks))
+            }) || self.decides_on_resuming(*from, |event| matches!(event, Event::Leadership(raft_core::LeadershipEvent::TransferStarted { to: asked, .. }) if asked == to)),
 
+            S::RaisedTerm { node, term, leader, behind } => {
+                term > behind
+                    && self.is(*node, |own| (own.role, own.term) == (Role::Candidate, *term))
+                    && self.is(*leader, |own| leads(own) && own.term == *behind)
+            }
+            S::KeptTerm { node, term } => {
+                self.is(*node, |own| (own.role, own.term) == (Role::PreCandidate, *term))
+                    && self.any(|leader| leads(leader) && leader.term == *term)
+            }
             S::Follows { node, leader } => {
                 self.turns(*node, |before, now| before.leader != now.leader && now.leader == Some(*leader)) || self.decides_on_resuming(*node, |event| matches!(event, Event::BecameFollower { leader: known, .. } if *known == Some(*leader)))
             }
@@ -221,7 +235,19 @@ impl Oracle<'_> {
                 let is_count = |(real, of): (usize, usize)| of == *all && real >= *count;
                 leads(own) && 2 * count > *all && counts.into_iter().any(is_count)
             }),
-            S::NothingLost { leader, qid, size, items, nodes } => {
+            S::Undisturbed { leader, term } => {
+                let leads_term = |own: &Status| leads(own) && own.term == *term;
+                let mut at_first = self.truth.during(*leader, self.began, self.began).flatten();
+                at_first.any(|own| leads_term(&own.status)) && self.is(*leader, leads_term)
+            }
+            S::Disturbed { node, old, leader } => {
+                let reason = FollowReason::NewerTerm { from: *node };
+                let deposes = |(_, id, fact): &(Instant, NodeId, Fact)| {
+                    id == old && matches!(fact, Fact::Raft(Event::BecameFollower { reason: why, .. }) if *why == reason)
+                };
+                self.facts_from(self.began).any(deposes) && self.is(*leader, leads)
+            }
+            S::NothingLost { leader, qid, size, items, has_others, nodes } => {
                 let has_items = |id: &NodeId| {
                     self.has(*id, |node| {
                         (node.queues.queues.iter()).any(|queue| (queue.qid, queue.size) == (*qid, *size) && queue.items.starts_with(items))
@@ -231,7 +257,9 @@ impl Oracle<'_> {
                 let keeps = |(_, index, entry): &(Instant, LogIndex, Entry<Command>)| {
                     self.has(*leader, |own| *index <= own.status.snapshot_index || own.entry(*index) == Some(entry))
                 };
-                self.is(*leader, leads) && nodes.iter().all(has_items) && known.all(keeps)
+                self.has(*leader, |own| leads(&own.status) && (own.queues.count > 1) == *has_others)
+                    && nodes.iter().all(has_items)
+                    && known.all(keeps)
             }
             S::Lost { leader, index } => self.has(*leader, |own| {
                 let mut committed = self.truth.committed.iter().filter(|(at, other, _)| *at <= self.at && other == index);

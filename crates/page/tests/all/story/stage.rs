@@ -7,7 +7,7 @@ use cluster::host::{Fact, LogPatch, Recovery, Report, Storage};
 use netem::LinkSettings;
 use page::state::cluster::Cluster;
 use page::state::story::{Deed, Story};
-use raft_core::{Duration, Instant, NodeId, Options};
+use raft_core::{Duration, Features, Instant, NodeId, Options};
 use sim::{FaultSpec, Scenario, World};
 use trace::{CallNumber, RunEventKind, UserAction};
 
@@ -128,6 +128,12 @@ impl<'a> Stage<'a> {
             }
         }
         self.update();
+    }
+
+    pub(super) fn set_features(&mut self, features: Features) {
+        let _ = self.world.act(&UserAction::SetFeatures(features));
+        self.cluster.options.features = features;
+        self.collect(true);
     }
 
     fn set_link(&mut self, from: NodeId, to: NodeId, cut: bool) {
