@@ -122,23 +122,41 @@ const DOWNLOAD_ACTIVITY: NodeAct = NodeAct {
     does: |id| app().download_activity(id),
     is_possible: |_, _| true,
 };
-/// What the workbench has buttons for, and the simple layout only the menu.
-const ONLY_SIMPLE: [NodeAct; 3] = [
-    NodeAct {
-        label: |_, _| "Fire its timer",
-        does: |id| app().act(UserAction::FireTimer(id)),
-        is_possible: |_, node| node.is_up(),
-    },
-    NodeAct {
-        label: |_, _| "Add node",
-        does: |_| members::add(Standing::Voter),
-        is_possible: |_, _| true,
-    },
-    NodeAct {
-        label: |_, _| "Rules",
-        does: |_| rules::open(),
-        is_possible: |_, _| true,
-    },
+const FIRE_TIMER: NodeAct = NodeAct {
+    label: |_, _| "Fire its timer",
+    does: |id| app().act(UserAction::FireTimer(id)),
+    is_possible: |_, node| node.is_up(),
+};
+const ADD_NODE: NodeAct = NodeAct {
+    label: |_, _| "Add node",
+    does: |_| members::add(Standing::Voter),
+    is_possible: |_, _| true,
+};
+const RULES: NodeAct = NodeAct {
+    label: |_, _| "Rules",
+    does: |_| rules::open(),
+    is_possible: |_, _| true,
+};
+
+/// The menu of the workbench, which has buttons for the rest.
+const IN_WORKBENCH: &[&[NodeAct]] = &[&[
+    CRASH,
+    PAUSE,
+    ISOLATE,
+    INSPECT,
+    MAKE_LEADER,
+    MAKE_LEARNER,
+    MAKE_DEAF,
+    REMOVE,
+    WIPE,
+    DOWNLOAD_STATE,
+    DOWNLOAD_ACTIVITY,
+]];
+/// The menu of the simple layout, in groups: faults, members, and the rest.
+const IN_SIMPLE: &[&[NodeAct]] = &[
+    &[CRASH, PAUSE, ISOLATE, MAKE_DEAF, FIRE_TIMER, WIPE],
+    &[ADD_NODE, REMOVE, MAKE_LEADER, MAKE_LEARNER],
+    &[RULES, INSPECT],
 ];
 
 impl NodeAct {
@@ -160,34 +178,29 @@ pub(super) fn press(id: NodeId) {
 /// The menu of a node, closed.
 #[component]
 pub(super) fn NodeMenu(id: NodeId, menu_id: String) -> impl IntoView {
-    let items = [
-        CRASH,
-        PAUSE,
-        ISOLATE,
-        INSPECT,
-        MAKE_LEADER,
-        MAKE_LEARNER,
-        MAKE_DEAF,
-        REMOVE,
-        WIPE,
-        DOWNLOAD_STATE,
-        DOWNLOAD_ACTIVITY,
-    ];
     let layout = app().signals.layout;
-    let button = move |node_act: NodeAct| {
-        let NodeAct { label, does, .. } = node_act;
+    let button = move |(place, node_act): (usize, &'static NodeAct)| {
+        let NodeAct { label, does, .. } = *node_act;
         view! {
-            <button role="menuitem" disabled=flag(move |app| !node_act.can_be_done(app, id))
+            <button role="menuitem" class=(place == 0).then_some("first") disabled=flag(move |app| !node_act.can_be_done(app, id))
                 on:click=act(move || { menu::hide_popover(&format!("menu-{}", id.0)); does(id); })>
                 {text(move |app| label(app, id).to_owned())}
             </button>
         }
     };
+    let items = move || {
+        let groups = if layout.get() == Layout::Simple {
+            IN_SIMPLE
+        } else {
+            IN_WORKBENCH
+        };
+        let acts = groups.iter().flat_map(|group| group.iter().enumerate());
+        acts.map(button).collect_view()
+    };
     view! {
         <div id=menu_id popover="auto" role="menu" class="menu" aria-label=format!("Menu of {id}")
             on:toggle=widgets::on(|event| menu::focus_menu(&event)) on:keydown=widgets::on(|event| menu::move_in_menu(&event))>
-            {items.into_iter().map(button).collect_view()}
-            {move || (layout.get() == Layout::Simple).then(|| ONLY_SIMPLE.map(button).collect_view())}
+            {items}
         </div>
     }
 }

@@ -13,6 +13,7 @@ use web_sys::{Element, Event};
 
 use super::glossary::{self, Spot};
 use super::node_menu::{NodeMenu, press};
+use super::ring_canvas::would_flicker;
 use super::ring_geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, node_radius, place};
 use super::ring_messages::message_at;
 use super::widgets::{self, act, flag, text};
@@ -226,6 +227,10 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
     } else {
         "node-caption"
     };
+    let colour = text(move |app| match app.shown().node(id) {
+        Some(node) if would_flicker(app, node) => "var(--dim)".to_owned(),
+        node => canvas::term_variable(node.map_or(Term(0), Node::term)),
+    });
     let menu_id = format!("menu-{}", id.0);
     let seat = match count {
         0..=LARGE_MAX => "seat",
@@ -235,12 +240,18 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
     };
     view! {
         <div class=seat style:left=left style:top=top style:--out-x=(x - 0.5).to_string() style:--out-y=(y - ASPECT / 2.0).to_string()
-            style:--node=(2.0 * node_radius(count)).to_string() style:--c=seen(|look| canvas::term_variable(look.term))>
+            style:--node=(2.0 * node_radius(count)).to_string() style:--c=colour>
             <button class=class aria-label=seen(|look| look.name) title=title
                 data-node=id.0.to_string() data-word=seen(|look| look.word.to_owned()) data-marks="timer heartbeat stretch configuration" on:click=toggle
                 on:contextmenu=widgets::on(move |event: web_sys::MouseEvent| {
                     event.prevent_default();
                     menu::open_menu(&format!("menu-{}", id.0));
+                })
+                // Where the menu opens as the button goes down, Firefox closes it as the button comes up.
+                on:auxclick=widgets::on(move |event: web_sys::MouseEvent| {
+                    if event.button() == 2 {
+                        menu::open_menu(&format!("menu-{}", id.0));
+                    }
                 })>
                 <span aria-hidden="true">{seen(|look| look.sign)}</span>
                 <span class="letter" aria-hidden="true">{seen(|look| look.letter)}</span>

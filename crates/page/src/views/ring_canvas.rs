@@ -137,13 +137,21 @@ fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, app: &App
         let left = time_left(node, now).filter(|_| !is_calm);
         let is_faint = left.is_none() && node.role() != Some(Role::Leader);
         context.set_global_alpha(if is_faint { 0.3 } else { 1.0 });
-        arc(
-            palette.term(node.term()),
-            left.map_or(1.0, |left| left.0 as f64 / scale.0 as f64),
-        );
+        let colour = if would_flicker(app, node) {
+            &palette.faint
+        } else {
+            palette.term(node.term())
+        };
+        arc(colour, left.map_or(1.0, |left| left.0 as f64 / scale.0 as f64));
         context.stroke();
         context.set_global_alpha(1.0);
     }
+}
+
+/// Reports whether a node must do without the colour of its term. At full speed, a candidate that cannot win begins
+/// several terms a second.
+pub(super) fn would_flicker(app: &App, node: &Node) -> bool {
+    node.role() == Some(Role::Candidate) && app.is_calm()
 }
 
 /// Draws a node as its button will look.
