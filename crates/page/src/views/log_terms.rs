@@ -55,7 +55,8 @@ pub(super) fn cell_height() -> f64 {
     row_px() * 0.8
 }
 
-/// Returns the factor by which the layout enlarges the picture of the logs.
+/// Returns the factor by which the layout enlarges the picture of the logs. There, its smallest letters have
+/// 11 px.
 pub(super) fn scale() -> f64 {
-    canvas::magnification(9.0)
+    canvas::magnification(11.0)
 }

@@ -11,7 +11,7 @@ use web_sys::{CanvasRenderingContext2d, Event, HtmlCanvasElement, HtmlElement, M
 
 use super::canvas::{self, Palette, dashes};
 use super::glossary::{self, Spot};
-use super::log_terms::{self, TermsButton, cell_height, cell_px, column_px, row_px};
+use super::log_terms::{self, TermsButton, cell_height, cell_px, column_px, row_px, scale};
 use super::why::WhyNot;
 use super::widgets;
 use crate::control::app::app;
@@ -35,11 +35,6 @@ const SMALL: &str = "9px ui-monospace, 'DejaVu Sans Mono', monospace";
 const PLAIN: &str = "11px system-ui, sans-serif";
 /// The largest width that browsers can scroll. Longer logs scroll faster.
 const SCROLL_PX_MAX: f64 = 16_000_000.0;
-
-/// Returns the factor by which the layout enlarges the picture. The simple layout has letters of 11 px, none of 9.
-fn scale() -> f64 {
-    (log_terms::scale() * 9.0 / 11.0).max(1.0)
-}
 
 #[derive(Clone, Copy)]
 struct Handle {

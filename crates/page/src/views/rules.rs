@@ -79,7 +79,9 @@ pub(crate) fn RulesButton() -> impl IntoView {
 pub(crate) fn AblatedPill() -> impl IntoView {
     let is_whole = flag(|app| app.panel.borrow().ablation.label.is_none() && in_force(app) == Rules::default());
     view! {
-        <span class="ablated" hidden=is_whole title=panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())>"ablated"</span>
+        <span class="ablated" hidden=is_whole title=panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())>
+            {text(|app| if app.is_simple() { "rule off" } else { "ablated" }.to_owned())}
+        </span>
     }
 }
 

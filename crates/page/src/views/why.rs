@@ -33,7 +33,8 @@ pub(crate) fn WhyNot() -> impl IntoView {
                 *since = (committed, wall_ms());
             }
         });
-        let is_settled = wall_ms() - since.get_value().1 >= HELD_MS_MIN;
+        let is_still = app.shows_past() || app.is_time_stopped();
+        let is_settled = is_still || wall_ms() - since.get_value().1 >= HELD_MS_MIN;
         let now = app.shown_at();
         let is_violated = app
             .panel
