@@ -4,6 +4,7 @@ use std::path::Path;
 
 use serde::Deserialize;
 use serde_json::Value;
+use thirtyfour::common::command::{Actions, Command};
 use thirtyfour::{By, WebDriver, WebElement, WindowHandle};
 use tokio::runtime::Runtime;
 use xtask::engines::Engine;
@@ -377,6 +378,13 @@ impl Page {
         self.runtime.block_on(clicks.perform()).expect("a double click");
     }
 
+    /// Right-clicks the element for this selector.
+    #[track_caller]
+    pub fn right_click(&self, selector: &str) {
+        let click = self.browser.action_chain().context_click_element(&self.find(selector));
+        self.runtime.block_on(click.perform()).expect("a right-click");
+    }
+
     /// Holds the pointer down on an element while `act` runs.
     #[track_caller]
     pub fn press_while(&self, selector: &str, act: impl FnOnce()) {
@@ -593,8 +601,11 @@ impl Page {
     /// Makes the window as small as a phone, with a touch screen.
     pub fn become_phone(&self) {
         self.resize(380, 800);
-        let touch = serde_json::json!({ "enabled": true, "maxTouchPoints": 2 });
-        self.command("Emulation.setTouchEmulationEnabled", touch);
+        // Firefox takes touches without being told.
+        if self.engine() == Engine::Chromium {
+            let touch = serde_json::json!({ "enabled": true, "maxTouchPoints": 2 });
+            self.command("Emulation.setTouchEmulationEnabled", touch);
+        }
     }
 
     /// Tells the page that a person prefers reduced motion.
@@ -620,12 +631,31 @@ impl Page {
             ));
             point.is_object().then_some(point)
         });
+        if self.engine() != Engine::Chromium {
+            return self.tap_by_webdriver(&point);
+        }
         for (kind, points) in [("touchStart", vec![point]), ("touchEnd", Vec::new())] {
             self.command(
                 "Input.dispatchTouchEvent",
                 serde_json::json!({ "type": kind, "touchPoints": points }),
             );
         }
+    }
+
+    fn tap_by_webdriver(&self, point: &Value) {
+        let pixel = |axis: &str| point[axis].as_f64().expect("a place") as i64;
+        let finger = serde_json::json!([{
+            "type": "pointer",
+            "id": "finger",
+            "parameters": { "pointerType": "touch" },
+            "actions": [
+                { "type": "pointerMove", "x": pixel("x"), "y": pixel("y") },
+                { "type": "pointerDown", "button": 0 },
+                { "type": "pointerUp", "button": 0 },
+            ],
+        }]);
+        let touched = self.browser.cmd(Command::PerformActions(Actions::from(finger)));
+        self.runtime.block_on(touched).expect("the browser takes a touch");
     }
 
     /// Limits how many bytes the browser stores for the page; `None` restores the usual limit.

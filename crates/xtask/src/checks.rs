@@ -95,6 +95,8 @@ const IN_FIREFOX: &[&str] = &[
     "site::without_private_files_the_logs_are_in_memory_and_the_page_says_so",
     "slow_motion::a_first_visit_by_keyboard",
     "slow_motion::a_first_visit_by_mouse",
+    "slow_motion::a_first_visit_by_touch",
+    "slow_motion::push_creates_a_queue_again_when_all_disks_were_wiped",
     "storage::a_damaged_log_is_refused_with_the_place_and_can_be_wiped",
     "storage::a_flush_that_fails_stops_one_node_until_it_is_restarted",
     "storage::over_plain_http_logs_are_in_memory_and_one_crash_loses_nothing",

@@ -285,6 +285,48 @@ fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
 }
 
 #[test]
+fn push_creates_a_queue_again_when_all_disks_were_wiped() {
+    drive("?view=simple&nodes=1", |page| {
+        first_screen(page);
+        page.click("[data-do=slow-motion]");
+        page.click("[data-do=push]");
+        has_items(page, 1, "42");
+        page.right_click(&node(1));
+        page.click_text("#menu-1 [role=menuitem]", "Wipe disk…");
+        page.click_text("dialog[open] button", "Wipe disk");
+        story_of(page, "You wiped");
+        // This fails while its disk is still being wiped.
+        eventually(10.0, "a start", || page.try_eval("await ftqueue.restart(1)").ok());
+        page.leader_within(10.0);
+        page.click("[data-do=push]");
+        has_items(page, 1, "7");
+    });
+}
+
+#[test]
+fn an_idle_page_draws_no_frames_and_still_tells_an_election() {
+    // With these timers, a busy machine causes no warning and no election.
+    drive(&format!("{SIMPLE}&election_min=600&election_max=900"), |page| {
+        first_screen(page);
+        page.eval("await ftqueue.timings()");
+        let frames = "let frames = 0;
+            const request = window.requestAnimationFrame;
+            window.requestAnimationFrame = (draw) => (frames++, request(draw));
+            const until = (await ftqueue.status()).at_us + 1e6;
+            while ((await ftqueue.status()).at_us < until) await new Promise((later) => setTimeout(later, 100));
+            window.requestAnimationFrame = request;
+            return frames;";
+        eventually(SECONDS_MAX, "a second without a frame", || {
+            (page.eval(frames) == 0).then_some(())
+        });
+        let leader = nodes(page, "leader")[0];
+        page.eval(&format!("document.querySelector({:?}).click()", node(leader)));
+        let story = story_of(page, "You crashed the leader");
+        assert!(story.contains("It is the new leader"), "{story}");
+    });
+}
+
+#[test]
 fn the_workbench_is_not_slowed_and_keeps_the_last_consequence_in_view() {
     drive("", |page| {
         let leader = page.leader_within(10.0);

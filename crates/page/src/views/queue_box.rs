@@ -120,7 +120,7 @@ pub(super) fn push() {
         let presses = WAITS_FROM.take().unwrap_or_default()..PUSHES.get();
         match outcome.value.and_then(|qid| u64::try_from(qid).ok()) {
             Some(qid) => {
-                self::app().narration.created.set(Some(QueueId(qid)));
+                self::app().note_created(QueueId(qid));
                 presses.for_each(|press| send_push(QueueId(qid), press));
             }
             None => PUSHES.set(presses.start),

@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 
 use cluster::client::Failure;
 use cluster::host::{Fact, Report};
-use ftqueue::{Answer, Operation, QueueError, QueueId, Read, Write};
+use ftqueue::{Answer, Operation, QueueId, Read, Write};
 use leptos::prelude::*;
 use raft_core::{Duration, Event, Instant, NodeId};
 use trace::UserAction;
@@ -28,7 +28,7 @@ pub(crate) struct Narration {
     pub(crate) lanes: RefCell<Lanes>,
     /// The queue that a person has used last.
     pub(crate) queue: Cell<Option<QueueId>>,
-    /// The queue that a person has created last.
+    /// The queue that a person has created, until a node has reported it.
     pub(crate) created: Cell<Option<QueueId>>,
     /// The instant of the gesture that the current task carries out. One gesture can be several deeds.
     gesture_at: Cell<Option<Instant>>,
@@ -98,11 +98,7 @@ impl App {
             .set(narration.read.get().filter(|(of, _)| *of != episode));
         if let Ok(Answer::Qid(qid)) = result {
             narration.queue.set(Some(*qid));
-            narration.created.set(Some(*qid));
-        }
-        // All disks may have been wiped since.
-        if let Err(Failure::Queue(QueueError::NoSuchQueue)) = result {
-            narration.created.set(None);
+            self.note_created(*qid);
         }
         narration.story.borrow_mut().answered(episode, self.now(), result);
         self.update_story();
@@ -210,6 +206,9 @@ impl App {
             return;
         }
         let (now, timing) = (self.now(), self.signals.settings.with_untracked(|it| it.timing()));
+        if let Some(qid) = self.narration.created.get() {
+            self.note_created(qid);
+        }
         let story = &self.narration.story;
         if story.borrow_mut().update(now, &self.live.borrow(), &timing) {
             self.story_changed();
@@ -218,6 +217,12 @@ impl App {
             self.narration.look.set(LOOK_MS, || app().update_story());
         }
         self.follow_story();
+    }
+
+    /// Remembers a new queue, unless a node has reported it. From then on, only the reports say whether it exists.
+    pub(crate) fn note_created(&self, qid: QueueId) {
+        let is_reported = self.live.borrow().nodes().any(|node| node.queues.count >= qid.0);
+        self.narration.created.set(Some(qid).filter(|_| !is_reported));
     }
 
     /// Drops what the story tells after an instant, because the cluster was rolled back to it.
