@@ -10,6 +10,7 @@ use web_sys::CanvasRenderingContext2d;
 use super::canvas::{self, Palette};
 use super::ring_geometry::{ASPECT, node_radius, place};
 use crate::control::app::{App, app};
+use crate::control::browser;
 use crate::control::language::translated;
 use crate::state::flights::Flight;
 use crate::state::message_words::{Meaning, meaning};
@@ -39,7 +40,7 @@ thread_local! {
     static SHOWN: Cell<Instant> = const { Cell::new(Instant(0)) };
 }
 
-/// A place, as parts of the stage's width.
+/// A place, as parts of the stage's width unless pixels are named.
 type Point = (f64, f64);
 
 /// Returns how much of its way a message has behind it. A lost one gets halfway.
@@ -85,6 +86,20 @@ pub(super) fn message_at((x, y): Point, reach: f64) -> Option<Flight> {
     };
     let nearest = flying.min_by(|one, other| away(one).total_cmp(&away(other)))?;
     (away(nearest) <= reach).then_some(*nearest)
+}
+
+/// Moves a place out of the area within `reach` of `centre`, the shortest way towards `middle`.
+fn give_way((x, y): Point, centre: Point, reach: Point, middle: Point) -> Point {
+    if (x - centre.0).abs() >= reach.0 || (y - centre.1).abs() >= reach.1 {
+        return (x, y);
+    }
+    let beside = centre.0 + reach.0.copysign(middle.0 - centre.0);
+    let beyond = centre.1 + reach.1.copysign(middle.1 - centre.1);
+    if (beside - x).abs() < (beyond - y).abs() {
+        (beside, y)
+    } else {
+        (x, beyond)
+    }
 }
 
 /// What a frame draws on.
@@ -223,14 +238,35 @@ impl Sheet<'_> {
         self.context.set_global_alpha(1.0);
     }
 
-    /// Draws each message as a pill with its word. Where that would hide an earlier pill or the number of a node, the
-    /// message is a dot.
+    /// Returns the centre and the half size of each caption of a node, in pixels.
+    fn captions(&self) -> Vec<(Point, Point)> {
+        let Some(stage) = self.context.canvas().map(|canvas| canvas.get_bounding_client_rect()) else {
+            return Vec::new();
+        };
+        let all = (1..=self.count).filter_map(|id| browser::find(&format!("[data-node=\"{id}\"] ~ .node-caption")));
+        let shown = all
+            .map(|it| it.get_bounding_client_rect())
+            .filter(|it| it.width() > 0.0);
+        let placed = shown.map(|it| {
+            let half = (it.width() / 2.0, it.height() / 2.0);
+            (
+                (it.left() - stage.left() + half.0, it.top() - stage.top() + half.1),
+                half,
+            )
+        });
+        placed.collect()
+    }
+
+    /// Draws each message as a pill with its word, beside the captions of the nodes. Where a pill would hide an earlier
+    /// one or the number of a node, the message is a dot.
     fn pills(&self, worded: &[(&Flight, String)]) {
         let context = self.context;
         let size = (self.width * WORD_SIZE).max(WORD_PX_MIN).round();
         context.set_font(&format!("600 {}px system-ui, sans-serif", size as u32));
         let radius = size * 0.95;
         let mut pills: Vec<(&Flight, &str, (f64, f64), f64)> = Vec::new();
+        let captions = if worded.is_empty() { Vec::new() } else { self.captions() };
+        let middle = (self.width / 2.0, self.width * ASPECT / 2.0);
         for (flight, word) in worded {
             let half = context.measure_text(word).map_or(0.0, |text| text.width()) / 2.0 + size * 0.7;
             let (x, y) = self.at(flight, progress(flight, self.now));
@@ -238,6 +274,9 @@ impl Sheet<'_> {
                 x.min(self.width - half - 1.0).max(half + 1.0),
                 y.min(self.width * ASPECT),
             );
+            let (x, y) = captions.iter().fold((x, y), |pill, (caption, own)| {
+                give_way(pill, *caption, (half + own.0, radius + own.1), middle)
+            });
             let is_apart = |(_, _, (other_x, other_y), other_half): &(_, _, (f64, f64), f64)| {
                 (x - other_x).abs() > half + other_half + 2.0 || (y - other_y).abs() > 2.0 * radius + 2.0
             };

@@ -8,6 +8,7 @@ use std::rc::Rc;
 
 use leptos::html::Canvas;
 use leptos::prelude::*;
+use wasm_bindgen::JsCast;
 use web_sys::{HtmlCanvasElement, HtmlElement, PointerEvent, WheelEvent};
 
 use super::lanes::{self, GUTTER_PX};
@@ -175,5 +176,17 @@ fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, follo
         let wanted = left.max(x + NOW_PX - seen).min(x - GUTTER_PX - TITLE_GAP_PX);
         body.set_scroll_left(wanted.ceil() as i32);
     }
+    hide_cut_titles(body);
     lanes::paint(canvas, &app, &axis, f64::from(body.scroll_left()));
+}
+
+/// Marks the titles that an edge of the timeline would cut.
+fn hide_cut_titles(body: &HtmlElement) {
+    let (left, right) = (body.scroll_left(), body.scroll_left() + body.client_width());
+    let mut next = browser::find(".episode-titles button");
+    while let Some(title) = next {
+        let is_cut = title.offset_left() < left || title.offset_left() + title.offset_width() > right;
+        let _ = title.class_list().toggle_with_force("cut", is_cut);
+        next = title.next_element_sibling().map(JsCast::unchecked_into);
+    }
 }
