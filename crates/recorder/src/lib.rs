@@ -17,6 +17,7 @@ mod recorded_stage;
 mod recorder;
 mod run;
 mod run_file;
+mod scenario_cuts;
 mod server_run;
 mod task;
 mod timeline_control;
@@ -25,6 +26,7 @@ mod words;
 pub use futures::Search;
 pub use recorder::{FileCommand, FilePart, KEPT_BYTES_MAX, OPENED_BYTES_MAX, Recorder, ReplayedRun};
 pub use run_file::{FILE_BYTES_MAX, RUN_BYTES_MAX, RunFileError, body_of, with_head};
+pub use scenario_cuts::ScenarioCuts;
 pub use server_run::ServerRun;
 
 /// The former name of [`ReplayedRun`]. Rust tests that earlier builds of the page exported import it, so it must keep working.

@@ -25,6 +25,7 @@ pub(crate) use self::events::events_since;
 use self::external_event::{ExternalEvent, lasting};
 pub(crate) use self::in_progress::MadeRequest;
 use crate::packed_log::PackedLog;
+use crate::scenario_cuts::ScenarioCuts;
 use crate::task::Yielder;
 
 /// The name of the live run.
@@ -72,6 +73,8 @@ pub(crate) struct Run {
     pub(crate) judged_elsewhere: Option<Verdict>,
     /// The scenario, if the run comes from a `.ftq` file of the simulator.
     pub(crate) scenario: Option<Scenario>,
+    /// The links that this scenario has cut.
+    pub(crate) scenario_cuts: Option<ScenarioCuts>,
     /// The rules of which each would have prevented its violation, once the run was repeated to find them.
     pub(crate) preventing: Option<Vec<Rule>>,
     /// A summary of the events since a task on this run began.
@@ -158,6 +161,7 @@ impl Run {
             notes: BTreeMap::new(),
             judged_elsewhere: None,
             scenario: None,
+            scenario_cuts: None,
             preventing: None,
             past: None,
             hidden: None,
@@ -216,11 +220,13 @@ impl Run {
         run.judged_elsewhere = Some(Verdict::default());
         run.chronicle.disable_checks();
         let of_clients = RefCell::new(Vec::new());
+        let mut cuts = ScenarioCuts::new(&scenario);
         let outcome = sim::run_recorded_async(
             &scenario,
             EVENTS_MAX,
             |happening| {
                 record.happen(&happening);
+                cuts.note(&scenario, &happening);
                 if let RunEventKind::Invoked { .. } | RunEventKind::Returned { .. } | RunEventKind::GaveUp { .. } =
                     happening.what
                 {
@@ -246,7 +252,7 @@ impl Run {
             committed: nodes.map(|node| node.view().commit_index.0).max().unwrap_or_default(),
             ..verdict_of(outcome)
         });
-        run.scenario = Some(scenario);
+        (run.scenario, run.scenario_cuts) = (Some(scenario), Some(cuts));
         // The world knows the fate of each message. A replay of the tape does not, because the nodes' own links are perfect here.
         run.record = record;
         run

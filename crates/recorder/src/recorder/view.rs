@@ -263,6 +263,11 @@ impl Recorder {
                 node.committed = self.run_at(run, at).record.committed_by(node.id, moment.at);
             }
         }
+        if let Some(cuts) = &self.run_at(run, at).scenario_cuts {
+            for node in &mut shown.nodes {
+                node.cut = cuts.cut_from(node.id, moment.at);
+            }
+        }
         self.view.rules = self.rules_at(run, &moment);
         self.view.comparison = self.comparison(at, &shown.nodes);
         self.timeline.show(Some(at), end);

@@ -1,16 +1,16 @@
 //! Branches, scenarios, and what the page shows of them.
 
 use cluster::host::{MessageAction, MessageId};
-use raft_core::{Instant, LogIndex, NodeId, Rule};
+use raft_core::{Duration, Instant, LogIndex, NodeId, Rule};
 use recorder::ReplayedRun;
-use sim::{ablations, file};
+use sim::{Fault, FaultSpec, ablations, file};
 use timeline::Svg;
 use trace::UserAction;
 use trace::protocol::{
     ExportKind, FromRecorder, Gesture, LIVE, Question, Request, RunId, Shown, ToRecorder, ViewRequest,
 };
 
-use crate::page::{Page, members, notices, shown};
+use crate::page::{Page, members, notices, scenario, shown};
 
 /// Returns the leader with the highest term, among the nodes that consider themselves leader.
 fn leader(shown: &Shown) -> Option<NodeId> {
@@ -97,6 +97,22 @@ fn a_scenario_opens_on_its_failure() {
     assert!(kept.len() < 20_000, "{} bytes", kept.len());
     let repeated = ReplayedRun::of(&kept).unwrap();
     assert_eq!(repeated.violations(), [violation.to_string()]);
+}
+
+#[test]
+fn a_scenario_shows_its_cuts_while_they_last() {
+    let mut split = scenario(3, 2);
+    split.faults = vec![Fault {
+        at: Instant(1_000_000),
+        lasts: Duration::from_millis(500),
+        what: FaultSpec::Partition { side: 0b001 },
+    }];
+    let mut page = Page::new(3, 0);
+    page.open("split.ftq", file::write(&split).unwrap());
+    for (us, cuts) in [(900_000, [0, 0, 0]), (1_200_000, [2, 1, 1]), (1_600_000, [0, 0, 0])] {
+        let shown: Vec<usize> = page.look(us).nodes.iter().map(|node| node.cut.len()).collect();
+        assert_eq!(shown, cuts, "at {us}");
+    }
 }
 
 /// The page can refer to runs and messages that do not exist any more.
