@@ -54,7 +54,7 @@ pub enum Condition {
 /// §5.3).
 pub fn availability(cluster: &Cluster) -> Availability {
     let configuration = cluster.configuration();
-    let working = Majorities::of(configuration, &|id| cluster.node(id).is_some_and(takes_part));
+    let working = (cluster.threshold()).count(configuration, &|id| cluster.node(id).is_some_and(takes_part));
     let may_lead =
         |node: &&Node| takes_part(node) && (node.standing == Standing::Voter || node.role() == Some(Role::Leader));
     let has_majority = |node: &Node| {
@@ -130,7 +130,7 @@ fn takes_part(node: &Node) -> bool {
 }
 
 /// Counts the voters that would take new entries from a leader, and whose answers would reach it.
-fn would_follow(cluster: &Cluster, leader: &Node) -> Tally {
+pub(super) fn would_follow(cluster: &Cluster, leader: &Node) -> Tally {
     cluster.tally_for(leader, &|node| {
         takes_part(node) && node.term() <= leader.term() && cluster.are_linked(leader.id, node.id)
     })
@@ -238,6 +238,16 @@ mod tests {
         assert_eq!(said(&cluster), "available: 3 of 5 run, 3 needed");
         cluster.set(NodeId(3), |node| node.paused = true);
         assert_eq!(said(&cluster), "unavailable: 2 of 5 run, 3 needed; pushes wait");
+    }
+
+    #[test]
+    fn half_of_the_voters_suffice_without_the_rule_for_majorities() {
+        let mut cluster = five();
+        cluster.set_rules(raft_core::Rules::without(raft_core::Rule::FullMajority));
+        for id in [3, 4, 5].map(NodeId) {
+            cluster.stopped(id, raft_core::Instant(0), None);
+        }
+        assert_eq!(said(&cluster), "available: 2 of 5 run, 2 needed");
     }
 
     #[test]

@@ -3,6 +3,32 @@
 use raft_core::{Duration, Instant, Role};
 
 use super::cluster::{Cluster, Node};
+use super::quorum::Tally;
+
+/// What the words at a node claim.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CaptionClaim {
+    /// It is no member.
+    Removed,
+    /// It does not run.
+    Crashed,
+    /// It is paused.
+    Paused,
+    /// It leads its term.
+    Leads,
+    /// It leads its term, and another node knows a later one.
+    Outdated,
+    /// Its vote does not count.
+    Listens,
+    /// It is a candidate, and has counted these votes.
+    Candidate(Tally),
+    /// All its links are cut.
+    CutOff,
+    /// It asks for pre-votes.
+    AsksAround,
+    /// Its election timer has this time left.
+    Waits(Duration),
+}
 
 /// The words at a node. A follower has none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,29 +62,50 @@ fn has_election_timer(node: &Node) -> bool {
 
 /// Returns the words at a node. With `timers_at`, a follower says how much time it has left at that instant.
 pub fn caption(cluster: &Cluster, node: &Node, timers_at: Option<Instant>) -> Caption {
-    let (main, more) = match node.role() {
-        _ if node.is_removed() => ("removed".to_owned(), String::new()),
-        _ if !node.runs() => ("crashed".to_owned(), "click to start".to_owned()),
-        _ if node.paused => ("paused".to_owned(), String::new()),
-        Some(Role::Leader) if cluster.leader().is_some_and(|leader| leader.id == node.id) => {
-            ("leader".to_owned(), String::new())
-        }
-        Some(Role::Leader) => ("old leader".to_owned(), "does not know it yet".to_owned()),
-        _ if matches!(node.role_name(), "learner" | "joining") => ("listens".to_owned(), "has no vote".to_owned()),
+    caption_claim(cluster, node, timers_at).map_or_else(Caption::default, CaptionClaim::words)
+}
+
+/// Returns the claim that [`caption`] puts into words.
+pub fn caption_claim(cluster: &Cluster, node: &Node, timers_at: Option<Instant>) -> Option<CaptionClaim> {
+    let is_outdated = || {
+        cluster.nodes().any(|other| other.term() > node.term())
+            && cluster.leader().is_none_or(|leader| leader.id != node.id)
+    };
+    Some(match node.role() {
+        _ if node.is_removed() => CaptionClaim::Removed,
+        _ if !node.runs() => CaptionClaim::Crashed,
+        _ if node.paused => CaptionClaim::Paused,
+        Some(Role::Leader) if is_outdated() => CaptionClaim::Outdated,
+        Some(Role::Leader) => CaptionClaim::Leads,
+        _ if matches!(node.role_name(), "learner" | "joining") => CaptionClaim::Listens,
         Some(Role::Candidate) => {
             let votes = node.status.as_ref().map_or(&[][..], |status| &status.votes);
-            let tally = cluster.tally_for(node, &|voter| votes.contains(&voter.id));
-            (
+            CaptionClaim::Candidate(cluster.tally_for(node, &|voter| votes.contains(&voter.id)))
+        }
+        _ if timers_at.is_none() && cluster.is_isolated(node.id) => CaptionClaim::CutOff,
+        Some(Role::PreCandidate) => CaptionClaim::AsksAround,
+        _ => CaptionClaim::Waits(time_left(node, timers_at?)?),
+    })
+}
+
+impl CaptionClaim {
+    /// Returns the claim in words.
+    pub fn words(self) -> Caption {
+        let (main, more) = match self {
+            CaptionClaim::Removed => ("removed".to_owned(), String::new()),
+            CaptionClaim::Crashed => ("crashed".to_owned(), "click to start".to_owned()),
+            CaptionClaim::Paused => ("paused".to_owned(), String::new()),
+            CaptionClaim::Leads => ("leader".to_owned(), String::new()),
+            CaptionClaim::Outdated => ("old leader".to_owned(), "does not know it yet".to_owned()),
+            CaptionClaim::Listens => ("listens".to_owned(), "has no vote".to_owned()),
+            CaptionClaim::Candidate(tally) => (
                 "candidate".to_owned(),
                 format!("{} of {} votes", tally.count, tally.needed),
-            )
-        }
-        _ if cluster.is_isolated(node.id) && timers_at.is_none() => ("cut off".to_owned(), String::new()),
-        Some(Role::PreCandidate) => ("asks around".to_owned(), String::new()),
-        _ => match timers_at.and_then(|now| time_left(node, now)) {
-            Some(left) => (format!("timer: {} ms", left.0.div_ceil(1_000)), String::new()),
-            None => return Caption::default(),
-        },
-    };
-    Caption { main, more }
+            ),
+            CaptionClaim::CutOff => ("cut off".to_owned(), String::new()),
+            CaptionClaim::AsksAround => ("asks around".to_owned(), String::new()),
+            CaptionClaim::Waits(left) => (format!("timer: {} ms", left.0.div_ceil(1_000)), String::new()),
+        };
+        Caption { main, more }
+    }
 }

@@ -21,7 +21,7 @@ use raft_core::{
 use trace::protocol::{RunId, Shown, ShownNode};
 
 use super::flights::{Flight, Flights};
-use super::quorum::Tally;
+use super::quorum::{Tally, Threshold};
 
 /// How long the disks must be too slow for the timers before the page reports it. A single slow flush is no reason.
 const SLOW_FOR: Duration = Duration::from_millis(1_000);
@@ -73,6 +73,8 @@ pub struct Node {
     pub power: RunState,
     /// Its part in the configuration of the cluster. The node itself may not know this yet.
     pub standing: Standing,
+    /// How many voters it needs for a decision.
+    pub threshold: Threshold,
     /// What it means if its disk is empty at its next start. Known only in the present.
     pub empty_disk: EmptyDisk,
     /// The number of its latest boot.
@@ -242,7 +244,9 @@ impl Cluster {
             (followers.is_enough(), node.term(), followers.count)
         })?;
         let know_later = self.tally_for(leader, &|node| node.term() > leader.term());
-        (!know_later.is_enough()).then_some(leader)
+        // If half of the voters suffice, the others may still be enough for this leader.
+        let is_deposed = know_later.is_enough() && know_later.all - know_later.count < know_later.needed;
+        (!is_deposed).then_some(leader)
     }
 
     /// Counts the running voters that follow this leader and reach it.
@@ -317,6 +321,7 @@ impl Cluster {
                 boot: node.boot,
                 isolated: node.isolated,
                 standing: node.standing,
+                threshold: node.threshold,
                 empty_disk: node.empty_disk,
                 cut: std::mem::take(&mut node.cut),
                 ..Node::new(id)
@@ -421,6 +426,7 @@ impl Node {
             id,
             power: RunState::Off,
             standing: Standing::Voter,
+            threshold: Threshold::Majority,
             empty_disk: EmptyDisk::New,
             boot: 0,
             storage: None,

@@ -101,7 +101,10 @@ pub fn tally(candidate: &Node) -> Option<Tally> {
         || candidate
             .entry(status.configuration_index)
             .is_some_and(|entry| entry.term < status.term);
-    is_older.then(|| Tally::of(&status.configuration, &|id| status.votes.contains(&id)))
+    is_older.then(|| {
+        let votes = (candidate.threshold).count(&status.configuration, &|id| status.votes.contains(&id));
+        votes.weakest()
+    })
 }
 
 fn did_not(candidate: &Node, voter: &Node) -> VoteClaim {

@@ -1,6 +1,7 @@
 //! The list of things to try: their questions, and the answers that a person has found.
 
 mod answers;
+mod claims;
 mod leader_crash;
 mod steps;
 #[cfg(test)]
@@ -10,7 +11,8 @@ use ftqueue::Label;
 
 use super::cluster::Cluster;
 use super::panel::Panel;
-use answers::Watch;
+pub use answers::Watch;
+pub use claims::HintClaim;
 pub use steps::{Offer, Step, step, wants_entries};
 
 /// Something to try.
@@ -143,7 +145,7 @@ impl Hints {
                 continue;
             }
             if let Some(answer) = self.watch.answer(task, seen) {
-                self.answers[task as usize] = answer;
+                self.answers[task as usize] = answer.iter().map(HintClaim::to_string).collect();
                 if fresh.is_none() || asked == Some(task) {
                     fresh = Some(task);
                 }

@@ -1,11 +1,13 @@
 //! Describes a change of the members or of the leader, and finds the nodes that it concerns.
 
+mod claims;
 #[cfg(test)]
 mod tests;
 
 use cluster::host::{AdminRequest, WORKERS_MAX};
 use raft_core::{Change, Configuration, NodeId, Payload, Standing};
 
+pub use self::claims::ChangeClaim;
 use super::behind::is_reached;
 use super::cluster::{Cluster, Node};
 
@@ -97,57 +99,51 @@ pub fn withdrawal(cluster: &Cluster) -> Option<Change> {
 
 /// Says how far a change has come. `unanswered` is the oldest request that no leader has answered yet.
 pub fn progress(cluster: &Cluster, unanswered: Option<&AdminRequest>) -> Option<String> {
+    change_claim(cluster, unanswered).map(|claim| claim.to_string())
+}
+
+/// Returns the claim that [`progress`] puts into words.
+pub fn change_claim<'a>(cluster: &'a Cluster, unanswered: Option<&'a AdminRequest>) -> Option<ChangeClaim<'a>> {
     let configuration = cluster.configuration();
-    if configuration.is_joint && configuration.members.len() > ROOMY_MAX {
-        return Some(configuration.to_string());
-    }
     if configuration.is_joint {
-        return Some(format!("Joint, so both majorities are needed: {configuration}"));
+        return Some(ChangeClaim::Joint(configuration));
     }
     let mut running = cluster.nodes().filter(|node| node.is_up() && !node.paused);
     if let Some((from, to)) = running.find_map(|node| Some((node.id, node.status.as_ref()?.transfer_to?))) {
-        return Some(format!("{from} hands its leadership to {to}"));
+        return Some(ChangeClaim::HandsOver(from, to));
     }
-    match (cluster.leader(), unanswered) {
-        (None, Some(request)) => Some(format!("Waits for a leader: {request}")),
-        (None, None) if configuration.is_changing() => Some(format!("Waits for a leader: {configuration}")),
-        (Some(leader), _) if configuration.is_changing() => Some(catching_up(cluster, leader)),
-        (Some(_), Some(request)) => Some(format!("Waits for the leader's answer: {request}")),
-        (_, None) => {
-            let node = cluster.members_only().find(|node| node.is_rejoining())?;
-            Some(format!(
-                "{} has lost its disk. It votes again when it has caught up.",
-                node.id
-            ))
-        }
-    }
+    Some(match (cluster.leader(), unanswered) {
+        (None, Some(request)) => ChangeClaim::RequestNeedsLeader(request),
+        (None, None) if configuration.is_changing() => ChangeClaim::PlanNeedsLeader(configuration),
+        (Some(leader), _) if configuration.is_changing() => catching_up(cluster, leader),
+        (Some(_), Some(request)) => ChangeClaim::Unanswered(request),
+        (_, None) => ChangeClaim::Rejoins(cluster.members_only().find(|node| node.is_rejoining())?.id),
+    })
 }
 
 /// Names the future voter that holds up a plan.
-fn catching_up(cluster: &Cluster, leader: &Node) -> String {
+fn catching_up<'a>(cluster: &'a Cluster, leader: &Node) -> ChangeClaim<'a> {
     let plan = cluster.configuration();
-    let future = plan.next_voters().filter_map(|id| cluster.node(id));
-    let last = future.min_by_key(|node| {
-        (
-            node.standing == Standing::Voter,
-            is_reached(cluster, leader, node),
-            node.last_index(),
-        )
-    });
+    let future = || plan.next_voters().filter_map(|id| cluster.node(id));
+    let is_absent = |node: &Node| {
+        let has_caught_up = leader.status.as_ref().is_some_and(|status| {
+            let due = status.commit_index.max(status.configuration_index);
+            (status.progress.iter()).any(|known| known.id == node.id && known.match_index >= due)
+        });
+        node.id != leader.id && !has_caught_up && !is_reached(cluster, leader, node)
+    };
+    // The leader waits for every new voter, but for present ones only if the others are no majority.
+    let lacks_majority = 2 * future().filter(|node| is_absent(node)).count() >= plan.next_voters().count();
+    let last = future()
+        .filter(|node| node.standing != Standing::Voter || lacks_majority)
+        .min_by_key(|node| (!is_absent(node), node.standing == Standing::Voter, node.last_index()));
     match last {
-        Some(node) if !node.runs() => format!("The change waits for {}, which is down", node.id),
-        Some(node) if node.is_up() && !is_reached(cluster, leader, node) => {
-            format!("The change waits for {}, which does not answer", node.id)
+        Some(node) if is_absent(node) && !node.runs() => ChangeClaim::WaitsForDown(node.id),
+        Some(node) if is_absent(node) && node.is_up() => ChangeClaim::WaitsForSilent(node.id),
+        Some(node) if node.standing == Standing::Learner && node.runs() => {
+            ChangeClaim::CatchesUp(node.id, node.last_index(), leader.last_index())
         }
-        Some(node) if node.standing == Standing::Learner => {
-            format!(
-                "{} catches up as a learner: {} of {} entries",
-                node.id,
-                node.last_index(),
-                leader.last_index()
-            )
-        }
-        _ => format!("The members change: {plan}"),
+        _ => ChangeClaim::Planned(plan),
     }
 }
 

@@ -1,13 +1,50 @@
 //! Counts majorities by a configuration: learners do not count, and a joint configuration has two majorities (§6).
 
-use raft_core::{Configuration, NodeId};
+use raft_core::{Configuration, NodeId, Rules};
+
+/// How many voters a decision needs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Threshold {
+    /// More than half of them.
+    #[default]
+    Majority,
+    /// Half of them, rounded down, because the rule `full_majority` is off.
+    Half,
+}
+
+impl Threshold {
+    /// Returns the threshold of nodes that follow these rules.
+    pub fn of(rules: Rules) -> Threshold {
+        if rules.full_majority {
+            Threshold::Majority
+        } else {
+            Threshold::Half
+        }
+    }
+
+    /// Counts the voters for which `has` is true.
+    pub fn count(self, configuration: &Configuration, has: &dyn Fn(NodeId) -> bool) -> Majorities {
+        let among = |voters: &mut dyn Iterator<Item = NodeId>| {
+            let (count, all) = voters.fold((0, 0), |(count, all), id| (count + usize::from(has(id)), all + 1));
+            let needed = match self {
+                Threshold::Majority => all / 2 + 1,
+                Threshold::Half => (all / 2).max(1),
+            };
+            Tally { count, needed, all }
+        };
+        Majorities {
+            voters: among(&mut configuration.voters()),
+            new_voters: configuration.is_joint.then(|| among(&mut configuration.next_voters())),
+        }
+    }
+}
 
 /// A count among the voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tally {
     /// The voters that were counted.
     pub count: usize,
-    /// The size of a majority.
+    /// The voters that a decision needs.
     pub needed: usize,
     /// All voters.
     pub all: usize,
@@ -23,22 +60,6 @@ pub struct Majorities {
 }
 
 impl Majorities {
-    /// Counts the voters for which `has` is true.
-    pub fn of(configuration: &Configuration, has: &dyn Fn(NodeId) -> bool) -> Majorities {
-        let among = |voters: &mut dyn Iterator<Item = NodeId>| {
-            let (count, all) = voters.fold((0, 0), |(count, all), id| (count + usize::from(has(id)), all + 1));
-            Tally {
-                count,
-                needed: all / 2 + 1,
-                all,
-            }
-        };
-        Majorities {
-            voters: among(&mut configuration.voters()),
-            new_voters: configuration.is_joint.then(|| among(&mut configuration.next_voters())),
-        }
-    }
-
     /// Returns the majority that lacks more.
     pub fn weakest(self) -> Tally {
         let old = self.voters;
@@ -48,12 +69,13 @@ impl Majorities {
 }
 
 impl Tally {
-    /// Counts the voters for which `has` is true. Of a joint configuration, returns the majority that lacks more.
+    /// Counts the voters for which `has` is true, against a full majority. Of a joint configuration, returns the majority
+    /// that lacks more.
     pub fn of(configuration: &Configuration, has: &dyn Fn(NodeId) -> bool) -> Tally {
-        Majorities::of(configuration, has).weakest()
+        Threshold::Majority.count(configuration, has).weakest()
     }
 
-    /// Reports whether the counted voters are a majority.
+    /// Reports whether the counted voters suffice for a decision.
     pub fn is_enough(self) -> bool {
         self.count >= self.needed
     }

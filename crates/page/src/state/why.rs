@@ -8,7 +8,6 @@ use raft_core::{Instant, LogIndex, NodeId, Progress, Standing, Term};
 
 use super::availability::{Condition, availability};
 use super::cluster::{Cluster, EntryMark, Node};
-use super::quorum::Tally;
 
 /// How old a refusal may be to explain a held entry, in virtual microseconds.
 const REFUSAL_US_MAX: u64 = 2_000_000;
@@ -268,7 +267,7 @@ fn leaderless(cluster: &Cluster) -> CommitExplanation {
 /// Explains an entry that is not committed by the copies that the leader knows of.
 fn counted(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -> CommitClaim {
     let counts = |id| is_stored(leader, status, id, index) && !cluster.node(id).is_some_and(Node::is_rejoining);
-    let tally = Tally::of(&status.configuration, &counts);
+    let tally = leader.threshold.count(&status.configuration, &counts).weakest();
     match leader.entry(index).map(|entry| entry.term) {
         _ if !tally.is_enough() => CommitClaim::Copies {
             copies: tally.count,

@@ -17,7 +17,7 @@ use std::path::Path;
 use ftqueue::{Label, Operation, QueueId, Write};
 use lessons::{Lesson, Setup, Simulation, Stage};
 use netem::LinkSettings;
-use raft_core::{Duration, Features, Instant, NodeId};
+use raft_core::{Duration, Features, Instant, NodeId, Rule, Rules};
 use sim::{Scenario, ScenarioOptions, Settings};
 use trace::UserAction;
 use trace::protocol::LessonKind;
@@ -64,6 +64,15 @@ fn every_claim_is_true_at_every_instant_of_every_card() {
         "Elsewhere",
         "AlsoWon",
         "Chosen",
+        "Kept",
+        "Lost",
+        "WonWhenAsked",
+        "Stuck",
+        "CaughtUp",
+        "Harmless",
+        "ShareTerm",
+        "CatchesUp",
+        "HandsOver",
     ]);
 }
 
@@ -82,7 +91,19 @@ fn check_seeds(seeds: std::ops::Range<u64>) {
         settings.fault_interval = settings.fault_interval.min(Duration::from_millis(400));
         watch::scenario(&format!("seed {seed}"), &Scenario::of(settings), &mut findings);
     }
-    findings.conclude(&["TooFew", "BothMajorities", "CommittedUnawares", "Unflushed", "Stood"]);
+    findings.conclude(&[
+        "TooFew",
+        "BothMajorities",
+        "CommittedUnawares",
+        "Unflushed",
+        "Stood",
+        "Split",
+        "Kept",
+        "Joint",
+        "WaitsForDown",
+        "WaitsForSilent",
+        "Rejoins",
+    ]);
 }
 
 #[test]
@@ -95,16 +116,17 @@ fn every_claim_is_true_under_all_faults_of_the_second_hundred_seeds() {
     check_seeds(100..200);
 }
 
-/// The nodes of a scenario do not know which links are cut. Those of a page do.
+/// A person cuts the nodes' own links, and a scenario those of the simulated network.
 #[test]
 fn every_claim_is_true_while_a_person_cuts_crashes_and_pauses_at_random() {
     let mut findings = Findings::default();
     let usual = Lesson::read("title: Usual\nstep:\ndo: start all", None).unwrap().setup;
-    for seed in 0..24_u64 {
+    for seed in 0..28_u64 {
         let setup = Setup {
             seed,
             nodes: [3, 4, 5][seed as usize % 3],
             features: [Features::NONE, Features::default()][seed as usize % 2],
+            rules: Rules::default().with(Rule::FullMajority, seed < 24),
             ..usual
         };
         let mut actions: Vec<_> = (setup.members().into_iter())
@@ -181,4 +203,27 @@ check: node 1 leads
     let mut findings = Findings::default();
     check_card("late replies", CARD, &mut findings);
     findings.conclude(&["MayFinish", "NothingNew", "Quorum"]);
+}
+
+#[test]
+fn the_hints_name_the_node_that_received_a_snapshot() {
+    let pushes: String = (0..55).map(|item| format!("do: push 1 {item}\n")).collect();
+    let card = format!(
+        "title: Far behind
+nodes: 3
+snapshots: 5
+step:
+do: start all
+do: fire the timer of node 1
+do: create_queue 7
+wait: the cluster agrees
+do: crash node 3
+{pushes}wait: node 1 has committed push 1 54
+do: start node 3
+wait: the cluster agrees
+"
+    );
+    let mut findings = Findings::default();
+    check_card("far behind", &card, &mut findings);
+    findings.conclude(&["GotSnapshot"]);
 }

@@ -1,9 +1,9 @@
 //! Which nodes belong to the cluster, and which of them count in a majority.
 
-use raft_core::{Configuration, LogIndex, NodeId, Role, Standing, Term};
+use raft_core::{Configuration, LogIndex, NodeId, Role, Rules, Standing, Term};
 
 use super::{Cluster, Node};
-use crate::state::quorum::Tally;
+use crate::state::quorum::{Tally, Threshold};
 
 impl Cluster {
     /// Returns the configuration of the leader; without a leader, that of the most up-to-date log. With server
@@ -19,7 +19,8 @@ impl Cluster {
 
     /// Counts the voters for which `has` is true.
     pub fn tally(&self, has: &dyn Fn(&Node) -> bool) -> Tally {
-        Tally::of(&self.configuration, &|id| self.node(id).is_some_and(has))
+        let has = |id| self.node(id).is_some_and(has);
+        self.threshold().count(&self.configuration, &has).weakest()
     }
 
     /// Counts the voters for which `has` is true, by the configuration in force on one node.
@@ -28,7 +29,21 @@ impl Cluster {
             .status
             .as_ref()
             .map_or(&self.configuration, |status| &status.configuration);
-        Tally::of(own, &|id| self.node(id).is_some_and(has))
+        node.threshold
+            .count(own, &|id| self.node(id).is_some_and(has))
+            .weakest()
+    }
+
+    /// Returns how many voters a decision needs.
+    pub fn threshold(&self) -> Threshold {
+        self.nodes.first().map_or(Threshold::Majority, |node| node.threshold)
+    }
+
+    /// Notes the rules that all nodes follow. The nodes do not report them.
+    pub fn set_rules(&mut self, rules: Rules) {
+        for node in &mut self.nodes {
+            node.threshold = Threshold::of(rules);
+        }
     }
 
     /// Adds or drops nodes at the end, so that their numbers are 1 to `count`.
@@ -38,6 +53,7 @@ impl Cluster {
             let id = NodeId(self.nodes.len() as u8 + 1);
             self.nodes.push(Node {
                 standing: self.configuration.standing(id),
+                threshold: self.threshold(),
                 ..Node::new(id)
             });
         }

@@ -1,22 +1,24 @@
 //! Notices when a task is done, and answers its question from what the nodes reported.
 
-use raft_core::{LogIndex, NodeId, Role};
+use raft_core::{LogIndex, NodeId, Role, Term};
 
 use super::leader_crash::{self, Committed, settled_leader};
-use super::{Measured, Seen, Task};
-use crate::state::availability::availability;
+use super::{HintClaim, Measured, Seen, Task};
+use crate::state::availability::{availability, would_follow};
 use crate::state::behind::SnapshotWatch;
 use crate::state::cluster::{Cluster, Node, RunState};
 use crate::state::election::tally;
-use crate::state::quorum::Tally;
 
-/// What was seen before.
+/// Finds the answers. For each state of the cluster, call [`Watch::answer`] and then [`Watch::remember`].
 #[derive(Debug, Default)]
-pub(super) struct Watch {
+pub struct Watch {
     committed: Option<Committed>,
     /// The end of the leader's log while a node was last down. `None` once all have caught up.
     missed: Option<LogIndex>,
     snapshots: SnapshotWatch,
+    /// The latest term in which each node was a candidate, and whether it won. A node forgets that it won in a crash,
+    /// and its vote with its disk.
+    candidacies: Vec<(NodeId, Term, bool)>,
     /// Only a later `pop`, link or load than these earns a tick.
     popped: Option<(u64, i128)>,
     links: u32,
@@ -25,33 +27,32 @@ pub(super) struct Watch {
 
 impl Watch {
     /// Returns the answer if the task is done now.
-    pub(super) fn answer(&mut self, task: Task, seen: &Seen) -> Option<Vec<String>> {
+    pub fn answer(&mut self, task: Task, seen: &Seen) -> Option<Vec<HintClaim>> {
         let live = seen.live;
+        let result = |text| vec![HintClaim::Result(text)];
         match task {
             Task::Queue => {
                 let (_, item) = seen.popped.filter(|_| seen.popped > self.popped)?;
-                Some(vec![format!("The oldest one: pop took {item} out of the queue.")])
+                Some(result(format!("The oldest one: pop took {item} out of the queue.")))
             }
             Task::Crash => leader_crash::look(&mut self.committed, seen),
-            Task::Election => Some(election(live, live.leader().filter(|_| seen.inspects_leader)?)),
+            Task::Election => {
+                self.note_candidacies(live);
+                Some(self.election(live.leader().filter(|_| seen.inspects_leader)?))
+            }
             // A cluster that has never worked is only starting.
             Task::Unavailable => self.committed.as_ref().and_then(|_| unavailable(live)),
             Task::Uncommitted => uncommitted(live),
-            Task::Restart => {
-                let index = self.caught_up(live)?;
-                Some(vec![format!(
-                    "Yes. All nodes run again, and each has applied the leader's log up to entry {index}."
-                )])
-            }
+            Task::Restart => Some(vec![HintClaim::CaughtUp(self.caught_up(live)?)]),
             Task::TwoLeaders => two_leaders(seen),
             Task::Compare => {
                 let outcome = seen.panel.comparison.as_ref()?.outcome.clone()?;
-                Some(vec![outcome])
+                Some(result(outcome))
             }
             Task::Share => {
                 let (links, length) = seen.panel.links;
                 (links > self.links).then(|| {
-                    vec![format!("The run itself, packed into a link of {length} characters. No server stores it. If a chat cuts the link off, use Share ▸ Save run.")]
+                    result(format!("The run itself, packed into a link of {length} characters. No server stores it. If a chat cuts the link off, use Share ▸ Save run."))
                 })
             }
             Task::Latency => match seen.loads[..] {
@@ -62,17 +63,15 @@ impl Watch {
             },
             Task::Snapshot => {
                 let node = live.node(self.snapshots.look(live)?)?;
-                Some(vec![format!(
-                    "The leader had deleted entries that {} lacked, and sent a snapshot instead. It replaces entries 1 to {}.",
-                    node.id, node.snapshot_index
-                )])
+                Some(vec![HintClaim::GotSnapshot(node.id, node.snapshot_index)])
             }
         }
     }
 
     /// Notes what later answers compare with.
-    pub(super) fn remember(&mut self, seen: &Seen) {
+    pub fn remember(&mut self, seen: &Seen) {
         let live = seen.live;
+        self.note_candidacies(live);
         self.popped = seen.popped;
         self.links = seen.panel.links.0;
         self.load = seen.loads.first().map(|load| load.number);
@@ -85,7 +84,7 @@ impl Watch {
     }
 
     pub(super) fn forget_cluster(&mut self) {
-        (self.committed, self.missed, self.snapshots) = Default::default();
+        (self.committed, self.missed, self.snapshots, self.candidacies) = Default::default();
     }
 
     /// Returns the last entry that all nodes have applied, if they have caught up after a crash.
@@ -101,119 +100,95 @@ impl Watch {
         };
         (least >= missed.min(leader.last_index()) && live.members_only().all(agrees)).then_some(least)
     }
-}
 
-/// Returns the nodes that can confirm the entries of this leader, itself included.
-fn supporters(cluster: &Cluster, leader: &Node) -> Vec<NodeId> {
-    let supports = |node: &&Node| {
-        node.runs() && !node.paused && node.term() <= leader.term() && cluster.are_linked(leader.id, node.id)
-    };
-    cluster.nodes().filter(supports).map(|node| node.id).collect()
-}
-
-fn election(cluster: &Cluster, leader: &Node) -> Vec<String> {
-    let (id, term) = (leader.id, leader.term());
-    let Some(Tally { count: votes, all, .. }) = tally(leader) else {
-        return vec![format!("{id} won {term} with a majority of the voters of that time.")];
-    };
-    if let Some((before, _)) = leader.chosen_by.filter(|(_, asked_in)| asked_in.next() == term) {
-        return vec![format!(
-            "{before} asked {id} to take over. It still needed votes, and won {term} with {votes} of {all}."
-        )];
-    }
-    let mut answer = vec![format!(
-        "{id} asked for votes, and won {term} with {votes} of {all} votes."
-    )];
-    for node in cluster
-        .nodes()
-        .filter(|node| node.id != leader.id && node.term() == leader.term())
-    {
-        if node.role() == Some(Role::Leader) {
-            answer.push(format!("{} won the same term, which Raft's rules forbid.", node.id));
-        } else if node
-            .status
-            .as_ref()
-            .is_some_and(|status| status.voted_for == Some(node.id))
-        {
-            answer.push(format!(
-                "{} asked, too, but got too few votes: each node has only one.",
-                node.id
-            ));
+    fn note_candidacies(&mut self, cluster: &Cluster) {
+        for node in cluster.nodes() {
+            let Some(status) = node.status.as_ref().filter(|it| it.voted_for == Some(node.id)) else {
+                continue;
+            };
+            let (term, leads) = (status.term, status.role == Role::Leader);
+            match self.candidacies.iter_mut().find(|(id, ..)| *id == node.id) {
+                Some(known) => *known = (node.id, term, leads || (known.1 == term && known.2)),
+                None => self.candidacies.push((node.id, term, leads)),
+            }
         }
     }
-    if answer.len() == 1 {
-        answer.push("The others in this term never asked: they heard of it before they became candidates.".to_owned());
+
+    fn election(&self, leader: &Node) -> Vec<HintClaim> {
+        let (id, term) = (leader.id, leader.term());
+        let Some(votes) = tally(leader) else {
+            return vec![HintClaim::Leads(id, term)];
+        };
+        if let Some((before, _)) = leader.chosen_by.filter(|(_, asked_in)| asked_in.next() == term) {
+            return vec![HintClaim::WonWhenAsked(before, id, term, votes)];
+        }
+        let mut answer = vec![HintClaim::Won(id, term, votes)];
+        for &(rival, _, has_won) in self.candidacies.iter().filter(|it| it.0 != id && it.1 == term) {
+            answer.push(if has_won {
+                HintClaim::AlsoWon(rival)
+            } else {
+                HintClaim::AlsoAsked(rival)
+            });
+        }
+        if answer.len() == 1 {
+            answer.push(HintClaim::NobodyElseAsked);
+        }
+        answer
     }
-    answer
 }
 
-fn unavailable(cluster: &Cluster) -> Option<Vec<String>> {
-    if availability(cluster).is_available || cluster.nodes().any(|node| node.power == RunState::Starting) {
+fn unavailable(cluster: &Cluster) -> Option<Vec<HintClaim>> {
+    let now = availability(cluster);
+    if now.is_available || cluster.nodes().any(|node| node.power == RunState::Starting) {
         return None;
     }
-    let Tally { needed, all, .. } = cluster.tally(&Node::is_up);
-    Some(vec![format!(
-        "When fewer than {needed} of the {all} nodes work and reach each other: that is no majority. The top line then says unavailable, and pushes wait."
-    )])
+    Some(vec![HintClaim::Unavailable(now.claim.working.weakest())])
 }
 
-fn uncommitted(cluster: &Cluster) -> Option<Vec<String>> {
+fn uncommitted(cluster: &Cluster) -> Option<Vec<HintClaim>> {
     let leader = cluster.leader()?;
-    let status = leader.status.as_ref()?;
-    let index = cluster.commit_index().next();
-    let stored = status.progress.iter().filter(|known| known.match_index >= index);
-    let holders: Vec<NodeId> = stored.map(|known| known.id).chain([leader.id]).collect();
-    let Tally {
-        count: copies, needed, ..
-    } = cluster.tally(&|node| holders.contains(&node.id));
-    // An entry that is still on its way to a node is not stuck.
-    let is_stuck = status.durable_index >= index
-        && copies < needed
-        && supporters(cluster, leader).iter().all(|id| holders.contains(id));
-    is_stuck.then(|| {
-        vec![format!(
-            "Entry {index} is on {copies} of the {needed} disks that a majority needs, and the leader cannot reach the nodes that lack it. So it stays dashed in the logs."
-        )]
-    })
+    let (first, last) = (cluster.commit_index().next(), leader.status.as_ref()?.durable_index);
+    let stuck = |index: LogIndex| {
+        let term = leader.entry(index).filter(|_| first <= last)?.term;
+        // A disk can have the entry although its acknowledgement never arrived.
+        let has_it = |node: &Node| {
+            node.entry(index).is_some_and(|own| own.term == term)
+                && node.status.as_ref().is_some_and(|it| it.durable_index >= index)
+        };
+        // An entry that is still on its way to a node is not stuck.
+        let is_reached = |node: &&Node| node.runs() && !node.paused && cluster.are_linked(leader.id, node.id);
+        let copies = cluster.tally(&has_it);
+        let is_stuck = !copies.is_enough() && cluster.members_only().filter(is_reached).all(has_it);
+        is_stuck.then(|| vec![HintClaim::Stuck(index, copies)])
+    };
+    stuck(first).or_else(|| stuck(last))
 }
 
-fn two_leaders(seen: &Seen) -> Option<Vec<String>> {
+fn two_leaders(seen: &Seen) -> Option<Vec<HintClaim>> {
     let new = seen.live.leader()?;
     let old = seen
         .live
         .nodes()
         .find(|node| node.role() == Some(Role::Leader) && node.id != new.id)?;
-    let supporters = supporters(seen.live, old);
-    let Tally {
-        count: reached, needed, ..
-    } = seen.live.tally_for(old, &|node| supporters.contains(&node.id));
+    let followers = would_follow(seen.live, old);
     let verdict = if old.term() == new.term() {
-        "Yes, these are: both lead the same term, which Raft's rules forbid.".to_owned()
+        HintClaim::ShareTerm
     } else if seen.panel.verdict.violation.is_some() {
-        "They may be, because this run has violated a guarantee. The red verdict says which.".to_owned()
-    } else if reached < needed {
-        format!(
-            "No: {} has only {reached} of the {needed} nodes that it needs to commit a new write.",
-            old.id
-        )
+        HintClaim::MayBeDangerous
+    } else if !followers.is_enough() {
+        HintClaim::Harmless(old.id, followers)
     } else {
         return None;
     };
     Some(vec![
         verdict,
-        format!(
-            "{} leads {}, and {} believes that it leads {}.",
-            new.id,
-            new.term(),
-            old.id,
-            old.term()
-        ),
+        HintClaim::BothLead([new, old].map(|node| (node.id, node.term()))),
     ])
 }
 
-fn latency(load: Measured) -> String {
-    format!(
+fn latency(load: Measured) -> HintClaim {
+    HintClaim::Result(format!(
         "With {} % loss, half of the answers came within {:.0} ms, and 95 of 100 within {:.0} ms.",
         load.loss_percent, load.p50_ms, load.p95_ms
-    )
+    ))
 }

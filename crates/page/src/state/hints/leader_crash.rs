@@ -4,7 +4,7 @@ use cluster::host::QueueSummary;
 use ftqueue::Command;
 use raft_core::{Entry, LogIndex, NodeId, Payload, Term};
 
-use super::Seen;
+use super::{HintClaim, Seen};
 use crate::state::cluster::{Cluster, Node};
 
 /// How many of the latest committed entries are compared. Logs that agree there agree before, too (§5.3).
@@ -37,7 +37,7 @@ pub(super) fn settled_leader(cluster: &Cluster) -> Option<(&Node, LogIndex)> {
 }
 
 /// Keeps `known` up to date. Returns the answer when its leader has crashed and a successor is at work.
-pub(super) fn look(known: &mut Option<Committed>, seen: &Seen) -> Option<Vec<String>> {
+pub(super) fn look(known: &mut Option<Committed>, seen: &Seen) -> Option<Vec<HintClaim>> {
     let (leader, index) = settled_leader(seen.live)?;
     let mut answer = None;
     if let Some(before) = known {
@@ -86,61 +86,38 @@ impl Committed {
         node.last_index() >= self.index && self.lacked_by(node).next().is_none()
     }
 
-    fn judge(&self, leader: &Node, seen: &Seen) -> Vec<String> {
+    fn judge(&self, leader: &Node, seen: &Seen) -> Vec<HintClaim> {
         let verdict = if !self.is_on(leader) {
-            self.describe_loss(leader)
+            self.loss(leader)
         } else if seen.panel.verdict.violation.is_some() {
-            "The new leader has the latest committed entries, but this run has violated a guarantee. The red verdict says which.".to_owned()
+            HintClaim::KeptButViolated(self.index)
         } else {
-            self.describe_copies(leader, seen.live)
+            self.copies(leader, seen.live)
         };
-        vec![
-            verdict,
-            format!(
-                "{} crashed, and {} took over in {}.",
-                self.leader,
-                leader.id,
-                leader.term()
-            ),
-        ]
+        vec![verdict, HintClaim::TookOver(self.leader, leader.id, leader.term())]
     }
 
-    fn describe_loss(&self, leader: &Node) -> String {
-        let pushed = self.lacked_by(leader).find_map(|(_, entry)| match &entry.payload {
-            Payload::Command(Command::Write { write, .. }) => write.pushes()?.1.last(),
+    fn loss(&self, leader: &Node) -> HintClaim {
+        let pushed = self.lacked_by(leader).find_map(|(index, entry)| match &entry.payload {
+            Payload::Command(Command::Write { write, .. }) => {
+                Some(HintClaim::Lost(*index, Some(*write.pushes()?.1.last()?)))
+            }
             _ => None,
         });
         let index = self.lacked_by(leader).next().map_or(self.index, |(index, _)| *index);
-        match pushed {
-            Some(item) => {
-                format!("Something is lost: the push of {item} was committed, and the new leader does not have it.")
-            }
-            None => format!("Something is lost: entry {index} was committed, and the new leader does not have it."),
-        }
+        pushed.unwrap_or(HintClaim::Lost(index, None))
     }
 
-    fn describe_copies(&self, leader: &Node, cluster: &Cluster) -> String {
-        let all = cluster.members_only().count();
-        let copies = cluster
-            .members_only()
-            .filter(|node| node.is_up() && self.is_on(node))
-            .count();
+    fn copies(&self, leader: &Node, cluster: &Cluster) -> HintClaim {
         // A client may have taken items meanwhile.
-        let queue = self
-            .queue
-            .iter()
-            .filter(|queue| queue.items.len() <= NAMED_MAX && leader.queues.queues.contains(queue));
-        let items: Vec<String> = queue.flat_map(|queue| &queue.items).map(i64::to_string).collect();
-        match items.split_last() {
-            Some((only, [])) => format!("Nothing is lost: {only} is on {copies} of {all} nodes."),
-            Some((last, others)) => format!(
-                "Nothing is lost: {} and {last} are on {copies} of {all} nodes.",
-                others.join(", ")
-            ),
-            None => format!(
-                "Nothing is lost: {copies} of {all} nodes have everything up to entry {}.",
-                self.index
-            ),
+        let is_named = |queue: &&QueueSummary| queue.items.len() <= NAMED_MAX && leader.queues.queues.contains(queue);
+        HintClaim::Kept {
+            index: self.index,
+            items: (self.queue.as_ref().filter(is_named)).map_or(Vec::new(), |queue| queue.items.clone()),
+            copies: (cluster.members_only())
+                .filter(|node| node.is_up() && self.is_on(node))
+                .count(),
+            all: cluster.members_only().count(),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use cluster::host::QueueSummary;
 use ftqueue::{Command, QueueId, Sequence, SessionId, Write};
-use raft_core::{Entry, Instant, LogIndex, NodeId, Payload, Progress, Role, Term};
+use raft_core::{Entry, Instant, LogIndex, NodeId, Payload, Role, Term};
 
 use super::*;
 use crate::state::cluster::{RunState, example};
@@ -135,16 +135,10 @@ fn an_entry_is_stuck_only_with_a_leader_and_without_a_majority() {
     visit.says(Task::Unavailable, "fewer than 3 of the 5");
     visit.says(Task::Uncommitted, "With check-quorum");
     visit.live.options.features.check_quorum = false;
-    for (matched, said) in [(3, "push 3 45"), (4, "Entry 4 is on 2 of the 3 disks")] {
-        visit.live.set(NodeId(1), |node| {
-            let status = node.status.as_mut().unwrap();
-            status.durable_index = LogIndex(4);
-            status.progress = vec![Progress {
-                id: NodeId(2),
-                next_index: LogIndex(5),
-                match_index: LogIndex(matched),
-                inflight_bytes: 0,
-            }];
+    for (id, said) in [(1, "push 3 45"), (2, "Entry 4 is on 2 of the 3 disks")] {
+        visit.live.set(NodeId(id), |node| {
+            node.log.push(node.log[2].clone());
+            node.status.as_mut().unwrap().durable_index = LogIndex(4);
         });
         visit.look(|_| {});
         visit.says(Task::Uncommitted, said);

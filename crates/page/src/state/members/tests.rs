@@ -78,6 +78,15 @@ fn a_learner_does_not_count_and_its_plan_can_be_withdrawn() {
 }
 
 #[test]
+fn a_removal_waits_for_crashed_voters_only_without_a_majority() {
+    let mut plan = cluster(&[1, 2, 3, 4, 5], &[1, 2, 3, 4], false);
+    crash(&mut plan, &[4]);
+    assert!(matches!(change_claim(&plan, None), Some(ChangeClaim::Planned(_))));
+    crash(&mut plan, &[3]);
+    assert_eq!(change_claim(&plan, None), Some(ChangeClaim::WaitsForDown(NodeId(3))));
+}
+
+#[test]
 fn a_removed_node_has_not_crashed_and_is_out_only_after_the_commit() {
     let mut three = cluster(&[1, 3, 5], &[1, 3, 5], false);
     crash(&mut three, &[2, 4]);

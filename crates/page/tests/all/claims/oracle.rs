@@ -1,18 +1,24 @@
 //! Judges the claims of the page about one instant.
 
+mod hints;
+mod nodes;
+
+use std::cell::OnceCell;
+
 use cluster::host::{MessageSummary, Status};
 use page::state::availability::{Condition, Outlook, availability, second_leader};
 use page::state::behind::behind;
 use page::state::cluster::{Cluster, EntryMark};
 use page::state::election::{self, VoteClaim};
 use page::state::entry::{self, EntryClaim};
+use page::state::hints::HintClaim;
 use page::state::no_queues::{NoQueues, no_queues};
 use page::state::quorum::Tally;
 use page::state::why::{CommitClaim, Copy, why};
 use raft_core::{Configuration, Instant, LogIndex, NodeId, Role, Term};
 
 use super::findings::Findings;
-use super::truth::{Circumstances, State, Truth, is_majority, voter_sets};
+use super::truth::{Circumstances, State, Truth, voter_sets};
 
 /// The claims about the future that still stand.
 #[derive(Default)]
@@ -58,7 +64,7 @@ impl Promises {
     }
 
     fn nobody_commits(&mut self, truth: &Truth) {
-        let ends = truth.members.keys().flat_map(|id| truth.states(*id));
+        let ends = truth.ids.iter().flat_map(|id| truth.states(*id));
         let last = ends.map(|state| state.status.last_index).max().unwrap_or_default();
         self.unavailable.get_or_insert(last.max(truth.committed()));
     }
@@ -66,21 +72,42 @@ impl Promises {
 
 struct Oracle<'a> {
     cluster: &'a Cluster,
+    /// The node that the top line calls the leader. [`Oracle::top_line`] checks it.
+    named: Option<NodeId>,
+    /// The answer of [`Oracle::any_reaches_majority`], once it is known.
+    reaches_majority: OnceCell<bool>,
     truth: &'a Truth,
     promises: &'a mut Promises,
     findings: &'a mut Findings,
 }
 
+/// The answers that the hints give at an instant, and the running nodes.
+pub(super) type Answers<'a> = (&'a [Vec<HintClaim>], &'a [&'a cluster::node::Node]);
+
 /// Judges everything that the page says about the nodes of a cluster.
-pub(super) fn judge(cluster: &Cluster, at: Instant, truth: &Truth, promises: &mut Promises, findings: &mut Findings) {
+pub(super) fn judge(
+    cluster: &Cluster,
+    (answers, running): Answers,
+    at: Instant,
+    truth: &Truth,
+    promises: &mut Promises,
+    findings: &mut Findings,
+) {
     let mut oracle = Oracle {
         cluster,
+        named: cluster.leader().map(|leader| leader.id),
+        reaches_majority: OnceCell::new(),
         truth,
         promises,
         findings,
     };
     oracle.top_line();
     oracle.ring_foot();
+    oracle.change();
+    oracle.captions();
+    for answer in answers {
+        oracle.answer(answer, running);
+    }
     oracle.votes();
     oracle.queues();
     // After a violation, the verdict says that committed entries cannot be trusted.
@@ -124,9 +151,9 @@ pub(super) fn traffic(cluster: &Cluster, at: Instant, running: &[&cluster::node:
 }
 
 /// Reports whether a count is that of one of the sets of voters.
-fn is_count(tally: Tally, voters: &[NodeId], has: impl Fn(NodeId) -> bool) -> bool {
+fn is_count(truth: &Truth, tally: Tally, voters: &[NodeId], has: impl Fn(NodeId) -> bool) -> bool {
     let count = voters.iter().filter(|id| has(**id)).count();
-    (tally.count, tally.all) == (count, voters.len()) && (1..=2).contains(&(2 * tally.needed - voters.len()))
+    (tally.count, tally.all) == (count, voters.len()) && tally.needed == truth.needed(voters.len())
 }
 
 impl<'a> Oracle<'a> {
@@ -137,35 +164,35 @@ impl<'a> Oracle<'a> {
 
     /// Reports whether some working node could collect the votes or acknowledgements of a majority.
     fn any_reaches_majority(&self) -> bool {
-        let truth = self.truth;
-        let sets = voter_sets(self.configuration());
-        let may_lead = |id: &NodeId| sets.concat().contains(id) || truth.leaders().any(|(leader, _)| leader == *id);
-        let mut working = truth.members.keys().filter(|id| truth.works(**id) && may_lead(id));
-        working.any(|id| is_majority(self.configuration(), |other| truth.reaches(*id, other)))
+        *self.reaches_majority.get_or_init(|| {
+            let truth = self.truth;
+            let voters = voter_sets(self.configuration()).concat();
+            let may_lead = |id: &NodeId| voters.contains(id) || truth.leaders().any(|(leader, _)| leader == *id);
+            let mut working = truth.ids.iter().filter(|id| truth.works(**id) && may_lead(id));
+            working.any(|id| truth.is_quorum(self.configuration(), |other| truth.reaches(*id, other)))
+        })
     }
 
     fn top_line(&mut self) {
         let (truth, now, configuration) = (self.truth, availability(self.cluster), self.configuration());
-        let named = self.cluster.leader().map(|leader| leader.id);
+        let named = self.named;
         let leads = |id| named == Some(id) && truth.leaders().any(|(leader, _)| leader == id);
         let (sets, working) = (voter_sets(configuration), now.claim.working);
         let tallies: Vec<Tally> = [working.voters].into_iter().chain(working.new_voters).collect();
-        let mut states = truth.members.keys().flat_map(|id| truth.states(*id)).peekable();
+        let mut states = truth.ids.iter().flat_map(|id| truth.states(*id)).peekable();
         let has_numbers = (states.peek().is_none() || states.any(|state| state.status.configuration == *configuration))
             && tallies.len() == sets.len()
             && tallies
                 .iter()
                 .zip(&sets)
-                .all(|(tally, voters)| is_count(*tally, voters, |id| truth.works(id)));
-        let are_enough = is_majority(configuration, |id| truth.works(id));
+                .all(|(tally, voters)| is_count(truth, *tally, voters, |id| truth.works(id)));
+        let are_enough = truth.is_quorum(configuration, |id| truth.works(id));
         let is_rejoining = |id: &NodeId| truth.running(*id).is_some_and(|state| state.status.is_rejoining);
         let is_true = match now.claim.condition {
-            Condition::PartlyShown(hidden) => {
-                sets[0].iter().filter(|id| !truth.members.contains_key(id)).count() == hidden
-            }
-            Condition::NoneHasRun => truth.members.keys().all(|id| !truth.runs(*id)),
+            Condition::PartlyShown(hidden) => sets[0].iter().filter(|id| !truth.ids.contains(id)).count() == hidden,
+            Condition::NoneHasRun => truth.ids.iter().all(|id| !truth.runs(*id)),
             Condition::TooFew => !are_enough,
-            Condition::TooFewWithData => !are_enough && truth.members.keys().any(is_rejoining),
+            Condition::TooFewWithData => !are_enough && truth.ids.iter().any(is_rejoining),
             Condition::Split => are_enough && !self.any_reaches_majority(),
             Condition::NoLeader => named.is_none() && self.any_reaches_majority(),
             Condition::LeaderStalls(id) => leads(id) && !truth.works(id),
@@ -247,12 +274,12 @@ impl<'a> Oracle<'a> {
 
     /// Returns the true state of the node that the top line calls the leader.
     fn leader(&self) -> Option<&'a State> {
-        self.truth.running(self.cluster.leader()?.id)
+        self.truth.running(self.named?)
     }
 
     fn votes(&mut self) {
         let truth = self.truth;
-        for id in truth.members.keys().copied() {
+        for id in truth.ids.iter().copied() {
             let Some(candidate) = truth.running(id).filter(|it| it.status.role != Role::Follower) else {
                 continue;
             };
@@ -260,9 +287,10 @@ impl<'a> Oracle<'a> {
             let end = |state: &State| (state.term_at(state.status.last_index), state.status.last_index);
             for vote in election::votes(self.cluster, id) {
                 let (voter, runs) = (vote.voter, truth.runs(vote.voter));
-                let mut history = truth.members[&voter]
-                    .history
+                let mut history = truth
+                    .history(voter)
                     .iter()
+                    .rev()
                     .filter_map(|(_, status)| status.as_ref());
                 let mut has_voted =
                     || history.any(|it| (it.term, it.voted_for) == (term, Some(id))) || truth.is_resumed;
@@ -307,15 +335,15 @@ impl<'a> Oracle<'a> {
     }
 
     fn queues(&mut self) {
-        let states = |id: NodeId| self.truth.states(id).into_iter().map(|state| state.has_queue);
+        let states = |id: NodeId| self.truth.states(id).iter().map(|state| state.has_queue);
         for node in self.cluster.nodes().filter(|node| node.queues.count == 0) {
             let claim = no_queues(self.cluster, Some(node));
             let lacks = |id: NodeId| states(id).any(|has| !has) || states(id).next().is_none();
             let is_true = match claim {
-                NoQueues::Nowhere => self.truth.members.keys().all(|id| lacks(*id)),
-                NoQueues::Unreported => self.truth.members.keys().any(|id| !self.truth.runs(*id)),
+                NoQueues::Nowhere => self.truth.ids.iter().all(|id| lacks(*id)),
+                NoQueues::Unreported => self.truth.ids.iter().any(|id| !self.truth.runs(*id)),
                 NoQueues::NotApplied => states(node.id).any(|has| has),
-                NoQueues::Elsewhere => lacks(node.id) && self.truth.members.keys().any(|id| states(*id).any(|has| has)),
+                NoQueues::Elsewhere => lacks(node.id) && self.truth.ids.iter().any(|id| states(*id).any(|has| has)),
             };
             self.findings.judge(&claim, &claim.text(), is_true);
         }
@@ -349,9 +377,12 @@ impl<'a> Oracle<'a> {
                     EntryMark::CommittedUnawares => is_committed && !knows && is(true),
                     EntryMark::Uncommitted => self.is_open(index, term) && is(true),
                     EntryMark::Unflushed => is(false),
-                    EntryMark::Undecided => index <= truth.committed() && truth.members.keys().any(in_snapshot),
+                    EntryMark::Undecided => index <= truth.committed() && truth.ids.iter().any(in_snapshot),
                 };
                 self.findings.judge(&mark, &"", is_true);
+                // The simple layout fills these entries.
+                let is_filled = index <= node.last_committed();
+                (self.findings).require(is_committed || !is_filled, "copies", &|| format!("Filled {index}"));
                 if index < node.last_index() {
                     continue;
                 }
@@ -362,10 +393,10 @@ impl<'a> Oracle<'a> {
                         EntryClaim::Known(it) => *it == knows,
                         EntryClaim::Applied(it) => *it == has_applied,
                         EntryClaim::InLogs(holders) => {
-                            let has = |state: &&State| state.status.snapshot_index < index && state.has(index, term);
-                            let is_listed = |id: &NodeId| holders.contains(id) || !truth.running(*id).iter().any(has);
+                            let has = |state: &State| state.status.snapshot_index < index && state.has(index, term);
+                            let is_listed = |id: &NodeId| holders.contains(id) || !truth.running(*id).is_some_and(has);
                             holders.iter().all(|id| truth.states(*id).iter().any(has))
-                                && truth.members.keys().all(is_listed)
+                                && truth.ids.iter().all(is_listed)
                         }
                     };
                     self.findings.judge(&claim, &claim, is_true);
@@ -413,21 +444,22 @@ impl<'a> Oracle<'a> {
     /// Judges a sentence of the box. Returns `None` if it speaks of a leader or an entry that does not exist.
     fn holds(&mut self, claim: &CommitClaim, at: Instant, entry: Option<(LogIndex, Term)>) -> Option<bool> {
         let (truth, configuration, leader) = (self.truth, self.configuration(), self.leader());
-        let all = || truth.members.keys().flat_map(|id| truth.states(*id));
+        let all = || truth.ids.iter().flat_map(|id| truth.states(*id));
         let has_data = |id| truth.running(id).is_some_and(|state| !state.status.is_rejoining);
-        let is_leader = |id| self.cluster.leader().is_some_and(|leader| leader.id == id);
+        let named = self.named;
+        let is_leader = |id| named == Some(id);
         Some(match claim {
             CommitClaim::NeedsVotes | CommitClaim::TransferAdvice | CommitClaim::SelectOne => true,
             CommitClaim::NoLeader => truth.leaders().all(|(id, _)| !truth.has_followers(id)),
             CommitClaim::TooFewRun(tally) => {
-                let counts = |voters: &Vec<NodeId>| is_count(*tally, voters, |id| truth.runs(id));
+                let counts = |voters: &Vec<NodeId>| is_count(truth, *tally, voters, |id| truth.runs(id));
                 tally.count < tally.needed && voter_sets(configuration).iter().any(counts)
             }
             CommitClaim::TooFewWithData => {
-                is_majority(configuration, |id| truth.runs(id)) && !is_majority(configuration, has_data)
+                truth.is_quorum(configuration, |id| truth.runs(id)) && !truth.is_quorum(configuration, has_data)
             }
             CommitClaim::NoneReachesMajority => !self.any_reaches_majority(),
-            CommitClaim::Unobserved(id) => !truth.members.contains_key(id),
+            CommitClaim::Unobserved(id) => !truth.ids.contains(id),
             CommitClaim::BothMajorities => leader.map_or(configuration, |it| &it.status.configuration).is_joint,
             CommitClaim::AllCommitted(last) => {
                 *last == leader?.status.last_index && entry.is_none_or(|(index, term)| truth.is_committed(index, term))
@@ -455,25 +487,25 @@ impl<'a> Oracle<'a> {
                     let known = || voters.iter().filter(|id| knows_of(leader, **id, index));
                     // The copy of a node that has lost its disk does not count for a while.
                     let never_rejoined = |id: &&NodeId| {
-                        truth.members[id]
-                            .history
+                        truth
+                            .history(**id)
                             .iter()
                             .flat_map(|it| &it.1)
                             .all(|it| !it.is_rejoining)
                     };
                     (known().filter(never_rejoined).count()..=known().count()).contains(copies)
-                        && *needed == voters.len() / 2 + 1
+                        && *needed == truth.needed(voters.len())
                 };
                 copies < needed && voter_sets(&leader.status.configuration).iter().any(fits)
             }
             CommitClaim::OlderTerm(id, term) => {
                 let (status, (index, own)) = (&leader?.status, entry?);
-                let has_copies = is_majority(&status.configuration, |id| truth.had_flushed(id, index, own, at));
+                let has_copies = truth.is_quorum(&status.configuration, |id| truth.had_flushed(id, index, own, at));
                 is_leader(*id) && own == *term && own < status.term && has_copies
             }
             CommitClaim::NotAllCount => {
                 let (leader, (index, _)) = (leader?, entry?);
-                is_majority(&leader.status.configuration, |id| knows_of(leader, id, index))
+                truth.is_quorum(&leader.status.configuration, |id| knows_of(leader, id, index))
             }
             CommitClaim::Down(nodes) => nodes.iter().all(|id| !truth.runs(*id)),
             CommitClaim::Paused(nodes) => nodes
@@ -508,7 +540,7 @@ impl<'a> Oracle<'a> {
             }
             CommitClaim::StillOn(holders) => {
                 let index = self.cluster.commit_index();
-                let has = |state: &&State| state.term_at(index).is_some_and(|term| truth.is_committed(index, term));
+                let has = |state: &State| state.term_at(index).is_some_and(|term| truth.is_committed(index, term));
                 truth.is_violated || holders.iter().all(|id| truth.states(*id).iter().any(has))
             }
         })

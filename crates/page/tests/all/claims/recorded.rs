@@ -11,11 +11,11 @@ use timeline::EventIndex;
 use trace::tape::NodeSegment;
 
 use super::findings::Findings;
-use super::truth::{Truth, is_majority};
+use super::truth::Truth;
 
 /// Returns the state of a node at the end of an instant, if it ran.
 fn status_at(truth: &Truth, id: NodeId, at: Instant) -> Option<&Status> {
-    let history = &truth.members.get(&id)?.history;
+    let history = truth.history(id);
     history[..history.partition_point(|(since, _)| *since <= at)]
         .last()?
         .1
@@ -23,17 +23,16 @@ fn status_at(truth: &Truth, id: NodeId, at: Instant) -> Option<&Status> {
 }
 
 /// Reports whether a node has ever had such a state.
-fn ever(truth: &Truth, id: NodeId, is_so: impl Fn(&Status) -> bool) -> bool {
-    let history = truth.members.get(&id).into_iter().flat_map(|member| &member.history);
-    history.flat_map(|(_, status)| status).any(is_so)
+pub(super) fn ever(truth: &Truth, id: NodeId, is_so: impl Fn(&Status) -> bool) -> bool {
+    truth.history(id).iter().flat_map(|(_, status)| status).any(is_so)
 }
 
 /// Returns each election: when it was won, by which node, and for which term. Also returns when its reign ended.
 fn reigns(truth: &Truth) -> Vec<(Instant, NodeId, Term, Instant)> {
     let mut reigns: Vec<(Instant, NodeId, Term, Instant)> = Vec::new();
-    for (id, member) in &truth.members {
+    for id in &truth.ids {
         let mut led = None;
-        for (at, status) in &member.history {
+        for (at, status) in truth.history(*id) {
             let leads = status.as_ref().filter(|it| it.role == Role::Leader).map(|it| it.term);
             if led != leads {
                 if let Some(last) = reigns.last_mut().filter(|_| led.is_some()) {
@@ -108,7 +107,7 @@ pub(super) fn judge(
         findings.require(claim.is_some(), "commit", &|| format!("Unexplained {}", commit.index));
         let Some(claim) = claim else { continue };
         let mut configurations = commit.configurations.iter();
-        let is_true = configurations.any(|it| is_majority(it, |id| claim.copies.contains(&id)))
+        let is_true = configurations.any(|it| truth.is_quorum(it, |id| claim.copies.contains(&id)))
             && claim.is_voter == (commit.configurations[0].standing(commit.leader) == Standing::Voter)
             && (claim.copies.iter()).all(|id| truth.had_flushed(*id, commit.index, commit.term, commit.at));
         findings.judge(&claim, &claim, is_true || truth.is_violated);
@@ -116,7 +115,7 @@ pub(super) fn judge(
 }
 
 fn holds(truth: &Truth, claim: ElectionClaim, (winner, won): (NodeId, Term)) -> bool {
-    let was = |id, role, term| ever(truth, id, |it| (it.role, it.term) == (role, term));
+    let was = |id, role, term| truth.has_been(id, role, term);
     // A leader that has left the voters asks its successor in the step in which it steps down.
     let hands_over = |id| {
         ever(truth, id, |it| {
@@ -133,8 +132,8 @@ fn holds(truth: &Truth, claim: ElectionClaim, (winner, won): (NodeId, Term)) -> 
                 (it.role, it.term) == (Role::Candidate, term) && it.votes.len() >= got.into()
             });
             // A node can crash in the very step in which it becomes a candidate.
-            let has_crashed = truth.members[&id]
-                .history
+            let has_crashed = truth
+                .history(id)
                 .windows(2)
                 .any(|pair| pair[1].1.is_none() && pair[0].1.as_ref().is_some_and(|it| it.term.next() == term));
             (had_votes || got == 0 && has_crashed) && usize::from(got) < needed && !was(id, Role::Leader, term)
@@ -143,7 +142,7 @@ fn holds(truth: &Truth, claim: ElectionClaim, (winner, won): (NodeId, Term)) -> 
         ElectionClaim::AskedForPreVotes(id) => ever(truth, id, |it| it.role == Role::PreCandidate),
         ElectionClaim::Voted(voter, candidate, at) => {
             // A node can crash in the very step in which it votes.
-            truth.members[&voter].history.iter().any(|(when, status)| {
+            truth.history(voter).iter().any(|(when, status)| {
                 *when == at
                     && status
                         .as_ref()
@@ -174,7 +173,7 @@ fn holds(truth: &Truth, claim: ElectionClaim, (winner, won): (NodeId, Term)) -> 
                     Obstacle::InTerm(term) => status.term == term && term >= won,
                     Obstacle::Led(term) => (status.role, status.term) == (Role::Leader, term),
                     Obstacle::LackedPreVotes => status.role == Role::PreCandidate,
-                    Obstacle::NotChosen => truth.members.keys().any(|by| hands_over(*by)),
+                    Obstacle::NotChosen => truth.ids.iter().any(|by| hands_over(*by)),
                     Obstacle::Timer { left, timeout, .. } => {
                         (status.deadline.0.saturating_sub(at.0), status.timeout) == (left.0, timeout)
                     }

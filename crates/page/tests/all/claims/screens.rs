@@ -4,8 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::host::{LogPatch, Report, Storage};
 use cluster::node::Node;
+use ftqueue::Label;
 use page::state::cluster::Cluster;
+use page::state::hints::{self, HintClaim, Seen, TASKS};
+use page::state::panel::Panel;
 use raft_core::{Instant, LogIndex, NodeId, Options};
+use recorder::ScenarioCuts;
 use timeline::EventIndex;
 use trace::protocol::{RunId, Shown, ShownNode};
 use trace::{RunEvent, RunEventKind};
@@ -14,6 +18,8 @@ pub(super) struct Screens {
     /// The present, built from the reports of the nodes.
     pub(super) live: Cluster,
     pub(super) timeline: EventIndex,
+    hints: hints::Watch,
+    panel: Panel,
     /// For each node that has been down, the node that would start from its disk.
     disks: BTreeMap<NodeId, Option<Node>>,
 }
@@ -30,14 +36,17 @@ impl Screens {
         Screens {
             live: Cluster::new(members.iter().copied()),
             timeline: EventIndex::new(members.to_vec()),
+            hints: hints::Watch::default(),
+            panel: Panel::default(),
             disks: BTreeMap::new(),
         }
     }
 
     pub(super) fn set_disk(&mut self, id: NodeId, starts_as: Option<Node>) {
         self.make_room(id);
-        if starts_as.is_none() {
-            self.live.forget(id);
+        match &starts_as {
+            Some(node) => self.live.set_rules(node.rules()),
+            None => self.live.forget(id),
         }
         self.disks.insert(id, starts_as);
     }
@@ -49,7 +58,14 @@ impl Screens {
     }
 
     /// Passes on the events of an instant, and the states of the nodes that have changed.
-    pub(super) fn follow(&mut self, at: Instant, running: &[&Node], events: Vec<RunEvent>, changed: &BTreeSet<NodeId>) {
+    pub(super) fn follow(
+        &mut self,
+        at: Instant,
+        running: &[&Node],
+        cuts: Option<&ScenarioCuts>,
+        events: Vec<RunEvent>,
+        changed: &BTreeSet<NodeId>,
+    ) {
         let mut facts: BTreeMap<NodeId, Vec<_>> = BTreeMap::new();
         for event in events {
             self.timeline.happen(&event);
@@ -65,6 +81,7 @@ impl Screens {
                     facts.remove(&node);
                     self.live.stopped(node, at, None);
                 }
+                RunEventKind::Violated { text } => self.panel.verdict.violation = Some((event.at, text)),
                 RunEventKind::Fact { node, fact } if fact.is_shown_live() => {
                     facts.entry(node).or_default().push((event.at, fact));
                 }
@@ -85,48 +102,114 @@ impl Screens {
                 self.live.report(id, report);
             }
             if is_new {
-                self.live.set(id, |known| {
-                    (known.paused, known.cut) = (node.is_paused(), node.cut_outbound())
-                });
+                let cut = cuts.map_or_else(|| node.cut_outbound(), |cuts| cuts.cut_from(id, at));
+                self.live.set_rules(node.rules());
+                self.live
+                    .set(id, |known| (known.paused, known.cut) = (node.is_paused(), cut));
             }
         }
     }
 
+    /// Returns the answers that a person would get now, with every question still open.
+    pub(super) fn answers(&mut self) -> Vec<Vec<HintClaim>> {
+        let seen = Seen {
+            live: &self.live,
+            panel: &self.panel,
+            shows_past: false,
+            inspects_leader: true,
+            popped: None,
+            load_label: Label(1_000_000),
+            is_loading: false,
+            is_filling: false,
+            loads: Vec::new(),
+        };
+        let answers = TASKS
+            .iter()
+            .filter_map(|(task, ..)| self.hints.answer(*task, &seen))
+            .collect();
+        self.hints.remember(&seen);
+        answers
+    }
+
     /// Returns the instant as the recorder would send it.
-    pub(super) fn past(&self, at: Instant, running: &[&Node]) -> Cluster {
-        let runs = |id| running.iter().copied().find(|node| node.view().id == id);
+    pub(super) fn past(&self, at: Instant, running: &[&Node], cuts: Option<&ScenarioCuts>) -> Cluster {
         let members = self.live.members();
+        let mut by_place = vec![None; members.len()];
+        for node in running {
+            by_place[usize::from(node.view().id.0) - 1] = Some(*node);
+        }
+        let runs = |id: NodeId| by_place[usize::from(id.0) - 1];
         let shown = |&id: &NodeId| {
-            let node = runs(id).or(self.disks.get(&id).and_then(Option::as_ref));
-            let nothing = LogPatch {
-                from: LogIndex(1),
-                entries: Vec::new(),
+            let Some(node) = runs(id).or_else(|| self.disks.get(&id)?.as_ref()) else {
+                return with_messages_only(id, None);
             };
             ShownNode {
-                id,
-                boot: node.map_or(0, Node::boot_number),
-                runs: runs(id).is_some(),
-                status: node.map(Node::status),
-                committed: self.timeline.committed_by(id, at),
-                log: node.map_or(nothing, whole_log),
-                queues: node.map(Node::queues_summary).unwrap_or_default(),
-                cut: trace::cut_from(id, members.iter().copied(), runs, node),
-                arriving: runs(id).into_iter().flat_map(Node::arriving).collect(),
-                changed: Vec::new(),
+                boot: node.boot_number(),
+                status: Some(node.status()),
+                log: whole_log(node),
+                queues: node.queues_summary(),
+                ..with_messages_only(id, runs(id))
             }
         };
+        let mut nodes: Vec<ShownNode> = members.iter().map(shown).collect();
+        for node in &mut nodes {
+            node.committed = self.timeline.committed_by(node.id, at);
+            node.cut = match cuts {
+                Some(cuts) => cuts.cut_from(node.id, at),
+                None => {
+                    let last = self.disks.get(&node.id).and_then(Option::as_ref);
+                    trace::cut_from(node.id, members.iter().copied(), runs, last)
+                }
+            };
+        }
+        let mut past = self.shown(at, nodes);
+        if let Some(node) = running
+            .first()
+            .copied()
+            .or_else(|| self.disks.values().flatten().next())
+        {
+            past.set_rules(node.rules());
+        }
+        past
+    }
+
+    /// Returns an instant of the past of which only the messages matter.
+    pub(super) fn past_messages(&self, at: Instant, running: &[&Node]) -> Cluster {
+        let shown = |node: &&Node| with_messages_only(node.view().id, Some(node));
+        self.shown(at, running.iter().map(shown).collect())
+    }
+
+    fn shown(&self, at: Instant, nodes: Vec<ShownNode>) -> Cluster {
         let shown = Shown {
             run: RunId(1),
             name: String::new(),
             at,
             end: at,
-            nodes: members.iter().map(shown).collect(),
-            founders: members.len() as u8,
+            founders: nodes.len() as u8,
+            nodes,
             options: Options::default(),
             hash: 0,
             note: String::new(),
             calls: Vec::new(),
         };
         Cluster::at(shown, &self.live)
+    }
+}
+
+fn with_messages_only(id: NodeId, running: Option<&Node>) -> ShownNode {
+    ShownNode {
+        id,
+        boot: 0,
+        runs: running.is_some(),
+        status: None,
+        committed: LogIndex::ZERO,
+        log: LogPatch {
+            from: LogIndex(1),
+            entries: Vec::new(),
+        },
+        queues: Default::default(),
+        cut: Vec::new(),
+        arriving: running.map_or(Vec::new(), |node| node.arriving().collect()),
+        changed: Vec::new(),
     }
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cluster::host::{Fact, Status};
 use cluster::node::Node;
 use raft_core::{Configuration, Event, Instant, LogIndex, NodeId, Role, Standing, Term};
+use recorder::ScenarioCuts;
 use trace::{RunEvent, RunEventKind};
 
 /// A running node, or the contents of a disk.
@@ -20,14 +21,16 @@ pub(super) struct State {
 }
 
 #[derive(Default)]
-pub(super) struct Member {
-    pub(super) runs: bool,
-    /// Its state now, or when it last ran. `None` if it has lost its disk since.
-    pub(super) memory: Option<State>,
-    /// What its files hold while it is down.
-    disk: Option<State>,
+struct Member {
+    runs: bool,
+    /// Its state now or when it last ran, unless it has lost its disk since. Then, while it is down, what its files hold.
+    states: Vec<State>,
+    /// Whether the first of these states is there.
+    has_memory: bool,
     /// Each state that it has had, timers included; `None` from a crash on.
-    pub(super) history: Vec<(Instant, Option<Status>)>,
+    history: Vec<(Instant, Option<Status>)>,
+    /// Each role that it has had, with the term.
+    roles: Vec<(Role, Term)>,
 }
 
 /// A leader's commit.
@@ -45,7 +48,11 @@ pub(super) type Circumstances = Vec<Option<(u32, bool, bool, Vec<NodeId>, Config
 
 #[derive(Default)]
 pub(super) struct Truth {
-    pub(super) members: BTreeMap<NodeId, Member>,
+    /// All nodes, from Node 1 on.
+    pub(super) ids: Vec<NodeId>,
+    members: Vec<Member>,
+    /// Whether the rule for majorities is off.
+    is_halved: bool,
     /// The term of each committed entry; 0 if it is unknown.
     committed: Vec<Term>,
     pub(super) commits: Vec<Commit>,
@@ -60,8 +67,14 @@ pub(super) struct Truth {
     pub(super) is_resumed: bool,
 }
 
+impl Member {
+    fn memory(&self) -> Option<&State> {
+        if self.has_memory { self.states.first() } else { None }
+    }
+}
+
 impl State {
-    fn of(node: &Node, before: Option<&State>) -> State {
+    fn of(node: &Node, cut: Vec<NodeId>, before: Option<&State>) -> State {
         let view = node.view();
         let mut terms = before.map_or(Vec::new(), |before| before.terms.clone());
         if let Some(snapshot) = view.snapshot
@@ -71,16 +84,14 @@ impl State {
         }
         terms.resize(view.snapshot_index().0 as usize, Term(0));
         terms.extend(view.log.iter().map(|entry| entry.term));
-        let creates = |entry: &raft_core::Entry<ftqueue::Command>| entry.to_string().contains("create_queue");
+        let creates = |entry: &raft_core::Entry<ftqueue::Command>| {
+            matches!(entry.payload, raft_core::Payload::Command(_)) && entry.to_string().contains("create_queue")
+        };
         State {
             status: node.status(),
             terms,
             has_queue: node.queues().queues().len() > 0 || view.log.iter().any(creates),
-            cut: node
-                .links()
-                .filter(|(_, link)| link.cut)
-                .map(|(peer, _)| peer)
-                .collect(),
+            cut,
             boot: node.boot_number(),
         }
     }
@@ -111,53 +122,115 @@ pub(super) fn voter_sets(configuration: &Configuration) -> Vec<Vec<NodeId>> {
     }
 }
 
-pub(super) fn is_majority(configuration: &Configuration, has: impl Fn(NodeId) -> bool) -> bool {
+fn is_majority(configuration: &Configuration, has: impl Fn(NodeId) -> bool) -> bool {
     let is_most = |voters: &Vec<NodeId>| 2 * voters.iter().filter(|id| has(**id)).count() > voters.len();
     voter_sets(configuration).iter().all(is_most)
 }
 
 impl Truth {
     pub(super) fn new(members: &[NodeId], is_resumed: bool) -> Truth {
-        Truth {
-            members: members.iter().map(|id| (*id, Member::default())).collect(),
+        let mut truth = Truth {
             is_resumed,
             ..Truth::default()
+        };
+        for id in members {
+            truth.make_room(*id);
         }
+        truth
+    }
+
+    /// Adds the nodes up to this one. Returns its place.
+    fn make_room(&mut self, id: NodeId) -> usize {
+        while self.ids.len() < id.0.into() {
+            self.ids.push(NodeId(self.ids.len() as u8 + 1));
+            self.members.push(Member::default());
+        }
+        usize::from(id.0) - 1
+    }
+
+    /// Returns each state that a node has had.
+    pub(super) fn history(&self, id: NodeId) -> &[(Instant, Option<Status>)] {
+        self.member(id).map_or(&[], |member| &member.history)
+    }
+
+    /// Reports whether a node has ever had a role in a term.
+    pub(super) fn has_been(&self, id: NodeId, role: Role, term: Term) -> bool {
+        self.member(id)
+            .is_some_and(|member| member.roles.contains(&(role, term)))
+    }
+
+    fn member(&self, id: NodeId) -> Option<&Member> {
+        self.members.get((id.0 as usize).wrapping_sub(1))
+    }
+
+    /// Returns how many of these voters a decision needs.
+    pub(super) fn needed(&self, voters: usize) -> usize {
+        if self.is_halved && voters > 1 {
+            voters / 2
+        } else {
+            voters / 2 + 1
+        }
+    }
+
+    /// Reports whether these nodes suffice for a decision.
+    pub(super) fn is_quorum(&self, configuration: &Configuration, has: impl Fn(NodeId) -> bool) -> bool {
+        let (mut old, mut new) = ((0, 0), (0, 0));
+        for member in &configuration.members {
+            let count = usize::from(has(member.id));
+            if member.is_voter {
+                old = (old.0 + count, old.1 + 1);
+            }
+            if member.goal == Standing::Voter {
+                new = (new.0 + count, new.1 + 1);
+            }
+        }
+        old.0 >= self.needed(old.1) && (!configuration.is_joint || new.0 >= self.needed(new.1))
     }
 
     /// Notes what the files of a node that is down hold.
     pub(super) fn set_disk(&mut self, at: Instant, id: NodeId, starts_as: Option<&Node>) {
-        let member = self.members.entry(id).or_default();
-        member.disk = starts_as.map(|node| State::of(node, member.memory.as_ref()));
-        let Some(disk) = &member.disk else {
-            member.memory = None;
-            return;
-        };
+        let place = self.make_room(id);
+        let member = &mut self.members[place];
+        member.has_memory &= starts_as.is_some();
+        member.states.truncate(member.has_memory.into());
+        let Some(node) = starts_as else { return };
+        self.is_halved = !node.rules().full_majority;
+        let disk = State::of(node, Vec::new(), member.memory());
         for (index, term) in (1..).map(LogIndex).zip(&disk.terms) {
             self.flushed.entry((id, index, *term)).or_insert(at);
         }
+        member.states.push(disk);
     }
 
     /// Looks at the next instant. Returns the nodes on which more than a timer has changed.
-    pub(super) fn look(&mut self, at: Instant, running: &[&Node], events: &[RunEvent]) -> BTreeSet<NodeId> {
+    pub(super) fn look(
+        &mut self,
+        at: Instant,
+        running: &[&Node],
+        cuts: Option<&ScenarioCuts>,
+        events: &[RunEvent],
+    ) -> BTreeSet<NodeId> {
         let commits = |event: &&RunEvent| matches!(&event.what, RunEventKind::Fact { fact: Fact::Raft(Event::CommitAdvanced { copies, .. }), .. } if !copies.is_empty());
         let before: Vec<(NodeId, State)> = (events.iter().filter(commits))
             .filter_map(|event| match event.what {
-                RunEventKind::Fact { node, .. } => Some((node, self.members.get(&node)?.memory.clone()?)),
+                RunEventKind::Fact { node, .. } => Some((node, self.member(node)?.memory()?.clone())),
                 _ => None,
             })
             .collect();
         let mut changed = BTreeSet::new();
-        for (id, member) in &mut self.members {
-            if member.runs && running.iter().all(|node| node.view().id != *id) {
+        let up: Vec<NodeId> = running.iter().map(|node| node.view().id).collect();
+        for (id, member) in self.ids.iter().zip(&mut self.members) {
+            if member.runs && !up.contains(id) {
                 member.runs = false;
                 member.history.push((at, None));
                 changed.insert(*id);
             }
         }
-        for node in running {
-            if self.look_at(at, node) {
-                changed.insert(node.view().id);
+        for (node, id) in running.iter().zip(up) {
+            let cut = cuts.map_or_else(|| node.cut_outbound(), |cuts| cuts.cut_from(id, at));
+            if self.look_at(at, id, node, cut) {
+                changed.insert(id);
+                self.is_halved = !node.rules().full_majority;
             }
         }
         for event in events {
@@ -175,7 +248,7 @@ impl Truth {
             }
         }
         if self.is_resumed {
-            for state in self.members.values().filter_map(|member| member.memory.as_ref()) {
+            for state in self.members.iter().filter_map(Member::memory) {
                 let known = state.terms.iter().take(state.status.commit_index.0 as usize);
                 self.committed.extend(known.skip(self.committed.len()));
                 self.counted = self.counted.max(state.status.commit_index);
@@ -192,9 +265,9 @@ impl Truth {
         changed
     }
 
-    fn look_at(&mut self, at: Instant, node: &Node) -> bool {
-        let (id, status) = (node.view().id, node.status());
-        let member = self.members.entry(id).or_default();
+    fn look_at(&mut self, at: Instant, id: NodeId, node: &Node, cut: Vec<NodeId>) -> bool {
+        let (place, status) = (self.make_room(id), node.status());
+        let member = &mut self.members[place];
         if member
             .history
             .last()
@@ -202,23 +275,22 @@ impl Truth {
         {
             member.history.push((at, Some(status.clone())));
         }
-        if let Some(known) = member.memory.as_mut().filter(|_| member.runs) {
+        if let Some(known) = member.states.first_mut().filter(|_| member.runs && member.has_memory) {
             (known.status.deadline, known.status.timeout) = (status.deadline, status.timeout);
             let has_same_end = node
                 .view()
                 .log
                 .last()
                 .is_none_or(|last| known.terms.last() == Some(&last.term));
-            if known.status == status
-                && known.cut == node.cut_outbound()
-                && known.boot == node.boot_number()
-                && has_same_end
-            {
+            if known.status == status && known.cut == cut && known.boot == node.boot_number() && has_same_end {
                 return false;
             }
         }
-        let state = State::of(node, member.memory.as_ref());
-        let before = member.memory.as_ref().filter(|_| member.runs);
+        if member.roles.last() != Some(&(status.role, status.term)) {
+            member.roles.push((status.role, status.term));
+        }
+        let state = State::of(node, cut, member.memory());
+        let before = member.memory().filter(|_| member.runs);
         let is_known = |(index, term): &(LogIndex, &Term)| {
             before.is_some_and(|it| *index <= it.status.durable_index && it.term_at(*index) == Some(**term))
         };
@@ -229,7 +301,7 @@ impl Truth {
         {
             self.flushed.entry((id, index, *term)).or_insert(at);
         }
-        (member.runs, member.memory, member.disk) = (true, Some(state), None);
+        (member.runs, member.has_memory, member.states) = (true, true, vec![state]);
         true
     }
 
@@ -273,7 +345,10 @@ impl Truth {
     }
 
     pub(super) fn running(&self, id: NodeId) -> Option<&State> {
-        self.members.get(&id).filter(|member| member.runs)?.memory.as_ref()
+        match self.member(id) {
+            Some(member) if member.runs => member.memory(),
+            _ => None,
+        }
     }
 
     pub(super) fn runs(&self, id: NodeId) -> bool {
@@ -282,11 +357,8 @@ impl Truth {
 
     /// Returns the state of a running node. Of a crashed one, returns its last state and its disk: the disk can also have
     /// a write of which the node never learned that it was finished.
-    pub(super) fn states(&self, id: NodeId) -> Vec<&State> {
-        let member = self.members.get(&id).into_iter();
-        member
-            .flat_map(|member| member.memory.iter().chain(&member.disk))
-            .collect()
+    pub(super) fn states(&self, id: NodeId) -> &[State] {
+        self.member(id).map_or(&[], |member| &member.states)
     }
 
     /// Reports whether a node runs, is not paused, and has its data.
@@ -302,14 +374,14 @@ impl Truth {
     }
 
     pub(super) fn leaders(&self) -> impl Iterator<Item = (NodeId, &State)> {
-        let running = self.members.keys().filter_map(|id| Some((*id, self.running(*id)?)));
+        let running = self.ids.iter().filter_map(|id| Some((*id, self.running(*id)?)));
         running.filter(|(_, state)| state.status.role == Role::Leader)
     }
 
     /// Reports whether a majority would take a new entry from this node and could tell it so.
     pub(super) fn has_followers(&self, id: NodeId) -> bool {
         self.running(id).is_some_and(|leader| {
-            is_majority(&leader.status.configuration, |other| {
+            self.is_quorum(&leader.status.configuration, |other| {
                 self.reaches(id, other)
                     && self
                         .running(other)
@@ -329,6 +401,6 @@ impl Truth {
                 status.configuration.clone(),
             )
         };
-        self.members.keys().map(|id| self.running(*id).map(of)).collect()
+        self.ids.iter().map(|id| self.running(*id).map(of)).collect()
     }
 }

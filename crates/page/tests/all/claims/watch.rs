@@ -1,13 +1,16 @@
 //! Runs a simulated world instant by instant, and lets the oracle judge what the page claims at each.
 
 use cluster::Epoch;
+use cluster::host::Fact;
 use cluster::node::Node;
 use lessons::Setup;
+use netem::Fate;
 use raft_core::{Duration, Instant, NodeId};
+use recorder::ScenarioCuts;
 use sim::chronicle::CheckedRun;
 use sim::{Scenario, World};
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape, TapeSegment};
-use trace::{RunEvent, UserAction};
+use trace::{RunEvent, RunEventKind, UserAction};
 
 use super::findings::Findings;
 use super::oracle::{self, Promises};
@@ -49,7 +52,7 @@ pub(super) fn script(
         }
         while checked.replay_next(&mut |event| events.push(event)) {}
         events.extend(world.take_events());
-        watch.look(world, segments, events);
+        watch.look(world, None, segments, events);
     };
     look(&mut world);
     let stops = actions.iter().map(|(at, action)| (*at, Some(action)));
@@ -75,10 +78,13 @@ pub(super) fn scenario(name: &str, scenario: &Scenario, findings: &mut Findings)
     );
     let mut world = World::watched(scenario).unwrap();
     world.record_inputs();
+    let mut cuts = ScenarioCuts::new(scenario);
     loop {
         world.run_until(world.now(), |_| false).unwrap();
-        let (segments, events) = (world.take_segments(), world.take_events().collect());
-        watch.look(&world, segments, events);
+        let (segments, events) = (world.take_segments(), world.take_events().collect::<Vec<_>>());
+        events.iter().for_each(|event| cuts.note(scenario, event));
+        watch.compare_fates(&cuts, &events);
+        watch.look(&world, Some(&cuts), segments, events);
         if !world.step(end).unwrap() {
             return watch.finish(end);
         }
@@ -99,7 +105,30 @@ impl<'a> Watch<'a> {
         }
     }
 
-    fn look(&mut self, world: &World<'_>, segments: Vec<NodeSegment>, events: Vec<RunEvent>) {
+    /// Checks that the recorder calls a link of a scenario cut exactly if the simulated network does.
+    fn compare_fates(&mut self, cuts: &ScenarioCuts, events: &[RunEvent]) {
+        for RunEvent { at, what } in events {
+            if let RunEventKind::Fact {
+                node,
+                fact: Fact::Sent { to, fate, .. },
+            } = what
+                && *fate != Fate::Lost
+            {
+                let agrees = |at| cuts.cut_from(*node, at).contains(to) == (*fate == Fate::Cut);
+                // A node can send just before a link changes, in the same microsecond.
+                let is_true = agrees(*at) || agrees(Instant(at.0.saturating_sub(1)));
+                (self.findings).require(is_true, "links", &|| format!("{fate:?} from {node} to {to}"));
+            }
+        }
+    }
+
+    fn look(
+        &mut self,
+        world: &World<'_>,
+        cuts: Option<&ScenarioCuts>,
+        segments: Vec<NodeSegment>,
+        events: Vec<RunEvent>,
+    ) {
         let (at, running): (Instant, Vec<&Node>) = (world.now(), world.nodes().collect());
         let disk = |segment: &NodeSegment| match &segment.piece {
             TapeSegment::Down { starts_as, .. } => {
@@ -120,24 +149,32 @@ impl<'a> Watch<'a> {
             self.screens.set_disk(id, starts_as);
         }
         self.segments.extend(segments);
-        let changed = self.truth.look(at, &running, &events);
-        self.screens.follow(at, &running, events, &changed);
+        let changed = self.truth.look(at, &running, cuts, &events);
+        self.screens.follow(at, &running, cuts, events, &changed);
         self.findings.place.2 = at;
         // No claim about states depends on a timer. So if nothing else has changed, they are all the same.
         let is_same = changed.is_empty() && !has_other_disks;
-        let has_flights = running.iter().any(|node| node.arriving().next().is_some());
-        if is_same && !has_flights {
+        self.findings.place.1 = "past";
+        if is_same {
+            if running.iter().any(|node| node.arriving().next().is_some()) {
+                oracle::traffic(&self.screens.past_messages(at, &running), at, &running, self.findings);
+            }
             return;
         }
-        let past = self.screens.past(at, &running);
-        self.findings.place.1 = "past";
+        let (past, answers) = (self.screens.past(at, &running, cuts), self.screens.answers());
+        let (truth, promises) = (&self.truth, &mut self.promises);
         oracle::traffic(&past, at, &running, self.findings);
-        if !is_same {
-            self.promises.check(&self.truth, self.findings);
-            oracle::judge(&past, at, &self.truth, &mut self.promises, self.findings);
-            self.findings.place.1 = "live";
-            oracle::judge(&self.screens.live, at, &self.truth, &mut self.promises, self.findings);
-        }
+        promises.check(truth, self.findings);
+        oracle::judge(&past, (&[], &running), at, truth, promises, self.findings);
+        self.findings.place.1 = "live";
+        oracle::judge(
+            &self.screens.live,
+            (&answers, &running),
+            at,
+            truth,
+            promises,
+            self.findings,
+        );
     }
 
     /// Begins another history, as the page does.
@@ -152,7 +189,7 @@ impl<'a> Watch<'a> {
         let mut segments = std::mem::take(&mut self.segments);
         // The recorder replays an instant only when it knows that no node has an earlier input.
         let last_of = |id: &NodeId| segments.iter().rfind(|segment| segment.node == *id);
-        let running = self.truth.members.keys().filter(|id| self.truth.runs(**id));
+        let running = self.truth.ids.iter().filter(|id| self.truth.runs(**id));
         let ends = running.filter_map(last_of).map(|last| NodeSegment {
             node: last.node,
             boot: last.boot,
