@@ -336,6 +336,14 @@ fn a_log_of_another_epoch_is_refused_by_name() {
         assert!(why.contains("epoch 0") && why.contains("epoch 1"), "{why}");
         assert!(page.text(".notices").contains("until its disk is wiped"));
         page.value_of("push 1 1");
+
+        // The notice is about the live cluster, so it waits while a lesson shows other nodes.
+        let is_told = || page.text(".notices").contains("until its disk is wiped");
+        page.click(".top .learn");
+        page.click(".card");
+        eventually(20.0, "the notice waits", || (!is_told()).then_some(()));
+        page.click(".lesson .close");
+        eventually(20.0, "the notice returns", || is_told().then_some(()));
     });
 }
 

@@ -190,6 +190,7 @@ fn a_computer_that_is_too_busy_for_the_timers_is_told_of() {
         for width in [1024, 1366, 1440] {
             page.resize(width, 900);
             crate::fitting::is_whole(page, "header .busy button");
+            crate::fitting::covers_no_control(page, "header .busy");
         }
         page.click("header .busy button");
         let rate = page.status().rate;

@@ -35,6 +35,63 @@ pub(crate) fn is_whole(page: &Page, selector: &str) {
     assert_eq!(cut, "", "{selector} is cut");
 }
 
+/// Asserts that an element is shown, and overlaps no other control, nor a panel in which one can scroll below it.
+#[track_caller]
+pub(crate) fn covers_no_control(page: &Page, selector: &str) {
+    let covered = page.eval(&format!(
+        "const element = document.querySelector({selector:?}), a = element.getBoundingClientRect();
+         const controls = [...document.querySelectorAll('button, summary, input, select, main .panel')];
+         const covered = controls.filter((control) => {{
+           const b = control.getBoundingClientRect();
+           const overlap = Math.min(a.right - b.left, b.right - a.left, a.bottom - b.top, b.bottom - a.top);
+           return overlap > 1 && !element.contains(control) && control.checkVisibility({{ visibilityProperty: true }});
+         }});
+         return a.width ? covered.map((control) => control.className || control.textContent).join() : 'it is hidden';"
+    ));
+    assert_eq!(covered, "", "below {selector}");
+}
+
+/// Asserts that each list of the timeline's bar has room for its chosen text, beside its arrow.
+#[track_caller]
+fn choices_are_whole(page: &Page) {
+    let cut = page.eval(
+        "const lists = [...document.querySelectorAll('.bar select')].filter((list) => list.checkVisibility());
+         const cut = lists.filter((list) => {
+           const alone = list.cloneNode();
+           alone.append(list.selectedOptions[0].cloneNode(true));
+           Object.assign(alone.style, { position: 'fixed', width: 'auto' });
+           list.after(alone);
+           const needed = alone.offsetWidth;
+           alone.remove();
+           return needed > list.offsetWidth;
+         });
+         return lists.length ? cut.map((list) => list.selectedOptions[0].text).join() : 'there is no list';",
+    );
+    assert_eq!(cut, "");
+}
+
+/// Returns the contrast (WCAG) between the panel and the link from Node 1 to Node 2.
+fn contrast_of_a_link(page: &Page) -> f64 {
+    let contrast = page.eval(
+        "const canvas = document.querySelector('.ring-stage canvas'), stage = canvas.getBoundingClientRect();
+         const [a, b] = [...document.querySelectorAll('.node')].map((node) => node.getBoundingClientRect());
+         const scale = canvas.width / stage.width;
+         const x = ((a.left + a.right + b.left + b.right) / 4 - stage.left) * scale;
+         const y = ((a.top + a.bottom + b.top + b.bottom) / 4 - stage.top) * scale;
+         const copy = new OffscreenCanvas(16, 16).getContext('2d');
+         copy.fillStyle = getComputedStyle(document.querySelector('.panel.cluster')).backgroundColor;
+         copy.fillRect(0, 0, 16, 16);
+         copy.drawImage(canvas, Math.round(8 - x), Math.round(8 - y));
+         const { data } = copy.getImageData(0, 0, 16, 16), lights = [];
+         const linear = (value) => value <= 10 ? value / 3294.6 : ((value / 255 + 0.055) / 1.055) ** 2.4;
+         for (let at = 0; at < data.length; at += 4) {
+           lights.push(0.05 + 0.2126 * linear(data[at]) + 0.7152 * linear(data[at + 1]) + 0.0722 * linear(data[at + 2]));
+         }
+         return Math.max(...lights) / Math.min(...lights);",
+    );
+    contrast.as_f64().expect("a number")
+}
+
 /// Asserts that the texts below the nodes touch neither each other nor the line below the ring.
 #[track_caller]
 fn labels_are_apart(page: &Page) {
@@ -64,11 +121,14 @@ fn a_large_minimum_font_cuts_nothing() {
 #[test]
 fn the_lowest_label_of_an_even_ring_is_inside() {
     for nodes in [4, 6] {
-        drive(&format!("?nodes={nodes}&start=none"), |page| {
+        drive(&format!("?nodes={nodes}&start=none&theme=dark"), |page| {
             for (width, height) in [(1440, 900), (1366, 641)] {
                 page.resize(width, height);
                 labels_are_apart(page);
             }
+            eventually(5.0, "a link that is visible in the dark", || {
+                (contrast_of_a_link(page) >= 1.4).then_some(())
+            });
         });
     }
 }
@@ -126,6 +186,8 @@ fn a_phone_shows_whole_texts_and_its_small_ring_takes_taps() {
         look(page, 10_500_000);
         eventually(5.0, "the past", || page.text(".mode").contains("Past").then_some(()));
         is_whole(page, ".mode");
+        page.click_text(".places button", "Time");
+        choices_are_whole(page);
         let lines = page.eval(
             "const range = new Range();
              range.selectNodeContents(document.querySelector('.mode > span'));

@@ -4,16 +4,19 @@ use tests::{Site, drive, drive_site, drive_without_site_data, eventually};
 
 use crate::learning::says;
 use crate::policy::serve_text;
+use crate::time::presses;
 
 #[test]
 fn a_frame_with_the_smallest_sandbox_searches_and_leaves_the_history_alone() {
     drive("?nodes=1", |page| {
-        let frame = format!(
-            "<iframe sandbox='allow-scripts allow-same-origin' width=1200 height=780
+        let frame = |more: &str| {
+            serve_text(format!(
+                "<iframe sandbox='allow-scripts allow-same-origin {more}' width=1200 height=780
                src='{}?nodes=1&learn=forgotten-vote&embed=lesson'></iframe>",
-            page.address()
-        );
-        page.load(&serve_text(frame));
+                page.address()
+            ))
+        };
+        page.load(&frame(""));
         let steps = page.eval("return history.length");
         page.in_frame(|| {
             says(page, ".lesson", "1 of 4");
@@ -26,8 +29,21 @@ fn a_frame_with_the_smallest_sandbox_searches_and_leaves_the_history_alone() {
             page.find(".future-result");
             page.click(".whole-page");
             says(page, ".notices", "may not open a tab");
+            presses(page, "make svg");
+            says(page, ".notices", "blocks downloads");
         });
         assert_eq!(page.eval("return history.length"), steps);
+
+        page.load(&frame("allow-popups allow-popups-to-escape-sandbox"));
+        page.in_frame(|| {
+            says(page, ".lesson", "of 4");
+            page.eval("const open = window.open; window.open = () => window.tab = open.call(window)");
+            page.click(".whole-page");
+            eventually(20.0, "the lesson in a tab", || {
+                (page.eval("return window.tab?.location.search.includes('learn=forgotten-vote')") == true).then_some(())
+            });
+            page.eval("window.tab.close()");
+        });
     });
 }
 

@@ -18,6 +18,7 @@ fn back_and_forward_go_among_what_was_shown() {
         let at = now_us(page) - 200_000;
         look(page, at);
         shows(page, "Past");
+        says(page, ".runs [aria-pressed=true]", "its past");
         page.choose(1, "Crash");
         shows(page, "Branch 1");
         let steps = page.eval("return history.length");
@@ -42,7 +43,10 @@ fn a_link_opens_in_the_tab_that_has_the_page() {
         let leader = page.leader_within(10.0);
         recorder_is_there(page);
         page.value_of("create_queue 7");
-        look(page, now_us(page) - 100_000);
+        // The playhead's flag rounds to the nearest millisecond, and so must the clock.
+        let ms = now_us(page) / 1_000 - 100;
+        look(page, ms * 1_000 - 400);
+        says(page, ".bar .time", &format!("{}.{:03} s", ms / 1_000, ms % 1_000));
         let link = makes_link(page);
         presses(page, "now");
         shows(page, "Live");

@@ -2,6 +2,7 @@
 
 use tests::{drive, eventually};
 
+use crate::fitting::covers_no_control;
 use crate::time::past;
 
 #[test]
@@ -15,6 +16,13 @@ fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule()
         };
         page.leader_within(30.0);
         says(".verdicts", "safe");
+        let promises = page.eval("return document.querySelector('.promises').textContent");
+        assert!(
+            promises
+                .to_string()
+                .contains("commit index decreases only when it restarts"),
+            "{promises}"
+        );
         page.click("[data-do=rules]");
         says(".rules-list", "wait for the flush");
         page.type_into("#rules-dialog [type=search]", "prevote");
@@ -32,6 +40,8 @@ fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule()
         page.click("[data-do=apply-rules]");
         says(".runs", "ablated");
         assert_eq!(page.text(".top > .ablated"), "ablated");
+        page.resize(1440, 900);
+        covers_no_control(page, ".top > .ablated");
 
         page.submit("create_queue 7");
         says(".missing-rule", "The rule “wait for the flush”");

@@ -100,6 +100,11 @@ fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen() {
         eventually(5.0, "the inspector", || {
             page.text(".inspector").contains("Durable").then_some(())
         });
+        let has_term = |half: &str| page.text(half).lines().any(|line| line == "term");
+        assert!(
+            has_term(".inspector .durable") && !has_term(".inspector .volatile"),
+            "a crash keeps the term"
+        );
         page.click_text(".places button", "Time");
         page.click("[aria-label='Choose nothing']");
         eventually(5.0, "nothing is chosen", || {

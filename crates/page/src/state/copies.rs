@@ -121,6 +121,23 @@ mod tests {
         }
     }
 
+    /// Terms 1 and 6 have the same colour.
+    #[test]
+    fn the_first_entry_of_a_later_term_is_set_apart() {
+        let mut cluster = crate::state::cluster::example(&[(raft_core::Role::Leader, 6)]);
+        let entry = |term| raft_core::Entry {
+            term: Term(term),
+            payload: Payload::NoOp,
+        };
+        cluster.set(raft_core::NodeId(1), |node| node.log = [1, 1, 6, 6].map(entry).into());
+        let slots = log_end(&cluster, cluster.nodes().next().unwrap());
+        let is_apart = |slot: &Slot| matches!(slot.content, Content::Entry { begins_term: true, .. });
+        assert_eq!(
+            slots.iter().map(is_apart).collect::<Vec<_>>(),
+            [false, false, true, false]
+        );
+    }
+
     #[test]
     fn a_queue_that_does_not_fit_keeps_its_ends() {
         assert_eq!(items(&queue(0, 0), 4), []);

@@ -1,4 +1,6 @@
 //! All integration tests of the page's state, in one program.
 
+mod citations;
 mod claims;
+mod colours;
 mod story;
