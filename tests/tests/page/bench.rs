@@ -157,8 +157,12 @@ fn first_leader() {
 fn idle() {
     const SECONDS: u64 = 10;
     let wait = || std::thread::sleep(Duration::from_secs(SECONDS));
-    for (what, query) in [("the idle simple layout", "?view=simple"), ("the idle workbench", "")] {
-        if only_figures() && query.is_empty() {
+    for (what, query, is_figure) in [
+        ("the idle simple layout", "?view=simple", true),
+        ("the same without a recorder", "?view=simple&record=no", false),
+        ("the idle workbench", "", false),
+    ] {
+        if only_figures() && !is_figure {
             continue;
         }
         drive(query, |page| {
@@ -167,7 +171,7 @@ fn idle() {
             wait();
             let mut nodes = 0.0;
             let all = processor_seconds(|| nodes = worker_seconds(5, wait) / SECONDS as f64) / SECONDS as f64;
-            if !query.is_empty() {
+            if is_figure {
                 figure("idle_cores", all);
                 figure("idle_nodes_cores", nodes);
             }
@@ -185,18 +189,21 @@ fn idle() {
 #[ignore = "a measurement: cargo xtask bench"]
 fn slow_motion() {
     const TURNS: usize = 7;
-    let watch = |page: &Page, selector: &str| -> (f64, f64) {
+    let watch = |page: &Page, selector: &str| -> (f64, f64, f64) {
         let measured = page.eval(&format!(
             "const ring = document.querySelector('.ring-stage canvas').getContext('2d');
              const isSlow = () => !document.querySelector('[data-do=slow-skip]').hidden;
              const wait = () => new Promise(done => setTimeout(done, 10));
-             let frames = 0;
+             let frames = 0, offered = 0, request;
+             const count = () => {{ offered++; request = requestAnimationFrame(count); }};
+             request = requestAnimationFrame(count);
              ring.clearRect = (...area) => {{ frames++; CanvasRenderingContext2D.prototype.clearRect.apply(ring, area); }};
              const began = performance.now();
              document.querySelector({selector:?}).click();
              while (!isSlow()) await wait();
              while (isSlow()) await wait();
-             return [(performance.now() - began) / 1000, frames];"
+             cancelAnimationFrame(request);
+             return [(performance.now() - began) / 1000, frames, offered];"
         ));
         serde_json::from_value(measured).unwrap()
     };
@@ -204,13 +211,14 @@ fn slow_motion() {
         page.leader_within(10.0);
         page.value_of("create_queue 7");
         page.eval("await ftqueue.timings()");
-        let (mut pushes, mut elections, mut frames) = (Vec::new(), Vec::new(), 0.0);
+        let (mut pushes, mut elections, mut frames, mut all) = (Vec::new(), Vec::new(), 0.0, 0.0);
         for _ in 0..TURNS {
             let leader = page.leader_within(10.0);
             pushes.push(watch(page, "[data-do=push]").0);
-            let (seconds, drawn) = watch(page, ".node.leader");
+            let (seconds, drawn, offered) = watch(page, ".node.leader");
             elections.push(seconds);
             frames += drawn;
+            all += offered;
             page.restart(leader);
             eventually(10.0, "all have caught up", || {
                 let status = page.status();
@@ -222,7 +230,8 @@ fn slow_motion() {
         }
         let rate = frames / elections.iter().sum::<f64>();
         figure("slow_motion_frames_per_s", rate);
-        println!("slow motion, in seconds: pushes {pushes:.1?}, elections {elections:.1?}; {rate:.0} frames a second");
+        println!("slow motion, in seconds: pushes {pushes:.1?}, elections {elections:.1?}; {rate:.1} frames a second");
+        println!("slow motion draws {frames} of the browser's {all} frames");
     });
 }
 

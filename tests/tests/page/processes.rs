@@ -39,7 +39,8 @@ pub(crate) fn worker_seconds(count: usize, act: impl FnOnce()) -> f64 {
         .filter(is_worker)
         .collect();
     workers.sort_by_key(|thread| thread.file_name().and_then(|id| id.to_str()?.parse::<u32>().ok()));
-    assert_eq!(workers.len(), count + 1, "the browser has the Workers of one page");
+    let has_one_page = (count..=count + 1).contains(&workers.len());
+    assert!(has_one_page, "the browser has {} Workers", workers.len());
     // The first number is the time on a processor, in nanoseconds.
     let taken = |thread: &PathBuf| {
         let schedule = fs::read_to_string(thread.join("schedstat")).expect("the Worker runs");
