@@ -81,7 +81,7 @@ fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, app: &App,
             } else if is_simple && (follows(one, other) || follows(other, one)) {
                 (palette.term(one.term()), 0.45, 2.5, &[])
             } else {
-                (&palette.faint, if count > 9 { 0.18 } else { 0.3 }, 1.4, &[])
+                (&palette.faint, if count > 9 { 0.28 } else { 0.42 }, 1.4, &[])
             };
             context.set_stroke_style_str(colour);
             context.set_global_alpha(alpha);
