@@ -3,7 +3,7 @@
 use tests::{drive, eventually};
 
 use crate::fitting::covers_no_control;
-use crate::time::past;
+use crate::time::{look, now_us, past};
 
 #[test]
 fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule() {
@@ -51,5 +51,18 @@ fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule()
 
         page.click(".missing-rule button");
         says(".comparison", "the lower run keeps all guarantees");
+
+        page.click("[data-do=now]");
+        says(".mode", "Live");
+        page.click("[data-do=rules]");
+        page.click(".rules-list [name=full_majority]");
+        page.click("[data-do=apply-rules]");
+        says(".availability", "1 needed");
+        let halved = now_us(page) + 200_000;
+        eventually(10.0, "a later instant", || (now_us(page) > halved).then_some(()));
+        look(page, 1_000);
+        says(".availability", "2 needed");
+        look(page, halved);
+        says(".availability", "1 needed");
     });
 }

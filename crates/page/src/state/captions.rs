@@ -98,6 +98,8 @@ impl CaptionClaim {
             CaptionClaim::Leads => ("leader".to_owned(), String::new()),
             CaptionClaim::Outdated => ("old leader".to_owned(), "does not know it yet".to_owned()),
             CaptionClaim::Listens => ("listens".to_owned(), "has no vote".to_owned()),
+            // Its own vote counts when it is on the disk.
+            CaptionClaim::Candidate(Tally { count: 0, .. }) => ("candidate".to_owned(), String::new()),
             CaptionClaim::Candidate(tally) => (
                 "candidate".to_owned(),
                 format!("{} of {} votes", tally.count, tally.needed),

@@ -121,7 +121,9 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
         faults: (dice.below(4) == 0).then(FaultKinds::default),
         every_fault: dice.below(4) == 0,
         rate: Some(20),
-        ablate: dice.pick(Rule::ALL).filter(|_| dice.below(4) == 0),
+        // This rule changes what most sentences count.
+        ablate: (dice.pick(Rule::ALL).filter(|_| dice.below(4) == 0))
+            .or((seed % 25 == 7).then_some(Rule::FullMajority)),
         features: Some(if dice.below(2) == 0 {
             features
         } else {

@@ -59,6 +59,7 @@ impl App {
             UserAction::Submit(operation) => self.submit(operation, |_| {}),
             UserAction::SetRules(rules) => {
                 self.fleet.borrow_mut().rules = rules;
+                self.live.borrow_mut().set_rules(rules);
                 self.fleet.borrow().broadcast(&ToNode::SetRules(rules));
                 self.request(Request::MarkRules(self.now(), rules));
             }

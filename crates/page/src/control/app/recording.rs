@@ -133,6 +133,10 @@ impl App {
                 Some(message) => self.handle_recorder_message(message, file),
             }
         }
+        // The rules of a shown instant come in a message of their own.
+        if let Some(past) = self.past.borrow_mut().as_mut() {
+            past.set_rules(self.panel.borrow().ablation.rules);
+        }
         if is_panel_changed {
             let unsaved_runs = {
                 let panel = self.panel.borrow();

@@ -100,6 +100,7 @@ impl App {
             let members = self.members();
             for node in &nodes {
                 self.fleet.borrow_mut().rules = node.rules;
+                self.live.borrow_mut().set_rules(node.rules);
                 self.live.borrow_mut().options = node.options.clone();
                 self.live
                     .borrow_mut()

@@ -194,7 +194,8 @@ pub enum Statement {
     /// No committed configuration has the goals of the change, or the wanted node does not lead.
     Unfinished,
 
-    /// The leader is followed by `count` of `all` voters, itself included. They are a majority.
+    /// The leader is followed by `count` of `all` voters, itself included. They are a majority, unless the rule for
+    /// that is off.
     GoesOn { leader: NodeId, count: usize, all: usize },
     /// The leader has led this term since before the episode.
     Undisturbed { leader: NodeId, term: Term },

@@ -27,7 +27,9 @@ pub(super) fn has_unseen(cluster: &Cluster) -> bool {
 pub(super) fn count(cluster: &Cluster, has: &dyn Fn(&Node) -> bool) -> Tally {
     let all_work = cluster.members_only().all(works);
     let counts = |node: &Node| works(node) && (all_work || !node.is_rejoining()) && has(node);
-    Tally::of(cluster.configuration(), &|id| cluster.node(id).is_none_or(counts))
+    let is_counted = |id| cluster.node(id).is_none_or(counts);
+    let majorities = cluster.threshold().count(cluster.configuration(), &is_counted);
+    majorities.weakest()
 }
 
 /// Reports whether the voters that work and have kept their data are no majority.

@@ -340,6 +340,9 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
         S::GoesOn { leader, count, all } if count == all => {
             format!("The cluster works: {leader} leads, and all {all} nodes take part.")
         }
+        S::GoesOn { leader, count, all } if 2 * count <= *all => {
+            format!("{leader} leads with only {count} of {all} nodes, because a rule is off.")
+        }
         S::GoesOn { leader, count, all } => format!(
             "The cluster works: {leader} leads, and {count} of {all} nodes are a majority{}.",
             gloss(Majority)

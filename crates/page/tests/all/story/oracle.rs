@@ -22,6 +22,8 @@ pub(super) struct Oracle<'a> {
     /// The highest node that the page observes.
     pub(super) observed: u8,
     pub(super) in_memory: bool,
+    /// Whether the rule `full_majority` is off.
+    pub(super) is_halved: bool,
 }
 
 impl Oracle<'_> {
@@ -233,7 +235,7 @@ impl Oracle<'_> {
                 };
                 let counts = sides(&own.configuration).into_iter().map(|side| (side.iter().filter(|id| follows(id)).count(), side.len()));
                 let is_count = |(real, of): (usize, usize)| of == *all && real >= *count;
-                leads(own) && 2 * count > *all && counts.into_iter().any(is_count)
+                leads(own) && *count >= self.needed(*all) && counts.into_iter().any(is_count)
             }),
             S::Undisturbed { leader, term } => {
                 let leads_term = |own: &Status| leads(own) && own.term == *term;
@@ -277,7 +279,7 @@ impl Oracle<'_> {
                         self.is_linked(id, other) && always(other, &knows)
                     };
                     let has_committed = own.entry(own.status.commit_index).is_some_and(|entry| entry.term == own.status.term);
-                    leads(&own.status) && !own.status.paused && has_committed && is_majority(&own.status.configuration, &follows)
+                    leads(&own.status) && !own.status.paused && has_committed && self.is_majority(&own.status.configuration, &follows)
                 })
             }),
             S::Lags { node, leader } => self.is(*leader, |own| {
@@ -296,7 +298,7 @@ impl Oracle<'_> {
         let has_role = |id: NodeId, role: Role| present(id).is_some_and(|node| node.role == role);
         let reaches = |id: NodeId, members: &Configuration, has: &dyn Fn(NodeId) -> bool| {
             is_active(id)
-                && is_majority(members, &|other| {
+                && self.is_majority(members, &|other| {
                     is_active(other) && self.is_linked(id, other) && has(other)
                 })
         };
@@ -331,7 +333,7 @@ impl Oracle<'_> {
             Headline::NoLeader => self.by_members(has_no_leader),
             Headline::LacksData => self.by_members(|members| {
                 has_no_leader(members)
-                    && !is_majority(members, &|id| present(id).is_some_and(|node| !node.is_rejoining))
+                    && !self.is_majority(members, &|id| present(id).is_some_and(|node| !node.is_rejoining))
             }),
             Headline::NoMajority(shortage) => self.lacks_majority(shortage),
         }
@@ -349,12 +351,13 @@ impl Oracle<'_> {
         self.by_members(|members| match shortage {
             Shortage::TooFew { count, needed, all } => sides(members).iter().any(|side| {
                 let among = |has: &dyn Fn(NodeId) -> bool| side.iter().filter(|id| has(**id)).count();
-                (side.len(), side.len() / 2 + 1) == (all, needed)
+                (side.len(), self.needed(side.len())) == (all, needed)
                     && count < needed
                     && (among(&is_sound)..=among(&runs)).contains(&count)
             }),
-            Shortage::Apart => !(members.voters())
-                .any(|id| is_sound(id) && is_majority(members, &|other| is_sound(other) && self.is_linked(id, other))),
+            Shortage::Apart => !(members.voters()).any(|id| {
+                is_sound(id) && self.is_majority(members, &|other| is_sound(other) && self.is_linked(id, other))
+            }),
         })
     }
 
@@ -385,6 +388,19 @@ impl Oracle<'_> {
     fn results(&self) -> impl Iterator<Item = (&Operation, Result<ftqueue::Answer, cluster::client::Failure>)> {
         let calls = self.truth.calls.iter();
         calls.filter_map(|called| Some((&called.operation, called.result.filter(|(at, _)| *at <= self.at)?.1)))
+    }
+
+    fn needed(&self, voters: usize) -> usize {
+        if self.is_halved {
+            (voters / 2).max(1)
+        } else {
+            voters / 2 + 1
+        }
+    }
+
+    fn is_majority(&self, members: &Configuration, has: &dyn Fn(NodeId) -> bool) -> bool {
+        let suffices = |side: &Vec<NodeId>| side.iter().filter(|id| has(**id)).count() >= self.needed(side.len());
+        sides(members).iter().all(suffices)
     }
 
     fn is_linked(&self, one: NodeId, other: NodeId) -> bool {
@@ -469,10 +485,4 @@ fn written(entry: &Entry<Command>) -> Option<&Write> {
 fn sides(members: &Configuration) -> Vec<Vec<NodeId>> {
     let new = members.is_joint.then(|| members.next_voters().collect());
     [members.voters().collect()].into_iter().chain(new).collect()
-}
-
-fn is_majority(members: &Configuration, has: &dyn Fn(NodeId) -> bool) -> bool {
-    sides(members)
-        .iter()
-        .all(|side| 2 * side.iter().filter(|id| has(**id)).count() > side.len())
 }

@@ -63,6 +63,7 @@ impl<'a> Stage<'a> {
         let observed = sight.processes.unwrap_or(scenario.settings.nodes);
         let mut cluster = Cluster::new((1..=observed).map(NodeId));
         cluster.options = Options::of(scenario.settings.features);
+        cluster.set_rules(scenario.settings.rules);
         let mut stage = Stage {
             scenario,
             sight,
@@ -376,6 +377,7 @@ impl<'a> Stage<'a> {
             late: self.sight.late,
             observed,
             in_memory: self.sight.in_memory,
+            is_halved: !self.scenario.settings.rules.full_majority,
         }
     }
 
