@@ -279,8 +279,33 @@ fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
         let follower = page.follower();
         page.click(&node(follower));
         story_of(page, &format!("You crashed Node {follower}"));
+        // The replay shows the node alive, so a click on it must not start it.
+        page.eval(
+            "document.querySelector('.episode-titles button').click(); document.querySelector('#play-button').click()",
+        );
+        page.find(&format!("{}:not(.crashed)", node(follower)));
+        page.click(&node(follower));
+        eventually(10.0, "the present", || {
+            page.eval("return await ftqueue.past()").is_null().then_some(())
+        });
+        assert_eq!(page.status().node(follower).role, "crashed");
         page.choose(follower, "Add node");
         story_of(page, "You added Node 6");
+    });
+}
+
+#[test]
+fn quick_pushes_join_the_queue_in_the_order_of_the_clicks() {
+    // With so much jitter, independent calls overtake each other.
+    drive(&format!("{SIMPLE}&nodes=3&jitter=20"), |page| {
+        first_screen(page);
+        page.click("[data-do=push]");
+        story_of(page, "42");
+        for _ in 0..7 {
+            page.click("[data-do=push]");
+        }
+        story_of(page, "You pushed 61");
+        assert_eq!(page.pop_all(1), [42, 7, 19, 5, 23, 88, 3, 61]);
     });
 }
 

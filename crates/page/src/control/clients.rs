@@ -43,6 +43,8 @@ struct ClientSlot {
 
 struct Job {
     operation: Operation,
+    /// Whether it waits for the earlier jobs with this mark, so that they take effect in order.
+    is_in_turn: bool,
     submitted: Instant,
     submitted_wall_ms: f64,
     answer: Answer,
@@ -128,16 +130,28 @@ impl Clients {
         self.waiting.is_empty() && self.slots.iter().all(|slot| slot.job.is_none())
     }
 
-    /// Adds an operation. It starts as soon as a client is free. If too many are waiting already, returns the answer
-    /// that the caller must deliver at once.
+    /// Reports whether an operation waits for its turn.
+    pub(crate) fn has_one_in_line(&self) -> bool {
+        self.is_turn_taken() && self.waiting.iter().any(|job| job.is_in_turn)
+    }
+
+    fn is_turn_taken(&self) -> bool {
+        let mut jobs = self.slots.iter().filter_map(|slot| slot.job.as_ref());
+        jobs.any(|job| job.is_in_turn)
+    }
+
+    /// Adds an operation. It starts as soon as a client is free; with `is_in_turn`, only when the earlier operations
+    /// with this mark have ended. If too many are waiting already, returns the answer that the caller must deliver at once.
     pub(crate) fn submit(
         &mut self,
         now: Instant,
         operation: Operation,
+        is_in_turn: bool,
         answer: Answer,
     ) -> Option<(Answer, SubmitResult)> {
         let job = Job {
             operation,
+            is_in_turn,
             submitted: now,
             submitted_wall_ms: browser::wall_ms(),
             answer,
@@ -288,13 +302,17 @@ impl Clients {
     }
 
     fn start_next_job(&mut self, now: Instant) -> bool {
+        let can_start = |job: &Job| !job.is_in_turn || !self.is_turn_taken();
+        let Some(next) = self.waiting.iter().position(can_start) else {
+            return false;
+        };
         let free = self.slots.iter().position(|slot| slot.job.is_none());
         let place = match free {
             Some(place) => place,
             None if self.slots.len() < usize::from(CLIENTS_MAX) => self.add_client(now),
             None => return false,
         };
-        let Some(job) = self.waiting.pop_front() else {
+        let Some(job) = self.waiting.remove(next) else {
             return false;
         };
         let slot = &mut self.slots[place];
@@ -304,7 +322,7 @@ impl Clients {
                 .push((now, place as u16, ClientEvent::Invoked(job.operation.clone())));
             slot.job = Some(job);
         } else {
-            self.waiting.push_front(job);
+            self.waiting.insert(next, job);
         }
         taken
     }

@@ -42,6 +42,18 @@ pub struct Pace {
     pub is_still: bool,
 }
 
+impl Pace {
+    /// Returns the pace without slow motion.
+    pub fn full(settings: &Settings) -> Pace {
+        Pace {
+            rate: settings.rate,
+            until: None,
+            shows_message: false,
+            is_still: false,
+        }
+    }
+}
+
 /// Paces one consequence. Call [`Pacer::pace`] a few dozen times a second, and let time run as it says.
 #[derive(Clone, Copy, Debug)]
 pub struct Pacer {

@@ -171,7 +171,7 @@ pub(crate) fn Console() -> impl IntoView {
 /// Runs commands one after the other: each starts when the one before it has its result.
 fn run_all(commands: Vec<String>) {
     if let [command] = &commands[..] {
-        return app().enter(command, Caller::Person, |_| {});
+        return app().enter(&super::queue_box::completed(command), Caller::Person, |_| {});
     }
     NEXT.with_borrow_mut(|next| next.extend(commands));
     if !ARE_RUNNING.replace(true) {

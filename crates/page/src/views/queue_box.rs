@@ -71,19 +71,26 @@ pub(super) fn QueueBox() -> impl IntoView {
 /// The two buttons.
 #[component]
 pub(super) fn PushPop() -> impl IntoView {
-    let class = |wanted: Suggestion| {
-        text(move |app| {
-            let is_free = app.is_simple() && learning().lesson.read().is_none();
-            let is_next = is_free && app.suggestion().as_ref() == Some(&wanted);
-            if is_next { "quick next" } else { "quick" }.to_owned()
-        })
-    };
+    let class = text(|app| {
+        let is_free = app.is_simple() && learning().lesson.read().is_none();
+        let is_next = is_free && app.suggestion() == Some(Suggestion::Push);
+        if is_next { "quick next" } else { "quick" }.to_owned()
+    });
     view! {
-        <button class=class(Suggestion::Push) data-do="push" title="Add an item at the end of the queue" on:click=act(push)>
+        <button class=class data-do="push" title="Add an item at the end of the queue" on:click=act(push)>
             {text(|_| format!("Push {}", offered(PUSHES.get())))}
         </button>
-        <button class=class(Suggestion::Pop) data-do="pop" title="Take the oldest item out of the queue"
+        <button class="quick" data-do="pop" title="Take the oldest item out of the queue"
             disabled=flag(|app| shown_qid(app).is_none()) on:click=act(pop)>"Pop"</button>
+    }
+}
+
+/// Returns the command for a line of the simple layout. There, a number alone pushes this item.
+pub(super) fn completed(line: &str) -> String {
+    let app = app();
+    match (line.trim().parse::<i64>(), shown_qid(&app).filter(|_| app.is_simple())) {
+        (Ok(item), Some(qid)) => format!("push {qid} {item}"),
+        _ => line.to_owned(),
     }
 }
 
@@ -129,13 +136,13 @@ pub(super) fn push() {
 }
 
 fn send_push(qid: QueueId, press: usize) {
-    app().enter(&format!("push {qid} {}", offered(press)), Caller::Person, |_| {});
+    app().enter(&format!("push {qid} {}", offered(press)), Caller::Button, |_| {});
 }
 
 /// Takes the oldest item.
 pub(super) fn pop() {
     app().leave_replay();
     if let Some(qid) = shown_qid(&app()) {
-        app().enter(&format!("pop {qid}"), Caller::Person, |_| {});
+        app().enter(&format!("pop {qid}"), Caller::Button, |_| {});
     }
 }

@@ -19,6 +19,8 @@ use crate::state::results::ResultOutcome;
 pub(crate) enum Caller {
     /// A person. The story tells the operation, and slow motion shows it.
     Person,
+    /// A person, by *Push* or *Pop*. Such operations also take effect in the order of the clicks.
+    Button,
     /// A script, or a list of commands. It gets no slow motion.
     Script,
 }
@@ -46,8 +48,8 @@ impl App {
                 ));
             }
             Ok(operation) => {
-                let episode = (caller == Caller::Person).then(|| self.tell_call(&operation));
-                self.send_operation(operation.clone(), move |returned| {
+                let episode = (caller != Caller::Script).then(|| self.tell_call(&operation));
+                self.send_operation(operation.clone(), caller, move |returned| {
                     let (app, mut outcome) = (super::app(), outcome_of(&returned));
                     if let Err(Failure::Queue(error)) = &returned.done.result {
                         outcome.text = app.explain(&operation, error).unwrap_or(outcome.text);
@@ -65,15 +67,23 @@ impl App {
     /// Submits an operation to the live cluster, at its own speed. `then` receives the result.
     pub(crate) fn submit(self: &Rc<Self>, operation: Operation, then: impl FnOnce(SubmitResult) + 'static) {
         self.run_freely();
-        self.send_operation(operation, then);
+        self.send_operation(operation, Caller::Script, then);
     }
 
-    fn send_operation(self: &Rc<Self>, operation: Operation, then: impl FnOnce(SubmitResult) + 'static) {
+    fn send_operation(
+        self: &Rc<Self>,
+        operation: Operation,
+        caller: Caller,
+        then: impl FnOnce(SubmitResult) + 'static,
+    ) {
         if matches!(operation, Operation::Write(Write::Push { .. } | Write::PushAll { .. })) {
             self.request_persistent_storage();
         }
         let now = self.now();
-        let refused = self.clients.borrow_mut().submit(now, operation, Box::new(then));
+        let refused = self
+            .clients
+            .borrow_mut()
+            .submit(now, operation, caller == Caller::Button, Box::new(then));
         if let Some((answer, returned)) = refused {
             return answer(returned);
         }
