@@ -197,8 +197,13 @@ impl App {
 
     /// Crashes a running node, or starts a node that is down.
     pub(crate) fn toggle(self: &Rc<Self>, id: NodeId) {
+        let is_running = || self.shown().node(id).is_some_and(Node::runs);
+        let runs = is_running();
         self.leave_replay();
-        let runs = self.shown().node(id).is_some_and(Node::runs);
+        // A person who crashes a node in a replay must not start it in the present.
+        if runs != is_running() {
+            return;
+        }
         self.act(if runs {
             UserAction::Crash(id)
         } else {
