@@ -215,6 +215,7 @@ impl Story {
         } else {
             self.timing.election_min
         };
+        self.tell_resignation();
         while let Some(won) = self.news.take_election(now, wait, &self.timing) {
             let statement = Statement::Elected {
                 leader: won.leader,
@@ -232,6 +233,23 @@ impl Story {
         {
             self.add_episode("late answer".to_owned(), now, Some(now));
             self.add_sentence(now, cluster.term(), statement);
+        }
+    }
+
+    /// Tells that an old leader has given up, if the last episode has said that it still leads.
+    fn tell_resignation(&mut self) {
+        let Some(last) = self.episodes.last() else { return };
+        let believer = last.sentences.iter().find_map(|told| match told.claim.statement {
+            Statement::StillBelieves { node } => Some(node),
+            _ => None,
+        });
+        let ended = last.ended.unwrap_or(last.began);
+        if let Some(node) = believer
+            && let Some((at, term)) = self.news.take_resignation(node)
+        {
+            // The report may have been late, and episodes do not overlap.
+            self.add_episode(format!("{node} gives up"), at.max(ended), Some(at.max(ended)));
+            self.add_sentence(at, term, Statement::StepsDown { node, newer: None });
         }
     }
 

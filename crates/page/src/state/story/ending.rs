@@ -4,6 +4,7 @@ use cluster::host::ITEMS_SHOWN_MAX;
 use ftqueue::Operation;
 use raft_core::{Duration, LogIndex, Role};
 
+use super::Sentence;
 use super::claim::Statement;
 use super::deed::Deed;
 use super::ledger::Audit;
@@ -91,7 +92,17 @@ impl<'a> Telling<'a> {
             self.tell_earlier_answers();
         }
         let is_call_over = self.is_call_over(leader);
-        let is_over = is_fulfilled && are_answered && is_call_over;
+        // An answer is quicker than the leader's report of the commit.
+        let is_answer = |told: &&Sentence| {
+            matches!(
+                told.claim.statement,
+                Statement::Answered { .. } | Statement::AnsweredMany { .. }
+            )
+        };
+        let answered = self.episode.sentences.iter().rfind(is_answer);
+        let is_reported =
+            commit == leader.last_index() || answered.is_none_or(|told| self.now >= told.at + self.timing.heartbeat);
+        let is_over = is_fulfilled && are_answered && is_call_over && is_reported;
         // Under load the commit index never rests, so the nodes must only reach the one at which all was done.
         let fixed = self.scene.goal.filter(|(term, _)| *term == leader.term());
         let goal = fixed.map_or(commit, |(_, goal)| goal);

@@ -1,7 +1,7 @@
 //! Collects the events of nodes between two updates of the story.
 
 use cluster::host::{Fact, MessageSummary};
-use raft_core::{Duration, Event, Instant, LogIndex, NodeId, Term, Timing};
+use raft_core::{Duration, Event, FollowReason, Instant, LogIndex, NodeId, Term, Timing};
 
 /// The most events of each kind that are kept. Further ones go untold.
 const EVENTS_MAX: usize = 1024;
@@ -71,6 +71,7 @@ impl News {
     fn add_event(&mut self, node: NodeId, at: Instant, event: &Event, is_open: bool) {
         let is_needed = match event {
             Event::BecameLeader { .. } | Event::BecameCandidate { .. } | Event::ElectionTimedOut { .. } => true,
+            _ if is_resignation(event) => true,
             Event::BecameFollower { .. }
             | Event::BecamePreCandidate { .. }
             | Event::VoteRefused { .. }
@@ -105,6 +106,15 @@ impl News {
         sorted
     }
 
+    /// Removes the event that a node has stopped leading because no majority answers. Returns its instant and its term.
+    pub(super) fn take_resignation(&mut self, of: NodeId) -> Option<(Instant, Term)> {
+        let is_its = |(_, node, event): &mut (Instant, NodeId, Event)| *node == of && is_resignation(event);
+        match self.events.extract_if(.., is_its).next()? {
+            (at, _, Event::BecameFollower { term, .. }) => Some((at, term)),
+            _ => None,
+        }
+    }
+
     /// Returns the next election whose winner has committed an entry, or has led for the time `wait`.
     pub(super) fn take_election(&mut self, now: Instant, wait: Duration, timing: &Timing) -> Option<Election> {
         let span = Duration(timing.election_max.0 * TIMEOUTS_OF_ELECTION);
@@ -137,4 +147,14 @@ impl News {
             ended,
         })
     }
+}
+
+fn is_resignation(event: &Event) -> bool {
+    matches!(
+        event,
+        Event::BecameFollower {
+            reason: FollowReason::NoMajority { .. },
+            ..
+        }
+    )
 }

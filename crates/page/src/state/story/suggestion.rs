@@ -80,8 +80,8 @@ impl Suggestion {
     pub fn question(&self) -> String {
         match self {
             Suggestion::Push => "",
-            Suggestion::Pop => "Which item leaves first?",
-            Suggestion::CrashLeader(_) => "Is anything lost?",
+            Suggestion::Pop => "Does an item leave every copy?",
+            Suggestion::CrashLeader(_) => "Who takes over?",
             Suggestion::Crash(_) => "How many nodes can fail before the cluster stops?",
             Suggestion::Start(_) => "Does it find its way back?",
             Suggestion::StartAll => "Is everything still there?",

@@ -126,7 +126,7 @@ fn sentence(episode: u32, began: Instant, place: usize, told: &Sentence) -> Item
     })
 }
 
-/// The question, and the button that answers it. *Push* and *Pop* have their own buttons.
+/// The question, and the button that answers it. *Push* has its own button.
 #[component]
 fn NextStep() -> impl IntoView {
     let next = Memo::new(|_| {
@@ -137,7 +137,7 @@ fn NextStep() -> impl IntoView {
     let said = move |say: fn(&Suggestion) -> String| {
         text(move |_| next.with(|next| next.as_ref().map(say).unwrap_or_default()))
     };
-    let has_no_button = move || next.with(|next| matches!(next, None | Some(Suggestion::Push | Suggestion::Pop)));
+    let has_no_button = move || next.with(|next| matches!(next, None | Some(Suggestion::Push)));
     view! {
         <div class="next-step">
             <p id="next-question">{said(Suggestion::question)}</p>
