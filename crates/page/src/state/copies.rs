@@ -4,7 +4,7 @@ use cluster::host::QueueSummary;
 use ftqueue::{Command, Label, QueueId, Write};
 use raft_core::{LogIndex, Payload, Term};
 
-use super::cluster::{Cluster, Node};
+use super::cluster::{Cluster, EntryMark, Node};
 
 /// The number of entries that are shown of each log.
 const ENTRIES_SHOWN: u64 = 6;
@@ -50,13 +50,17 @@ pub enum Shown {
 /// Returns the end of a node's log. The indexes are the same for all nodes, so that their logs can be compared.
 pub fn log_end(cluster: &Cluster, node: &Node) -> Vec<Slot> {
     let last = cluster.members_only().map(Node::last_index).max().unwrap_or_default();
+    // A past instant does not say what a follower knew before its crash.
+    let is_committed_on_disk = |index| {
+        cluster.place.is_some() && !node.runs() && cluster.mark(node, index) == Some(EntryMark::CommittedUnawares)
+    };
     let slot = |index: LogIndex| Slot {
         index,
         content: match node.entry(index) {
             Some(entry) => Content::Entry {
                 term: entry.term,
                 sign: sign(&entry.payload),
-                is_committed: index <= node.last_committed(),
+                is_committed: index <= node.last_committed() || is_committed_on_disk(index),
                 begins_term: node.entry(index.prev()).is_some_and(|before| before.term != entry.term),
             },
             None if index <= node.snapshot_index => Content::InSnapshot,
