@@ -1,6 +1,7 @@
 //! A run as data: every fault and every client operation, each with its time. The shrinker reduces a failure by
 //! deleting parts of this data.
 
+mod cuts;
 mod draw;
 
 use std::fmt;
@@ -11,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::disk::{UnflushedTail, WriteCountFault};
 use crate::settings::{ScenarioOptions, Settings};
+pub(crate) use cuts::joins;
 
 /// The longest time by which a heavy tail delays a message, in microseconds.
 pub(crate) const TAIL_US_MAX: u64 = 180_000_000;

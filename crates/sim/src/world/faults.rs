@@ -10,7 +10,7 @@ use trace::tape::TapeSegment;
 use super::{Event, World, link_place, place};
 use crate::check::Violation;
 use crate::disk::{Disk, Harm, UnflushedTail};
-use crate::plan::{DEAF_US_MAX, Fault, FaultSpec, bit_of};
+use crate::plan::{Fault, FaultSpec, bit_of, joins};
 use crate::settings::{FaultKind, FaultKinds, Settings, skewed};
 
 impl World<'_> {
@@ -324,7 +324,7 @@ impl World<'_> {
             ..LinkSettings::PERFECT
         };
         for fault in self.active() {
-            link.cut |= self.cuts(fault, from, to).is_some();
+            link.cut |= fault.cuts(self.slots.len() as u8, self.now, from, to).is_some();
             match fault.what {
                 FaultSpec::Drop { per_mille } => link.loss = f64::from(per_mille) / 1000.0,
                 FaultSpec::Duplicate { per_mille } => link.duplicate = f64::from(per_mille) / 1000.0,
@@ -346,45 +346,13 @@ impl World<'_> {
         link
     }
 
-    /// Returns the kind of a fault if it cuts this link now.
-    pub(super) fn cuts(&self, fault: &Fault, from: NodeId, to: NodeId) -> Option<FaultKind> {
-        match fault.what {
-            FaultSpec::Partition { side } => {
-                ((side >> (from.0 - 1) & 1) != (side >> (to.0 - 1) & 1)).then_some(FaultKind::Partition)
-            }
-            FaultSpec::OneWayCut {
-                from: cut_from,
-                to: cut_to,
-            } => ((cut_from, cut_to) == (from, to)).then_some(FaultKind::OneWayCut),
-            FaultSpec::Isolated { node, hears, is_heard } => {
-                let is_cut = (node == to && !hears) || (node == from && !is_heard);
-                is_cut.then_some(FaultKind::LeaderCut)
-            }
-            FaultSpec::Chain { first } => {
-                let position = |id| (place(id) + self.slots.len() - place(first)) % self.slots.len();
-                (position(from).abs_diff(position(to)) > 1).then_some(FaultKind::Chain)
-            }
-            FaultSpec::Star { hub, alone_us } => {
-                let is_alone = self.now.since(fault.at).0 < alone_us;
-                ((from == hub || to == hub) == is_alone).then_some(FaultKind::Star)
-            }
-            FaultSpec::Deaf { node } if fault.lasts.0 > DEAF_US_MAX => (node == to).then_some(FaultKind::LongDeaf),
-            FaultSpec::Deaf { node } => (node == to).then_some(FaultKind::Deaf),
-            FaultSpec::Flap { one, other, period_us } if joins(one, other, from, to) => {
-                let turns = self.now.since(fault.at).0 / period_us.max(1);
-                turns.is_multiple_of(2).then_some(FaultKind::Flap)
-            }
-            _ => None,
-        }
-    }
-
     /// Counts the faults that drop or delay a frame.
     pub(super) fn count_on_link(&mut self, from: NodeId, to: NodeId, fate: Fate) {
         if matches!(fate, Fate::Arrives { .. }) && !self.effects.slows_links {
             return;
         }
         let kind = |fault: &Fault| match (fate, fault.what) {
-            (Fate::Cut, _) => self.cuts(fault, from, to),
+            (Fate::Cut, _) => fault.cuts(self.slots.len() as u8, self.now, from, to),
             (Fate::Lost, FaultSpec::Drop { .. }) => Some(FaultKind::Drop),
             (Fate::Arrives { .. }, FaultSpec::Delay { delay_us, jitter_us }) => {
                 (delay_us + jitter_us > 0).then_some(FaultKind::Delay)
@@ -446,9 +414,4 @@ impl World<'_> {
         }
         true
     }
-}
-
-/// Reports whether a link between `one` and `other`, in either direction, is the one from `from` to `to`.
-fn joins(one: NodeId, other: NodeId, from: NodeId, to: NodeId) -> bool {
-    (one, other) == (from, to) || (other, one) == (from, to)
 }
