@@ -23,7 +23,7 @@ pub(crate) fn nodes(
                     runs: false,
                     cut: moment.cut_from(*id, starts_as),
                     arriving: Vec::new(),
-                    ..starts_as.map_or_else(|| unknown(*id), |node| described(*id, node))
+                    ..starts_as.map_or_else(|| ShownNode::unknown(*id), |node| described(*id, node))
                 }
             }
         };
@@ -36,25 +36,6 @@ pub(crate) fn nodes(
         shown
     };
     moment.nodes.iter().map(shown).collect()
-}
-
-/// Describes a member that has not reported anything yet.
-fn unknown(id: NodeId) -> ShownNode {
-    ShownNode {
-        id,
-        boot: 0,
-        runs: false,
-        status: None,
-        committed: LogIndex::ZERO,
-        log: LogPatch {
-            from: LogIndex(1),
-            entries: Vec::new(),
-        },
-        queues: Default::default(),
-        cut: Vec::new(),
-        arriving: Vec::new(),
-        changed: Vec::new(),
-    }
 }
 
 fn described(id: NodeId, node: &Node) -> ShownNode {

@@ -38,7 +38,7 @@ impl Reports {
             };
             report.facts.retain(|(_, fact)| fact.is_shown_live());
             let before = self.status.replace(report.status.clone());
-            can_wait &= before.is_some_and(|before| is_routine(report, before));
+            can_wait &= before.is_some_and(|before| is_routine(report, &before));
         }
         let (batch, since_ms) = match self.waiting.take() {
             Some((earlier, since_ms)) => (joined(earlier, batch), since_ms),
@@ -53,12 +53,7 @@ impl Reports {
 }
 
 /// Reports whether a node has only exchanged heartbeats and restarted its timer.
-fn is_routine(report: &Report, before: Status) -> bool {
-    let restarted = Status {
-        deadline: report.status.deadline,
-        timeout: report.status.timeout,
-        ..before
-    };
+fn is_routine(report: &Report, before: &Status) -> bool {
     let is_heartbeat = |fact: &Fact| {
         matches!(
             fact,
@@ -70,7 +65,7 @@ fn is_routine(report: &Report, before: Status) -> bool {
     };
     report.log.is_none()
         && report.queues.is_none()
-        && report.status == restarted
+        && report.status.differs_only_by_timer(before)
         && report.facts.iter().all(|(_, fact)| is_heartbeat(fact))
 }
 

@@ -64,6 +64,18 @@ pub struct Status {
     pub transfer_to: Option<NodeId>,
 }
 
+impl Status {
+    /// Reports whether two states of a node differ at most in its timer.
+    pub fn differs_only_by_timer(&self, other: &Status) -> bool {
+        let with_same_timer = Status {
+            deadline: self.deadline,
+            timeout: self.timeout,
+            ..other.clone()
+        };
+        *self == with_same_timer
+    }
+}
+
 /// The queues, shortened for display.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueuesSummary {

@@ -3,6 +3,7 @@
 //! Call [`Clients::submit`] for an operation. After each event, call [`Clients::poll`], send the requests that it
 //! returns and deliver the answers. Call it again at [`Clients::deadline`].
 
+use std::cell::LazyCell;
 use std::collections::VecDeque;
 
 use cluster::client::{Client, Failure, OperationResult};
@@ -302,7 +303,9 @@ impl Clients {
     }
 
     fn start_next_job(&mut self, now: Instant) -> bool {
-        let can_start = |job: &Job| !job.is_in_turn || !self.is_turn_taken();
+        // Under load, no waiting job has the mark, and the clients need not be searched.
+        let is_turn_taken = LazyCell::new(|| self.is_turn_taken());
+        let can_start = |job: &Job| !job.is_in_turn || !*is_turn_taken;
         let Some(next) = self.waiting.iter().position(can_start) else {
             return false;
         };

@@ -348,7 +348,7 @@ impl Cluster {
             || node
                 .status
                 .as_ref()
-                .is_none_or(|status| !differ_only_by_timer(status, &report.status));
+                .is_none_or(|status| !status.differs_only_by_timer(&report.status));
         node.change_log(report.log, report.status.snapshot_index);
         if let Some(queues) = report.queues {
             node.queues = queues;
@@ -541,16 +541,6 @@ impl Node {
             self.refusal = event.refusal().map(|text| (at, text, event.paper()));
         }
     }
-}
-
-/// Reports whether two states of a node differ at most in its timer.
-fn differ_only_by_timer(one: &Status, other: &Status) -> bool {
-    let same_timer = Status {
-        deadline: one.deadline,
-        timeout: one.timeout,
-        ..other.clone()
-    };
-    *one == same_timer
 }
 
 /// Returns the last flush among these facts, if there is one: with its duration if it was too long for the timers, else

@@ -113,8 +113,18 @@ pub fn items(queue: &QueueSummary, places: usize) -> Vec<Shown> {
 
 #[cfg(test)]
 mod tests {
+    use raft_core::{Entry, Instant, NodeId, Role};
+
     use super::Shown::{Item, More};
     use super::*;
+    use crate::state::cluster::{Place, RunState, example};
+
+    fn entry(term: u64) -> Entry<Command> {
+        Entry {
+            term: Term(term),
+            payload: Payload::NoOp,
+        }
+    }
 
     fn queue(size: u64, reported: i64) -> QueueSummary {
         QueueSummary {
@@ -128,18 +138,45 @@ mod tests {
     /// Terms 1 and 6 have the same colour.
     #[test]
     fn the_first_entry_of_a_later_term_is_set_apart() {
-        let mut cluster = crate::state::cluster::example(&[(raft_core::Role::Leader, 6)]);
-        let entry = |term| raft_core::Entry {
-            term: Term(term),
-            payload: Payload::NoOp,
-        };
-        cluster.set(raft_core::NodeId(1), |node| node.log = [1, 1, 6, 6].map(entry).into());
+        let mut cluster = example(&[(Role::Leader, 6)]);
+        cluster.set(NodeId(1), |node| node.log = [1, 1, 6, 6].map(entry).into());
         let slots = log_end(&cluster, cluster.nodes().next().unwrap());
         let is_apart = |slot: &Slot| matches!(slot.content, Content::Entry { begins_term: true, .. });
         assert_eq!(
             slots.iter().map(is_apart).collect::<Vec<_>>(),
             [false, false, true, false]
         );
+    }
+
+    #[test]
+    fn at_an_earlier_instant_a_crashed_follower_has_its_committed_entries_filled() {
+        let mut cluster = example(&[(Role::Leader, 1), (Role::Follower, 1), (Role::Follower, 1)]);
+        for (id, commit_index) in [(1, 1), (2, 0), (3, 0)] {
+            cluster.set(NodeId(id), |node| {
+                node.log = [1, 1].map(entry).into();
+                let status = node.status.as_mut().unwrap();
+                (status.last_index, status.durable_index) = (LogIndex(2), LogIndex(2));
+                status.commit_index = LogIndex(commit_index);
+            });
+        }
+        cluster.set(NodeId(3), |node| node.power = RunState::Off);
+        let filled = |cluster: &Cluster, id| -> Vec<bool> {
+            let slots = log_end(cluster, cluster.node(NodeId(id)).unwrap());
+            let is_filled = |slot: &Slot| matches!(slot.content, Content::Entry { is_committed: true, .. });
+            slots.iter().map(is_filled).collect()
+        };
+        assert_eq!(filled(&cluster, 3), [false, false], "the present knows better");
+        cluster.place = Some(Place {
+            run: trace::protocol::LIVE,
+            name: String::new(),
+            at: Instant(1),
+            end: Instant(2),
+            hash: 0,
+            note: String::new(),
+            calls: Vec::new(),
+        });
+        assert_eq!(filled(&cluster, 3), [true, false]);
+        assert_eq!(filled(&cluster, 2), [false, false], "it runs, and has not learned it");
     }
 
     #[test]

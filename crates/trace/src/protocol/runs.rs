@@ -62,6 +62,27 @@ pub struct ShownNode {
     pub changed: Vec<String>,
 }
 
+impl ShownNode {
+    /// Describes a member that has not reported anything yet.
+    pub fn unknown(id: NodeId) -> ShownNode {
+        ShownNode {
+            id,
+            boot: 0,
+            runs: false,
+            status: None,
+            committed: LogIndex::ZERO,
+            log: LogPatch {
+                from: LogIndex(1),
+                entries: Vec::new(),
+            },
+            queues: QueuesSummary::default(),
+            cut: Vec::new(),
+            arriving: Vec::new(),
+            changed: Vec::new(),
+        }
+    }
+}
+
 /// A summary of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunSummary {

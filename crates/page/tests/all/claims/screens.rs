@@ -8,7 +8,7 @@ use ftqueue::Label;
 use page::state::cluster::Cluster;
 use page::state::hints::{self, HintClaim, Seen, TASKS};
 use page::state::panel::Panel;
-use raft_core::{Instant, LogIndex, NodeId, Options};
+use raft_core::{Instant, NodeId, Options};
 use recorder::ScenarioCuts;
 use timeline::EventIndex;
 use trace::protocol::{RunId, Shown, ShownNode};
@@ -198,18 +198,8 @@ impl Screens {
 
 fn with_messages_only(id: NodeId, running: Option<&Node>) -> ShownNode {
     ShownNode {
-        id,
-        boot: 0,
         runs: running.is_some(),
-        status: None,
-        committed: LogIndex::ZERO,
-        log: LogPatch {
-            from: LogIndex(1),
-            entries: Vec::new(),
-        },
-        queues: Default::default(),
-        cut: Vec::new(),
         arriving: running.map_or(Vec::new(), |node| node.arriving().collect()),
-        changed: Vec::new(),
+        ..ShownNode::unknown(id)
     }
 }
