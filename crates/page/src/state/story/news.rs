@@ -124,7 +124,9 @@ impl News {
         });
         let Some((at, leader, term, votes)) = won else {
             self.has_winner = false;
-            self.events.retain(|(at, ..)| now.since(*at) <= span);
+            // Not by the page's clock: a busy page reads the beginning of an election long after its end.
+            let latest = self.events.iter().map(|(at, ..)| *at).max()?;
+            self.events.retain(|(at, ..)| latest.since(*at) <= span);
             return None;
         };
         let commits = |step: &&Step| step.leader == leader && step.at >= at && !step.copies.is_empty();
@@ -157,4 +159,21 @@ fn is_resignation(event: &Event) -> bool {
             ..
         }
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_election_keeps_its_beginning_if_the_page_reads_it_late() {
+        let (mut news, node, timing) = (News::default(), NodeId(1), Timing::default());
+        let (now, wait) = (Instant(5_000_000), Duration(0));
+        let timeout = timing.election_min;
+        news.add_event(node, Instant(150_000), &Event::ElectionTimedOut { timeout }, false);
+        assert!(news.take_election(now, wait, &timing).is_none());
+        let (term, votes) = (Term(1), vec![node]);
+        news.add_event(node, Instant(190_000), &Event::BecameLeader { term, votes }, false);
+        assert_eq!(news.take_election(now, wait, &timing).unwrap().began, Instant(150_000));
+    }
 }
