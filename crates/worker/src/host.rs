@@ -36,6 +36,8 @@ pub struct Host {
     scheduler: LoopScheduler,
     /// Whether the last turn flushed.
     flushed: Cell<bool>,
+    /// The time of the page's last roll call, until it is answered.
+    roll_call: Cell<Option<Instant>>,
     send: Box<dyn Fn(Batch<FromNode>)>,
 }
 
@@ -69,6 +71,7 @@ impl Host {
                 stage: RefCell::new(Stage::Waiting),
                 scheduler: LoopScheduler::new(run, needs_messages),
                 flushed: Cell::new(false),
+                roll_call: Cell::new(None),
                 send: Box::new(send),
             }
         })
@@ -88,11 +91,18 @@ impl Host {
                 );
             }
         };
+        if port::is_roll_call(data) {
+            self.roll_call.set(Some(batch.sent_at));
+        }
         let mut port = port;
         let mut arrivals = vec![Arrival::Time(batch.sent_at)];
         for message in batch.messages {
             match message {
                 ToNode::Boot(boot) => self.boot(*boot, port.take()),
+                // This comes before the clock is read. A busy Worker would otherwise run ahead at the old speed.
+                ToNode::SetClock(setting) if let Stage::Running(pump) = &mut *self.stage.borrow_mut() => {
+                    pump.clock.set(setting)
+                }
                 ToNode::Describe { .. } if whole_state::get().is_none() => self.enqueue_after_fetch(message),
                 message => arrivals.push(Arrival::Message(Box::new(message), port.take())),
             }
@@ -192,6 +202,11 @@ impl Host {
                 let next = pump.turn(arrivals.drain(..), &self.send);
                 // Nothing can arrive during a turn, so the buffer can be reused.
                 self.arrivals.replace(arrivals);
+                let has_reported = matches!(next, Ok(NextTurn::At { .. })) && !pump.node.has_urgent_news();
+                if has_reported && let Some(sent_at) = self.roll_call.take() {
+                    let messages = Vec::new();
+                    (self.send)(Batch { sent_at, messages });
+                }
                 next
             }
             _ => return,

@@ -102,6 +102,10 @@ extern "C" {
     fn dozes(this: &Parcel) -> JsValue;
     #[wasm_bindgen(method, setter)]
     fn set_dozes(this: &Parcel, dozes: bool);
+    #[wasm_bindgen(method, getter)]
+    fn roll_call(this: &Parcel) -> JsValue;
+    #[wasm_bindgen(method, setter)]
+    fn set_roll_call(this: &Parcel, is_one: bool);
 }
 
 /// Wraps bytes in the object in which they travel between a page and a Worker.
@@ -119,6 +123,17 @@ pub fn note_that_page_dozes(parcel: &Object) {
 /// Reports whether a [`parcel`] says that the page dozes.
 pub fn page_dozes(parcel: &JsValue) -> bool {
     parcel.is_object() && parcel.unchecked_ref::<Parcel>().dozes().is_truthy()
+}
+
+/// Makes a [`parcel`] a roll call. The node answers as soon as it has reported everything that it did up to the time of
+/// this parcel. The answer is a batch with that time and without messages.
+pub fn note_roll_call(parcel: &Object) {
+    parcel.unchecked_ref::<Parcel>().set_roll_call(true);
+}
+
+/// Reports whether a [`parcel`] is a roll call.
+pub(crate) fn is_roll_call(parcel: &JsValue) -> bool {
+    parcel.is_object() && parcel.unchecked_ref::<Parcel>().roll_call().is_truthy()
 }
 
 /// Returns the bytes in a [`parcel`], and the port that was transferred with them.

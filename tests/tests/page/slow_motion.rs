@@ -96,6 +96,13 @@ fn first_visit(page: &Page, press: &dyn Fn(&str)) {
          }});
          watch.observe(log, {{ childList: true }});"
     ));
+    // A busy machine can draw no frame for longer than a push takes.
+    page.eval(
+        "const request = requestAnimationFrame;
+         document.querySelector('[data-do=push]').addEventListener('click', () => {
+           window.requestAnimationFrame = (draw) => setTimeout(() => (window.requestAnimationFrame = request)(draw), 2500);
+         }, { once: true, capture: true });",
+    );
     press("[data-do=push]");
     says(page, "[data-do=slow-pause]", "Go on");
     has_items(page, second, "42");
@@ -225,17 +232,23 @@ fn reduced_motion_gets_a_still_for_each_wave_of_messages_also_in_a_replay() {
         page.value_of("create_queue 7");
         has_items(page, 1, "");
         let stills = || {
-            for word in ["store 42", "stored", "committed"] {
-                eventually(SECONDS_MAX, word, || {
-                    let stands =
-                        page.eval("return document.querySelector('[data-do=slow-pause]').matches('.next')") == true;
-                    if stands && !has_drawn(page, word) {
-                        page.click("[data-do=slow-pause]");
+            // Each still has words, and nothing is drawn between two of them.
+            let next = "const next = document.querySelector('[data-do=slow-pause]'), drawn = [...words];
+                if (!next.matches('.next') || drawn.length === 0) return null;
+                if (!words.has('committed')) next.click();
+                words.clear();
+                return drawn;";
+            let mut seen: Vec<String> = Vec::new();
+            while !seen.iter().any(|word| word == "committed") {
+                let still = || serde_json::from_value::<Vec<String>>(page.eval(next)).ok();
+                for word in eventually(SECONDS_MAX, &format!("a still after {seen:?}"), still) {
+                    if !seen.contains(&word) {
+                        seen.push(word);
                     }
-                    has_drawn(page, word).then_some(())
-                });
-                assert_eq!(page.text("[data-do=slow-pause]"), "Next");
+                }
             }
+            assert_eq!(seen, ["store 42", "stored", "committed"]);
+            assert_eq!(page.text("[data-do=slow-pause]"), "Next");
             page.click("[data-do=slow-skip]");
             story_of(page, "42");
         };
@@ -243,7 +256,11 @@ fn reduced_motion_gets_a_still_for_each_wave_of_messages_also_in_a_replay() {
             (page.eval("return document.querySelector('[data-do=pop]').disabled") == false).then_some(())
         });
         collect_words(page);
-        page.click("[data-do=push]");
+        // The page stands still right after the click, as on a busy machine.
+        page.eval(
+            "document.querySelector('[data-do=push]').click();
+             setTimeout(() => { for (const until = performance.now() + 900; performance.now() < until; ); });",
+        );
         stills();
         page.eval("words.clear()");
         page.click_text(".episode-titles button", "push 42");

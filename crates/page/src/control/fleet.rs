@@ -13,7 +13,7 @@ use cluster::codec;
 use cluster::host::{Boot, FromNode, ToNode};
 use js_sys::{Array, Object, Promise, Reflect};
 use netem::LinkSettings;
-use raft_core::{NodeId, Rules};
+use raft_core::{Instant, NodeId, Rules};
 use wasm_bindgen::prelude::*;
 use web_sys::{ErrorEvent, MessageChannel, MessageEvent, MessagePort, Worker, WorkerOptions, WorkerType};
 
@@ -70,6 +70,9 @@ struct Running {
     boot: Rc<Cell<u32>>,
     /// Whether it has reported that it is ready, so it can be connected to others.
     ready: bool,
+    /// The instant of the last roll call, and of the last one that it has answered.
+    called: Cell<Instant>,
+    reported: Cell<Instant>,
     _on_message: Closure<dyn FnMut(MessageEvent)>,
     _on_error: Closure<dyn FnMut(ErrorEvent)>,
 }
@@ -137,7 +140,7 @@ impl Fleet {
 
     /// Reports whether the node has a Worker.
     pub(crate) fn is_running(&self, id: NodeId) -> bool {
-        self.slot(id).is_some_and(|slot| slot.running.is_some())
+        self.running(id).is_some()
     }
 
     /// Starts a Worker for a node. Returns the number of the boot.
@@ -185,6 +188,8 @@ impl Fleet {
             worker,
             boot,
             ready: false,
+            called: Cell::default(),
+            reported: Cell::default(),
             _on_message: on_message,
             _on_error: on_error,
         });
@@ -259,7 +264,7 @@ impl Fleet {
             .map(|((_, to), link)| (*to, *link))
             .collect();
         let tape = is_recorded.then(|| MessageChannel::new().ok()).flatten();
-        if let Some(running) = self.slot(id).and_then(|slot| slot.running.as_ref()) {
+        if let Some(running) = self.running(id) {
             let parcel = self.parcel(vec![ToNode::Boot(Box::new(boot))]);
             let transferred = Array::new();
             if let Some(tape) = &tape {
@@ -296,7 +301,7 @@ impl Fleet {
     fn join(&self, one: NodeId, other: NodeId) -> Result<(), JsValue> {
         let channel = MessageChannel::new()?;
         for (id, peer, port) in [(one, other, channel.port1()), (other, one, channel.port2())] {
-            let Some(running) = self.slot(id).and_then(|slot| slot.running.as_ref()) else {
+            let Some(running) = self.running(id) else {
                 continue;
             };
             let parcel = self.parcel(vec![ToNode::Connect { peer }]);
@@ -313,7 +318,7 @@ impl Fleet {
 
     /// Sends several messages to a node at once. Does nothing if it does not run.
     pub(crate) fn send_all(&self, id: NodeId, messages: Vec<ToNode>) {
-        if let Some(running) = self.slot(id).and_then(|slot| slot.running.as_ref()) {
+        if let Some(running) = self.running(id) {
             // A Worker that has just failed takes no messages. Its error event reports the failure.
             let _ = running.worker.post_message(&self.parcel(messages));
         }
@@ -324,6 +329,30 @@ impl Fleet {
         for id in self.members() {
             self.send(id, message.clone());
         }
+    }
+
+    /// Asks the nodes to say when they have reported everything up to now. Leaves out those that were asked at
+    /// `since` or later.
+    pub(crate) fn call_roll(&self, since: Instant) {
+        let running = self.slots.iter().filter_map(|slot| slot.running.as_ref());
+        for running in running.filter(|running| running.ready && running.called.get() < since) {
+            running.called.set(self.clock.borrow_mut().now(browser::wall_ms()));
+            let parcel = self.parcel(Vec::new());
+            worker::port::note_roll_call(&parcel);
+            let _ = running.worker.post_message(&parcel);
+        }
+    }
+
+    /// Stores a node's answer to a roll call.
+    pub(crate) fn note_reported(&self, id: NodeId, until: Instant) {
+        if let Some(running) = self.running(id) {
+            running.reported.set(until);
+        }
+    }
+
+    /// Returns the instant of the last roll call that a node has answered.
+    pub(crate) fn reported(&self, id: NodeId) -> Option<Instant> {
+        self.running(id).map(|running| running.reported.get())
     }
 
     /// Reports whether the Workers were told that the page dozes.
@@ -402,6 +431,10 @@ impl Fleet {
 
     fn slot(&self, id: NodeId) -> Option<&NodeSlot> {
         self.slots.iter().find(|slot| slot.id == id)
+    }
+
+    fn running(&self, id: NodeId) -> Option<&Running> {
+        self.slot(id)?.running.as_ref()
     }
 
     fn slot_mut(&mut self, id: NodeId) -> Option<&mut NodeSlot> {

@@ -42,7 +42,9 @@ pub fn meaning(flight: &Flight, cluster: &Cluster, read_since: Option<Instant>) 
             leader_commit,
         } => match &receiver.status {
             Some(status) if status.term != term || status.leader != Some(sender.id) => "I lead",
-            Some(status) if status.last_index < prev_log_index => "up to date?",
+            Some(status) if status.last_index < prev_log_index && sent_before(flight, cluster) < prev_log_index => {
+                "up to date?"
+            }
             Some(status) if news(sender, status.commit_index.next(), leader_commit.min(prev_log_index)) > 0 => {
                 "committed"
             }
@@ -81,17 +83,29 @@ pub fn is_bookkeeping(payload: &Payload<Command>) -> bool {
 
 /// Returns the last entry that the sender of a message has confirmed in messages that arrive before it.
 fn confirmed_before(flight: &Flight, cluster: &Cluster) -> LogIndex {
-    let is_ahead = |other: &&Flight| {
-        other.arrives
-            && (other.id.from, other.to) == (flight.id.from, flight.to)
-            && (other.ends, other.id) < (flight.ends, flight.id)
-    };
-    let ahead = cluster.flights.between(flight.sent, flight.ends).filter(is_ahead);
-    let confirmed = ahead.filter_map(|other| match other.summary {
+    let confirmed = ahead_of(flight, cluster).filter_map(|other| match other.summary {
         MessageSummary::Matched { match_index, term } if term == flight.term() => Some(match_index),
         _ => None,
     });
     confirmed.max().unwrap_or_default()
+}
+
+/// Returns the last entry that the sender of a message has sent in messages that arrive before it.
+fn sent_before(flight: &Flight, cluster: &Cluster) -> LogIndex {
+    let sent = ahead_of(flight, cluster).filter_map(|other| match other.summary {
+        MessageSummary::Append { last, .. } => Some(last),
+        _ => None,
+    });
+    sent.max().unwrap_or_default()
+}
+
+/// Returns the messages that share a part of the way with this one, and arrive before it.
+fn ahead_of<'a>(flight: &'a Flight, cluster: &'a Cluster) -> impl Iterator<Item = &'a Flight> {
+    cluster.flights.between(flight.sent, flight.ends).filter(|other| {
+        other.arrives
+            && (other.id.from, other.to) == (flight.id.from, flight.to)
+            && (other.ends, other.id) < (flight.ends, flight.id)
+    })
 }
 
 fn append(sender: &Node, first: LogIndex, last: LogIndex) -> Meaning {

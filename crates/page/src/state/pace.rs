@@ -2,7 +2,8 @@
 //! nodes only wait for their timers.
 //!
 //! The page learns of a message only after it was sent. So a fast stretch ends at the next instant at which a node may
-//! send one, and time then crawls until the nodes have reported.
+//! send one, and time then crawls until the nodes have reported and a frame has shown it. On a busy machine that can take
+//! any time, so time stands before such a message can be further than halfway.
 
 use cluster::clock::RATE_MIN;
 use raft_core::{Duration, Instant};
@@ -20,10 +21,8 @@ const TIMEOUT_MS: (f64, f64) = (2_200.0, 700.0);
 const PATIENCE_MS: f64 = 3_200.0;
 /// How long time crawls after an action, so that the eye finds it. In wall milliseconds.
 const FIRST_LOOK_MS: f64 = 250.0;
-/// How long time crawls while the reports of the nodes are on their way, in wall milliseconds.
-const REPORTS_MS: f64 = 70.0;
-/// How long a timer that has run out counts as unreported.
-const UNREPORTED: Duration = Duration::from_millis(2);
+/// How long time crawls at least after a fast stretch or a message, so that it does not jerk. In wall milliseconds.
+const CRAWL_MS_MIN: f64 = 70.0;
 /// After the end of a consequence: how long messages that are still in flight may take to arrive, in wall milliseconds.
 const LANDING_MS: f64 = 700.0;
 /// Between two stills nothing is drawn, so time runs so many times faster.
@@ -40,6 +39,9 @@ pub struct Pace {
     pub shows_message: bool,
     /// Whether this instant is a still. Time stands until [`Pacer::leave_still`] is called.
     pub is_still: bool,
+    /// The last instant at which a node may have sent something that the page does not show yet. Ask the nodes, draw
+    /// their reports, and call [`Pacer::note_seen`].
+    pub unseen: Option<Instant>,
 }
 
 impl Pace {
@@ -50,6 +52,7 @@ impl Pace {
             until: None,
             shows_message: false,
             is_still: false,
+            unseen: None,
         }
     }
 }
@@ -66,13 +69,18 @@ pub struct Pacer {
     ended_wall_ms: Option<f64>,
     /// Where the last fast stretch ends.
     stop: Option<Instant>,
+    /// The page has shown everything that the nodes have done up to this instant.
+    seen: Instant,
+    /// The instant after the last action or request of a client.
+    prompted: Instant,
     /// If a person prefers stills: messages that were sent before this instant have been shown.
     stills_from: Option<Instant>,
 }
 
 impl Pacer {
-    /// Starts at this wall time. With `stills_from`, time stands in the middle of each wave of messages from then on.
-    pub fn new(settings: &Settings, wall_ms: f64, stills_from: Option<Instant>) -> Pacer {
+    /// Starts at the instant of an action, and at this wall time. With `has_stills`, time stands in the middle of each
+    /// wave of messages.
+    pub fn new(settings: &Settings, at: Instant, wall_ms: f64, has_stills: bool) -> Pacer {
         Pacer {
             flight_min_ms: settings.delay_ms.max(1.0),
             timeout_max_ms: settings.election_ms.1 as f64,
@@ -81,8 +89,20 @@ impl Pacer {
             crawls_until_wall_ms: wall_ms + FIRST_LOOK_MS,
             ended_wall_ms: None,
             stop: None,
-            stills_from,
+            seen: at,
+            prompted: at + Duration(1),
+            stills_from: has_stills.then_some(at),
         }
+    }
+
+    /// Notes that the page has shown everything that the nodes have done up to this instant.
+    pub fn note_seen(&mut self, until: Instant) {
+        self.seen = self.seen.max(until);
+    }
+
+    /// Notes that a client has sent a request, because its receiver may send messages at once.
+    pub fn note_request(&mut self, at: Instant) {
+        self.prompted = at + Duration(1);
     }
 
     /// Reports whether time stands for stills.
@@ -108,44 +128,48 @@ impl Pacer {
 
     /// Returns how time runs from now on. For `read_since`, see [`meaning`].
     pub fn pace(&mut self, cluster: &Cluster, now: Instant, wall_ms: f64, read_since: Option<Instant>) -> Pace {
-        let flying = || {
-            let all = cluster.flights.between(now, now);
-            let moving = all.filter(|flight| flight.ends > now && flight.ends != Instant::NEVER);
-            moving.map(|flight| (flight, meaning(flight, cluster, read_since)))
-        };
-        let matter: Vec<&Flight> = flying()
-            .filter_map(|(flight, meaning)| matches!(meaning, Meaning::Says(_)).then_some(flight))
+        let matter: Vec<&Flight> = (cluster.flights.between(now, now))
+            .filter(|flight| flight.ends > now && flight.ends != Instant::NEVER)
+            .filter(|flight| matches!(meaning(flight, cluster, read_since), Meaning::Says(_)))
             .collect();
-        let deadlines = || {
-            let awake = cluster.nodes().filter(|node| node.is_up() && !node.paused);
-            awake.filter_map(|node| Some(node.status.as_ref()?.deadline))
-        };
-        let awaits_reports = self.stop.take().is_some_and(|stop| stop <= now)
-            || deadlines().any(|deadline| deadline <= now && now.since(deadline) < UNREPORTED)
-            || cluster
-                .nodes()
-                .any(|node| node.power == RunState::Starting || is_flushing(node));
-        if awaits_reports || !matter.is_empty() {
-            self.crawls_until_wall_ms = self.crawls_until_wall_ms.max(wall_ms + REPORTS_MS);
+        let occasions = self.occasions(cluster, now, read_since);
+        let first = occasions.iter().copied().min();
+        let unseen = occasions.into_iter().filter(|at| *at <= now).max();
+        let is_busy = |node: &Node| node.power == RunState::Starting || is_flushing(node);
+        let has_stopped = self.stop.take().is_some_and(|stop| stop <= now);
+        if has_stopped || !matter.is_empty() || cluster.nodes().any(is_busy) {
+            self.crawls_until_wall_ms = self.crawls_until_wall_ms.max(wall_ms + CRAWL_MS_MIN);
         }
-        let (rate, until) = if wall_ms < self.crawls_until_wall_ms {
-            let unseen = matter
-                .iter()
-                .filter(|flight| self.stills_from.is_some_and(|from| flight.sent >= from));
-            let middles = unseen.map(|flight| flight.sent + Duration(flight.ends.since(flight.sent).0 / 2));
-            (self.rate(self.flight_min_ms, FLIGHT_MS, wall_ms), middles.min())
+        let without_still = (matter.iter()).filter(|flight| self.stills_from.is_some_and(|from| flight.sent >= from));
+        let middles = without_still.map(|flight| flight.sent + Duration(flight.ends.since(flight.sent).0 / 2));
+        let still = middles.min();
+        let (rate, until) = if unseen.is_some() || wall_ms < self.crawls_until_wall_ms {
+            let halfway = first.map(|at| at + Duration((self.flight_min_ms * 1e3 / 2.0) as u64));
+            let until = still.into_iter().chain(halfway).min();
+            (self.rate(self.flight_min_ms, FLIGHT_MS, wall_ms), until)
         } else {
-            let arrivals = flying().filter(|(_, meaning)| *meaning != Meaning::Routine);
-            let events = arrivals.map(|(flight, _)| flight.ends).chain(deadlines());
-            self.stop = events.filter(|at| *at > now && *at != Instant::NEVER).min();
-            (self.rate(self.timeout_max_ms, TIMEOUT_MS, wall_ms), self.stop)
+            self.stop = first;
+            (self.rate(self.timeout_max_ms, TIMEOUT_MS, wall_ms), first)
         };
         Pace {
             rate,
             until,
             shows_message: !matter.is_empty(),
-            is_still: until.is_some_and(|until| until <= now),
+            is_still: still.is_some_and(|still| still <= now),
+            unseen,
         }
+    }
+
+    /// Returns the instants that the page has not shown yet, at which a node sends a message that matters, or may.
+    fn occasions(&self, cluster: &Cluster, now: Instant, read_since: Option<Instant>) -> Vec<Instant> {
+        // A node that was slowed late is ahead of the page, so its messages can lie in the future.
+        let flights = (cluster.flights.between(self.seen.min(now), Instant::NEVER))
+            .filter(|flight| meaning(flight, cluster, read_since) != Meaning::Routine)
+            .flat_map(|flight| [flight.sent, flight.ends]);
+        let awake = cluster.nodes().filter(|node| node.is_up() && !node.paused);
+        let deadlines = awake.filter_map(|node| Some(node.status.as_ref()?.deadline));
+        let all = flights.chain(deadlines).chain([self.prompted]);
+        all.filter(|at| *at > self.seen && *at != Instant::NEVER).collect()
     }
 
     /// Returns the rate at which so many virtual milliseconds take one of two wall times.

@@ -58,8 +58,7 @@ impl App {
             UserAction::SetTiming(timing) => self.fleet.borrow().broadcast(&ToNode::SetTiming(timing)),
             UserAction::Submit(operation) => self.submit(operation, |_| {}),
             UserAction::SetRules(rules) => {
-                self.fleet.borrow_mut().rules = rules;
-                self.live.borrow_mut().set_rules(rules);
+                self.note_rules(rules);
                 self.fleet.borrow().broadcast(&ToNode::SetRules(rules));
                 self.request(Request::MarkRules(self.now(), rules));
             }

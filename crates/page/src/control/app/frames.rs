@@ -84,6 +84,7 @@ impl App {
             frames.touched_wall_ms.set(began_wall_ms);
         }
         self.tell_whether_dozing();
+        self.pace_frame();
         let changed = frames.changed.take();
         if changed {
             self.signals.changes.update(|changes| *changes += 1);

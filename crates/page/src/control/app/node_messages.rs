@@ -27,6 +27,9 @@ impl App {
         match fleet::read(&data) {
             Ok(batch) => {
                 self.clock.borrow_mut().witness(wall_ms(), batch.sent_at);
+                if batch.messages.is_empty() {
+                    self.fleet.borrow().note_reported(id, batch.sent_at);
+                }
                 let answers = |message: &FromNode| matches!(message, FromNode::Reply { .. } | FromNode::Leading { .. });
                 let serves = batch.messages.iter().any(answers);
                 for message in batch.messages {
@@ -103,6 +106,12 @@ impl App {
                 self.clients.borrow_mut().leading(now, id, term);
             }
         }
+    }
+
+    /// Stores the rules of the live cluster, for nodes that start later and for the views.
+    pub(super) fn note_rules(&self, rules: Rules) {
+        self.fleet.borrow_mut().rules = rules;
+        self.live.borrow_mut().set_rules(rules);
     }
 
     /// Returns the options of one node of the live cluster.

@@ -159,6 +159,9 @@ impl App {
         let now = self.now();
         let mut work = self.clients.borrow_mut().poll(now);
         self.record_client_events(work.events);
+        if !work.requests.is_empty() {
+            self.pace_request(now);
+        }
         {
             let fleet = self.fleet.borrow();
             for node in fleet.members() {

@@ -99,8 +99,7 @@ impl App {
             // Links, rules and options are restored as they were, too.
             let members = self.members();
             for node in &nodes {
-                self.fleet.borrow_mut().rules = node.rules;
-                self.live.borrow_mut().set_rules(node.rules);
+                self.note_rules(node.rules);
                 self.live.borrow_mut().options = node.options.clone();
                 self.live
                     .borrow_mut()

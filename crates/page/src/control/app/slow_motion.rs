@@ -115,8 +115,26 @@ impl App {
     }
 
     fn new_pacer(&self, from: Instant) -> Pacer {
-        let stills_from = browser::prefers_reduced_motion().then_some(from);
-        Pacer::new(&self.signals.settings.get_untracked(), wall_ms(), stills_from)
+        let settings = self.signals.settings.get_untracked();
+        Pacer::new(&settings, from, wall_ms(), browser::prefers_reduced_motion())
+    }
+
+    /// Slows time at once if slow motion runs, because a client has sent a request at this instant.
+    pub(super) fn pace_request(&self, at: Instant) {
+        if self.live_pace().is_some() {
+            self.with_pacer(|pacer| pacer.note_request(at));
+            self.motion.tick.set(0.0, || app().follow_story());
+        }
+    }
+
+    /// Lets slow motion go past what the nodes have reported, because a frame shows it.
+    pub(super) fn pace_frame(&self) {
+        if self.live_pace().is_some() {
+            let (live, fleet) = (self.live.borrow(), self.fleet.borrow());
+            let up = live.nodes().filter(|node| node.is_up());
+            let reported = up.filter_map(|node| fleet.reported(node.id)).min();
+            self.with_pacer(|pacer| pacer.note_seen(reported.unwrap_or_else(|| self.now())));
+        }
     }
 
     fn with_pacer<T>(&self, call: impl FnOnce(&mut Pacer) -> T) -> Option<T> {
@@ -129,6 +147,7 @@ impl App {
     /// Asks the pacer, and stores its decision. Returns the decision, and whether it is a new one.
     fn decide_pace(&self, now: Instant) -> Option<(Pace, bool)> {
         let cluster = if self.motion.replay.get().is_some() {
+            self.with_pacer(|pacer| pacer.note_seen(now));
             self.shown()
         } else {
             self.live.borrow()
@@ -166,6 +185,11 @@ impl App {
         }
         if is_new {
             self.run_unless_awaiting();
+        }
+        if let Some(unseen) = pace.unseen {
+            self.fleet.borrow().call_roll(unseen);
+            // Between two stills, the page would not draw by itself.
+            self.redraw();
         }
         motion.tick.set(TICK_MS, || app().follow_story());
     }

@@ -25,10 +25,12 @@ struct Watched {
 
 fn watch(stage: &mut Stage, deed: Deed) -> Watched {
     stage.act([deed]);
-    let mut pacer = Pacer::new(&Settings::default(), 0.0, None);
+    let mut pacer = Pacer::new(&Settings::default(), stage.world.now(), 0.0, false);
     let (mut instants, mut messages) = (Vec::<Instant>::new(), BTreeMap::new());
     loop {
         let (now, wall_ms) = (stage.world.now(), instants.len() as f64 * TICK_MS);
+        // A roll call is answered by the next tick.
+        instants.last().inspect(|asked| pacer.note_seen(**asked));
         let pace = pacer.pace(&stage.cluster, now, wall_ms, None);
         if !stage.story.is_open() && pacer.has_landed(pace, wall_ms) {
             break;
@@ -96,6 +98,53 @@ fn a_push_and_an_election_take_the_time_that_an_eye_needs() {
         let (least, median, most) = (seconds[0], seconds[seconds.len() / 2], seconds[seconds.len() - 1]);
         println!("{what}: {least} to {most} s, median {median} s");
         assert!(range.contains(&least) && range.contains(&most), "{what}: {seconds:?}");
+    }
+}
+
+/// On a busy machine, the page stands still for seconds, and the nodes slow down late and answer a roll call late.
+#[test]
+fn no_wave_of_messages_passes_without_a_still_however_late_the_page_looks() {
+    for seed in 0..100 {
+        let mut scenario = calm(5, Features::default());
+        scenario.settings.seed = seed;
+        let mut stage = Stage::new(&scenario, Sight::default());
+        stage.run(REST);
+        follow(&mut stage, &Suggestion::Push);
+        stage.run(Duration(REST.0 + seed * 500));
+        let (qid, item) = (QueueId(1), 7);
+        stage.act([Deed::Call(Operation::Write(Write::Push { qid, item }))]);
+        let mut now = stage.world.now();
+        if seed % 2 == 1 {
+            stage.run(Duration::from_millis(2));
+            now = Instant(now.0 - seed * 400);
+        }
+        let mut pacer = Pacer::new(&Settings::default(), now, 0.0, true);
+        let (mut wall_ms, mut words, mut called) = (0.0, Vec::new(), None);
+        for tick in 0..1_000 {
+            if let Some(called) = called.take_if(|_| tick % (1 + seed % 4) == 0) {
+                pacer.note_seen(called);
+            }
+            let pace = pacer.pace(&stage.cluster, now, wall_ms, None);
+            called = called.or(pace.unseen.map(|_| now));
+            if pace.is_still {
+                let meanings = (stage.cluster.flights.arriving(now)).map(|it| meaning(it, &stage.cluster, None));
+                words.extend(meanings.filter_map(|meaning| match meaning {
+                    Meaning::Says(word) => Some(word),
+                    _ => None,
+                }));
+                pacer.leave_still(now);
+            } else if !stage.story.is_open() && pacer.has_landed(pace, wall_ms) {
+                break;
+            } else {
+                let gap_ms = [TICK_MS, 300.0, 2_000.0][((seed + tick) % 3) as usize];
+                let next = now + Duration((gap_ms * pace.rate * 1e3) as u64);
+                now = next.min(pace.until.unwrap_or(next)).max(now);
+                stage.run(now.since(stage.world.now()));
+                wall_ms += gap_ms;
+            }
+        }
+        words.dedup();
+        assert_eq!(words, ["store 7", "stored", "committed"], "seed {seed}");
     }
 }
 

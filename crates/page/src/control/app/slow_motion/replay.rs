@@ -104,7 +104,12 @@ impl App {
                 self.touch();
             } else {
                 let next = replay.asked + Duration(((passed_ms * pace.rate * 1e3) as u64).max(1));
-                replay.asked = next.min(pace.until.unwrap_or(next)).min(replay.until);
+                // The shown instant does not tell when a client or a late node sends the next message.
+                let sent = self.narration.lanes.borrow().first_message(replay.asked + Duration(1));
+                replay.asked = [pace.until, sent]
+                    .into_iter()
+                    .flatten()
+                    .fold(next.min(replay.until), Instant::min);
                 self.request(Request::LookAt(Some(replay.asked)));
             }
         }
