@@ -54,6 +54,8 @@ enum Drag {
 pub(crate) enum TimelineAction {
     /// Show this instant, or the end of the run.
     Look(Option<Instant>),
+    /// Shows this instant only if a question asks for one.
+    Aim(Instant),
     /// Select this item, or clear the selection.
     Choose(Option<Subject>),
     /// Select this node on the page.
@@ -463,7 +465,13 @@ impl TimelineControl {
                     TimelineAction::Look(Some(at)),
                 ]
             }
-            Hit::Subject(subject) => vec![TimelineAction::Choose(Some(subject))],
+            Hit::Subject(subject) => {
+                let at = match &subject {
+                    Subject::Mark(mark) => mark.at,
+                    _ => self.scene.at(x).min(now),
+                };
+                vec![TimelineAction::Aim(at), TimelineAction::Choose(Some(subject))]
+            }
             Hit::Time(at) => vec![
                 TimelineAction::Choose(None),
                 TimelineAction::Look(Some(at).filter(|at| *at < now)),

@@ -75,6 +75,11 @@ impl Recorder {
                     self.view.at = at.map(|at| if self.why_dropped(at).is_some() { first } else { at });
                     self.view.is_stale = true;
                 }
+                TimelineAction::Aim(at) => {
+                    if self.learning.open.as_ref().is_some_and(|open| open.awaits_instant()) {
+                        self.apply_actions(vec![TimelineAction::Look(Some(at))]);
+                    }
+                }
                 TimelineAction::Choose(subject) => self.choose(subject),
                 TimelineAction::ChooseNode(node) => self.out.push(FromRecorder::ChosenNode(node)),
                 TimelineAction::Tip(tip) => self.out.push(FromRecorder::Tip(tip)),

@@ -3,10 +3,11 @@
 use cluster::host::MessageSummary;
 use lessons::{Lesson, Simulation, Stage};
 use raft_core::{Instant, LogIndex, NodeId, Role};
+use timeline::Svg;
 use trace::UserAction;
 use trace::protocol::{
-    Bookmark, FromRecorder, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, NO_ANSWER, Request, Shown,
-    ToRecorder, ViewRequest,
+    Bookmark, FromRecorder, Gesture, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, NO_ANSWER, Request,
+    Shown, ToRecorder, ViewRequest,
 };
 
 use crate::page::{Page, notices, shown};
@@ -214,6 +215,37 @@ fn a_question_hides_its_future_and_an_instant_counts_if_it_is_near() {
         learner.looks_at(Instant(at));
         learner.wants(LearnRequest::Answer(0));
         assert_eq!(learner.view.question.clone().unwrap().reply.unwrap().is_right, is_right);
+    }
+}
+
+#[test]
+fn a_click_on_a_mark_or_a_bar_chooses_the_instant_if_a_question_asks_for_one() {
+    let mut learner = Learner::open(file("when-the-leader-fails"), Bookmark::default());
+    let (width, height, ratio) = (900.0, 360.0, 1.0);
+    learner.sends(ToRecorder::Timeline(Gesture::Size { width, height, ratio }));
+    learner.wants(LearnRequest::Go(3));
+    let (first, pointer, whole) = (learner.shown().at, 1, true);
+    learner.page.paint(&mut Svg::new(width, height));
+    let mut chosen = Vec::new();
+    // These clicks are on the row of Node 1, after the question's instant.
+    for (x, y) in (50..90).flat_map(|x| (28..35).map(move |y| (f64::from(x * 8), f64::from(y * 5)))) {
+        learner.looks_at(first);
+        for gesture in [
+            Gesture::Press { pointer, x, y },
+            Gesture::Release { pointer, x, y, whole },
+        ] {
+            learner.page.hear(ToRecorder::Timeline(gesture));
+        }
+        let said = learner.page.frame();
+        chosen.extend(said.iter().filter_map(|it| match it {
+            FromRecorder::Chosen(Some((title, _))) => Some(title.clone()),
+            _ => None,
+        }));
+        learner.takes(said);
+        assert!(learner.shown().at > first, "at {x}, {y}: {:?}", chosen.last());
+    }
+    for item in ["Node 1 learned", "Node 1, follower"] {
+        assert!(chosen.iter().any(|title| title.starts_with(item)), "{item}");
     }
 }
 
