@@ -92,7 +92,7 @@ impl Headline {
             Headline::Election(candidate) => format!("{candidate} wants to lead."),
             Headline::OutOfReach(leader) => format!("Too few nodes hear from {leader}."),
             Headline::NoLeader => "The node that waits the shortest will try first.".to_owned(),
-            Headline::LacksData => "They first ask each other what is left.".to_owned(),
+            Headline::LacksData => "A node without data waits before it votes.".to_owned(),
             Headline::NoMajority(Shortage::TooFew { count: 0, .. }) => String::new(),
             Headline::NoMajority(Shortage::TooFew { count, needed, all }) => {
                 format!("It needs {needed} of {all} nodes, and has {count}.")

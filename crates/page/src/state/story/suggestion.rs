@@ -92,7 +92,7 @@ impl Suggestion {
             Suggestion::Resume(_) => "Does it notice what it has missed?",
             Suggestion::AddNode => "Can the cluster grow while it runs?",
             Suggestion::AddAnother(count) => {
-                return format!("{count} nodes survive no more crashes than {}.", count - 1);
+                return format!("{count} nodes survive no more crashes than {} nodes.", count - 1);
             }
             Suggestion::RemoveLeader(_) => "Can even the leader leave?",
             Suggestion::Transfer(_) => "Can the leader change without a crash?",
@@ -211,7 +211,7 @@ impl Tried {
         };
         let remove = (can_change && spare.all > 1).then_some(Suggestion::RemoveLeader(leader.id));
         let continuation = match self.last {
-            Some(Step::Disturb) if !features.pre_vote => disturb(true),
+            Some(Step::Disturb | Step::KeepPeace) if !features.pre_vote => disturb(true),
             Some(Step::KeepPeace) if !self.has(Step::Disturb) => disturb(false),
             Some(Step::Add) if can_add && spare.all.is_multiple_of(2) => Some(Suggestion::AddAnother(spare.all)),
             Some(Step::Add) if !self.has(Step::Remove) => remove.clone(),

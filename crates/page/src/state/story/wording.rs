@@ -385,7 +385,10 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
             "No node reaches a majority{}. The cluster waits rather than risk a mistake.",
             gloss(Majority)
         ),
-        S::NoLeaderYet => format!("No leader{} has got to work yet. The nodes keep trying.", gloss(Leader)),
+        S::NoLeaderYet => format!(
+            "No leader{} has got to work yet. The cluster keeps trying.",
+            gloss(Leader)
+        ),
         S::Lags { node, leader } => format!("{leader} leads, but {node} has not caught up yet."),
         S::Unseen => "This page does not see all nodes, so it cannot tell the rest.".to_owned(),
     }
