@@ -246,9 +246,9 @@ fn reduced_motion_gets_a_still_for_each_wave_of_messages_also_in_a_replay() {
                         seen.push(word);
                     }
                 }
+                assert_eq!(page.text("[data-do=slow-pause]"), "Next");
             }
             assert_eq!(seen, ["store 42", "stored", "committed"]);
-            assert_eq!(page.text("[data-do=slow-pause]"), "Next");
             page.click("[data-do=slow-skip]");
             story_of(page, "42");
         };
