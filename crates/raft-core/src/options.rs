@@ -128,18 +128,35 @@ pub struct Options {
 }
 
 /// What a host knows about an empty disk.
+///
+/// Choose [`New`](Self::New), [`Wiped`](Self::Wiped) or [`Unknown`](Self::Unknown). With the other values, a node *guesses*: it also votes
+/// without a leader's admission, when it believes that all members have answered it. The cluster then continues by itself after most of its
+/// disks are lost. But if its members have ever changed, the belief can be wrong, and nodes with intact data can overwrite committed entries.
+// Recorded runs store the position of a value, so the order is fixed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EmptyDisk {
-    /// The node has never voted or acknowledged anything.
+    /// The node has never voted or acknowledged anything. If its disk shows that it has started to rejoin, it counts as wiped.
     #[default]
     New,
-    /// The node had data, and lost it.
-    Wiped,
-    /// The host cannot tell. The node counts as new if a majority of the members has an empty log, and no member that answers has entries.
-    Unknown,
-    /// The node may have lost its data, and the cluster has nodes beyond its founders. These may have all the data, so empty founders never
-    /// elect among themselves.
+    /// Like [`Wiped`](Self::Wiped), but the node guesses.
+    WipedGuessing,
+    /// Like [`Unknown`](Self::Unknown), but the node guesses.
+    UnknownGuessing,
+    /// Like [`WipedGuessing`](Self::WipedGuessing), in a cluster with nodes beyond its founders. These may have all the data, so empty
+    /// founders never elect among themselves.
     WipedInGrownCluster,
+    /// The node had data, and lost it. It votes only after a leader has admitted it. If no leader can exist without it, the cluster waits.
+    Wiped,
+    /// The host cannot tell. The node counts as new if a majority of the founders has this value and an empty log. It counts as wiped as
+    /// soon as it hears a node with entries.
+    Unknown,
+}
+
+impl EmptyDisk {
+    /// Reports whether a node that rejoins with this value guesses. It rejoins as `New` only in recorded runs of earlier releases.
+    pub(crate) fn guesses(self) -> bool {
+        !matches!(self, EmptyDisk::Wiped | EmptyDisk::Unknown)
+    }
 }
 
 impl Options {

@@ -259,8 +259,12 @@ impl<M: Machine> Raft<M> {
         &self.options
     }
 
-    /// Makes the node use other options from the next step on.
-    pub fn set_options(&mut self, options: Options) {
+    /// Makes the node use other options from the next step on. No option lets a node vote that waits for a leader's admission, except those
+    /// that switch rejoining off.
+    pub fn set_options(&mut self, mut options: Options) {
+        if self.rejoining.is_some() && !self.options.empty_disk.guesses() {
+            options.empty_disk = self.options.empty_disk;
+        }
         if !options.features.stretch_timeouts {
             self.delays.tenths = STRETCH_TENTHS_MIN;
         }

@@ -169,10 +169,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         detached_level
     };
     let mut boot = boot.map_or_else(|| default_boot(&config, me.id, number), Ok)?;
-    let empty_disk = match empty_disk {
-        EmptyDisk::Unknown if witness.is_some() => EmptyDisk::Wiped,
-        known => known,
-    };
+    let empty_disk = admission::meaning_of_empty_disk(empty_disk, witness.is_some(), config.storage);
     // A page does not choose the options of a process.
     boot.options = context.directory.options(&raft_core::Options {
         empty_disk,

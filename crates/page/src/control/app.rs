@@ -257,7 +257,7 @@ impl App {
         for id in self.members() {
             self.live
                 .borrow_mut()
-                .set(id, |node| node.empty_disk = EmptyDisk::Unknown);
+                .set(id, |node| node.empty_disk = EmptyDisk::UnknownGuessing);
         }
     }
 

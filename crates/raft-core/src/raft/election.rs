@@ -205,7 +205,7 @@ impl<M: Machine> Raft<M> {
     /// Handles a candidate's request for this node's vote.
     #[cold]
     pub(super) fn request_vote(&mut self, candidate: NodeId, request: &RequestVote, out: &mut Out<M>) {
-        self.ask_stranger(candidate);
+        self.ask_stranger(candidate, request.last_log_index);
         let term = self.hard_state.term;
         let granted = match self.vote_refusal(candidate, request) {
             None => {

@@ -48,7 +48,7 @@ impl<M: Machine> Raft<M> {
             self.follow(from, out);
         }
         if self.awaits_admission() {
-            self.send_rejoin(from);
+            self.ask_leader(from);
             return false;
         }
         true
@@ -144,6 +144,7 @@ impl<M: Machine> Raft<M> {
         } else {
             match_index
         };
+        let match_index = self.acknowledged_of(match_index);
         self.reply_to_append(from, append.term, &append, AppendOutcome::Matched { match_index });
     }
 

@@ -54,7 +54,7 @@ impl<M: Machine> Raft<M> {
     /// Answers whether the sender would get this node's vote in its next term.
     #[cold]
     pub(super) fn pre_vote(&mut self, candidate: NodeId, request: PreVote, out: &mut Out<M>) {
-        self.ask_stranger(candidate);
+        self.ask_stranger(candidate, request.last_log_index);
         let ours = self.hard_state.term;
         if request.term >= ours && !self.config.rules.pre_vote_keeps_term {
             self.adopt_term(request.term.next().min(super::TERM_MAX), candidate, out);

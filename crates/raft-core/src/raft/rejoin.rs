@@ -5,27 +5,28 @@
 //! 1. It sends Rejoin with a random nonce to all members, and answers no append.
 //! 2. The leader stops counting it, appends a no-op, and replies with the index.
 //! 3. When this entry is committed and on the node's disk, the node votes again.
+//! 4. Only then does it acknowledge the entry, and the leader counts it again.
 //!
 //! The log up to that entry contains everything that was committed with the node's help. And a majority without the node has an entry that
 //! no earlier candidate has, so no election that the node has forgotten can still be won.
 //!
-//! If the members with data are no majority, there is no leader to ask. The node then waits for the answers of *all* members. It moves past
-//! their terms, and votes only for a log that is as up to date as that of each voter.
+//! If the members with data are no majority, there is no leader to ask, and the node waits. It cannot decide anything itself: it does not
+//! even know who the members are. Its own log may end at any earlier configuration, and so may that of each node that answers.
+
+mod guesses;
 
 use rand::RngExt;
 use serde::{Deserialize, Serialize};
 
-use super::{Out, Raft, RoleState, TERM_MAX};
+use super::{Out, Raft, RoleState};
 use crate::{
     EmptyDisk, Event, IgnoreReason, LogIndex, Machine, MembershipEvent, Message, NodeId, Payload, Rejoin, RejoinEnd,
-    RejoinReply, Standing, Term,
+    RejoinReply, Term,
 };
 
-/// A node waits this many election timeouts before it believes that it is alone, or that all data is lost. The cluster may have grown, and
-/// the node learns of the new members only from their messages.
-const LONELY_TIMEOUTS: u8 = 4;
-/// The only founder waits this many if it knows that it had data. That is longer than the stretched timeout of any other node.
-const SOLE_FOUNDER_TIMEOUTS: u8 = 24;
+/// The only founder listens for this many election timeouts before it founds a cluster. It has nobody to ask, and learns of nodes that had
+/// joined only from their messages.
+const LISTENING_TIMEOUTS: u8 = 4;
 
 /// The state of a node that rejoins.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -35,7 +36,7 @@ pub(super) struct Rejoining {
     answers: Vec<(NodeId, RejoinReply)>,
     /// The term whose leader has admitted this node, and the entry that the node needs.
     admitted: Option<(Term, LogIndex)>,
-    /// Whether the node relies on the answers of all members instead.
+    /// Whether the node [`guesses`] instead.
     knows_all: bool,
     /// Whether an election timeout has passed since the first answer, in which further members could answer.
     has_waited: bool,
@@ -44,30 +45,6 @@ pub(super) struct Rejoining {
 }
 
 impl Rejoining {
-    /// Reports whether the node may vote for a candidate whose log ends at this term and index.
-    pub(super) fn may_vote_for(&self, end: (Term, LogIndex)) -> bool {
-        // A learner can be ahead of all voters, and never stands. Its log matters only if no voter has kept its data.
-        let has_data = |id| self.answer_of(id).is_some_and(|answer| !answer.is_rejoining);
-        let voters_suffice = self
-            .best_answer()
-            .is_some_and(|best| best.configuration.voters().any(has_data));
-        let matters =
-            |from, answer: &RejoinReply| !voters_suffice || answer.configuration.standing(from) == Standing::Voter;
-        self.knows_all
-            && self
-                .answers
-                .iter()
-                .all(|(from, answer)| end_of(answer) <= end || !matters(*from, answer))
-    }
-
-    /// Returns the answer with the most up-to-date log.
-    fn best_answer(&self) -> Option<&RejoinReply> {
-        self.answers
-            .iter()
-            .map(|(_, answer)| answer)
-            .max_by_key(|answer| end_of(answer))
-    }
-
     fn answer_of(&self, id: NodeId) -> Option<&RejoinReply> {
         self.answers
             .iter()
@@ -76,16 +53,15 @@ impl Rejoining {
     }
 }
 
-fn end_of(answer: &RejoinReply) -> (Term, LogIndex) {
-    (answer.last_log_term, answer.last_log_index)
-}
-
 impl<M: Machine> Raft<M> {
     /// Starts to rejoin at a boot, if the disk was wiped or the last boot had not finished rejoining.
     pub(super) fn rejoin_if_needed(&mut self, out: &mut Out<M>) {
         let was_rejoining = self.hard_state.voted_for == Some(NodeId::NOBODY);
         let is_wiped = self.hard_state.term == Term(0) && self.options.empty_disk != EmptyDisk::New;
         if (was_rejoining || is_wiped) && self.can_rejoin() {
+            if self.options.empty_disk == EmptyDisk::New {
+                self.options.empty_disk = EmptyDisk::Wiped;
+            }
             self.hard_state.voted_for = None;
             let nonce = self.rng.random();
             self.rejoining = Some(Box::new(Rejoining {
@@ -112,6 +88,10 @@ impl<M: Machine> Raft<M> {
     pub(super) fn ask_to_rejoin(&mut self) {
         let Some(rejoining) = &mut self.rejoining else { return };
         rejoining.has_waited = !rejoining.answers.is_empty();
+        if self.options.empty_disk == EmptyDisk::Unknown {
+            // A founder that was empty a while ago may have data now.
+            rejoining.answers.clear();
+        }
         rejoining.rounds = rejoining.rounds.saturating_add(1);
         let mut nodes: Vec<NodeId> = self.members.in_force.ids().collect();
         for id in rejoining
@@ -126,9 +106,17 @@ impl<M: Machine> Raft<M> {
         }
     }
 
-    /// Asks the sender of a message, if it has not answered. It may be a member that this node has forgotten.
+    /// Notes that another node has entries up to `last_index`. If it has any, the cluster is founded already.
+    fn note_log_of_other(&mut self, last_index: LogIndex) {
+        if self.rejoining.is_some() && self.options.empty_disk == EmptyDisk::Unknown && last_index > LogIndex::ZERO {
+            self.options.empty_disk = EmptyDisk::Wiped;
+        }
+    }
+
+    /// Asks a candidate whose log ends at `last_index`, if it has not answered. It may be a member that this node has forgotten.
     #[cold]
-    pub(super) fn ask_stranger(&mut self, from: NodeId) {
+    pub(super) fn ask_stranger(&mut self, from: NodeId, last_index: LogIndex) {
+        self.note_log_of_other(last_index);
         if let Some(rejoining) = self
             .rejoining
             .as_mut()
@@ -139,9 +127,16 @@ impl<M: Machine> Raft<M> {
         }
     }
 
-    /// Sends Rejoin to one node, if this node rejoins.
+    /// Asks the leader for admission, in place of an answer to its message.
     #[cold]
-    pub(super) fn send_rejoin(&mut self, to: NodeId) {
+    pub(super) fn ask_leader(&mut self, leader: NodeId) {
+        // Every leader has at least its no-op.
+        self.note_log_of_other(LogIndex(1));
+        self.send_rejoin(leader);
+    }
+
+    /// Sends Rejoin to one node, if this node rejoins.
+    fn send_rejoin(&mut self, to: NodeId) {
         if let Some(rejoining) = self.rejoining.as_ref().filter(|_| to != self.config.id) {
             let request = Rejoin {
                 term: self.hard_state.term,
@@ -154,16 +149,38 @@ impl<M: Machine> Raft<M> {
 
     /// Reports whether the node must not answer its leader, which would count the answer.
     pub(super) fn awaits_admission(&self) -> bool {
-        let is_admitted =
-            |rejoining: &Rejoining| rejoining.admitted.is_some_and(|(term, _)| term == self.hard_state.term);
         self.rejoining
             .as_ref()
-            .is_some_and(|rejoining| !rejoining.knows_all && !is_admitted(rejoining))
+            .is_some_and(|rejoining| !rejoining.knows_all && self.admitted_at().is_none())
+    }
+
+    /// Returns the entry that the node needs, if the leader of its term has admitted it. Only this leader is known not to count it.
+    fn admitted_at(&self) -> Option<LogIndex> {
+        let (term, index) = self.rejoining.as_ref()?.admitted?;
+        (term == self.hard_state.term).then_some(index)
+    }
+
+    /// Returns how much of the entries up to `index` the node acknowledges.
+    ///
+    /// The leader counts a node that acknowledges the entry of its admission, and makes it a voter if that is planned. So the node must be able to
+    /// vote by then. Otherwise a crash of the leader could leave a majority that cannot elect.
+    #[inline]
+    pub(super) fn acknowledged_of(&self, index: LogIndex) -> LogIndex {
+        match self.admitted_at() {
+            Some(admitted) if !self.options.empty_disk.guesses() => index.min(admitted.prev()),
+            _ => index,
+        }
     }
 
     /// Answers a node that rejoins. The leader of its term admits it.
     #[cold]
     pub(super) fn rejoin(&mut self, from: NodeId, request: Rejoin, out: &mut Out<M>) {
+        if self.rejoining.is_some()
+            && self.options.empty_disk == EmptyDisk::Wiped
+            && self.log.last_index() == LogIndex::ZERO
+        {
+            return; // The sender would take this node for an empty founder, but it knows that the cluster has had data.
+        }
         let term = self.hard_state.term;
         let admitted_at = if request.needs_admission && request.term == term {
             self.admit(from, request.nonce, out)
@@ -236,7 +253,9 @@ impl<M: Machine> Raft<M> {
             .admitted
             .max(reply.admitted_at.map(|index| (reply.term, index)));
         rejoining.answers.retain(|(other, _)| *other != from);
+        let last_index = reply.last_log_index;
         rejoining.answers.push((from, reply));
+        self.note_log_of_other(last_index);
     }
 
     /// Lets a node that rejoins vote again, as soon as that is safe.
@@ -247,13 +266,7 @@ impl<M: Machine> Raft<M> {
             // The node may have voted in this term before it lost its disk, so it gives no other vote.
             self.hard_state.voted_for = self.hard_state.voted_for.or(self.leader);
             out.events.push(Event::Membership(MembershipEvent::RejoinEnded(reason)));
-        } else if self.is_needed_for_majority() && self.hard_state.term < TERM_MAX {
-            // The node has adopted the terms of all answers. In the next one, it has not voted, and no leader has stopped counting it.
-            out.events.push(Event::Membership(MembershipEvent::RejoinWithoutLeader));
-            self.skip_term(out);
-            if let Some(rejoining) = &mut self.rejoining {
-                rejoining.knows_all = true;
-            }
+        } else if self.options.empty_disk.guesses() && self.starts_to_guess(out) {
             self.settle_rejoin(out);
         }
     }
@@ -263,25 +276,13 @@ impl<M: Machine> Raft<M> {
         if !self.can_rejoin() {
             return Some(RejoinEnd::Unsupported);
         }
-        let (own, founders) = (self.config.id, &self.members.in_force);
-        let has_answered = |id: NodeId| id == own || rejoining.answer_of(id).is_some();
-        let is_new = self.options.empty_disk == EmptyDisk::Unknown
-            && self.log.last_index() == LogIndex::ZERO
-            && self.leader.is_none()
-            && (founders.members.len() > 1 || rejoining.rounds > LONELY_TIMEOUTS)
-            && rejoining
-                .answers
-                .iter()
-                .all(|(_, answer)| answer.last_log_index == LogIndex::ZERO)
-            && (founders.ids().all(has_answered) || (rejoining.has_waited && founders.is_majority(has_answered)));
-        if is_new {
+        if self.founds_cluster(rejoining) {
             return Some(RejoinEnd::NewCluster);
         }
         let durable = self.disk.durable_index;
-        // Only the leader that admitted the node is known not to have counted it.
-        let has_entry = rejoining
-            .admitted
-            .is_some_and(|(term, index)| term == self.hard_state.term && index <= durable.min(self.commit_index));
+        let has_entry = self
+            .admitted_at()
+            .is_some_and(|index| index <= durable.min(self.commit_index));
         let has_best_log = self
             .log
             .term_at(durable)
@@ -289,30 +290,20 @@ impl<M: Machine> Raft<M> {
         (has_entry || has_best_log).then_some(RejoinEnd::CaughtUp)
     }
 
-    /// Reports whether all members have answered, and those with data cannot elect a leader without nodes that rejoin.
-    fn is_needed_for_majority(&self) -> bool {
-        let Some(rejoining) = self.rejoining.as_ref().filter(|rejoining| !rejoining.knows_all) else {
-            return false;
-        };
-        let own_end = (self.log.last_term(), self.log.last_index());
-        let configuration = rejoining
-            .best_answer()
-            .filter(|best| end_of(best) > own_end)
-            .map_or(&self.members.in_force, |best| &best.configuration);
-        let has_found_data = rejoining
-            .best_answer()
-            .is_some_and(|best| best.last_log_index > LogIndex::ZERO);
-        let patience = if configuration.members.len() == 1 {
-            SOLE_FOUNDER_TIMEOUTS
-        } else {
-            LONELY_TIMEOUTS
-        };
-        let is_all_lost = rejoining.rounds > patience && self.options.empty_disk != EmptyDisk::WipedInGrownCluster;
-        (has_found_data || is_all_lost)
-            && configuration.standing(self.config.id) == Standing::Voter
-            && configuration
-                .ids()
-                .all(|id| id == self.config.id || rejoining.answer_of(id).is_some())
-            && !configuration.is_majority(|id| rejoining.answer_of(id).is_some_and(|answer| !answer.is_rejoining))
+    /// Reports whether a majority of the founders is empty, and no node with data has answered in the time that it had.
+    ///
+    /// No node can tell this from a cluster whose data is all out of reach. But a new cluster must start without its late founders.
+    fn founds_cluster(&self, rejoining: &Rejoining) -> bool {
+        let founders = &self.members.in_force;
+        let has_answered = |id: NodeId| id == self.config.id || rejoining.answer_of(id).is_some();
+        matches!(self.options.empty_disk, EmptyDisk::Unknown | EmptyDisk::UnknownGuessing)
+            && self.log.last_index() == LogIndex::ZERO
+            && self.leader.is_none()
+            && (founders.members.len() > 1 || rejoining.rounds > LISTENING_TIMEOUTS)
+            && rejoining
+                .answers
+                .iter()
+                .all(|(_, answer)| answer.last_log_index == LogIndex::ZERO)
+            && (founders.ids().all(has_answered) || (rejoining.has_waited && founders.is_majority(has_answered)))
     }
 }

@@ -162,6 +162,9 @@ impl<M: Machine> Raft<M> {
             }
             self.receive_part(from, part, out)
         };
+        if outcome == InstallOutcome::Installed && self.acknowledged_of(last_included_index) < last_included_index {
+            return; // The leader asks again with its next heartbeat.
+        }
         let reply = InstallSnapshotReply {
             term: if outcome.accepts_leader() { term } else { ours },
             last_included_index,

@@ -226,6 +226,7 @@ impl Script {
 ///
 /// `features=all` switches on the extensions, except those in `except=`. Such scripts are longer, so they show only decisions and answers.
 /// `spare=` adds nodes that can join, `priorities=` and `basic=` set the options, and `disks=unknown` hides that the cluster is new.
+/// With `wiped=guess`, nodes without data also vote without a leader's admission.
 fn cluster(arguments: &Arguments, without: Option<&str>) -> Result<World, Box<dyn Error>> {
     let named = |name: &str| {
         Rule::ALL
@@ -268,11 +269,13 @@ fn cluster(arguments: &Arguments, without: Option<&str>) -> Result<World, Box<dy
     }
     world.options.basic_peers.extend(arguments.key_node("basic"));
     world.add_spares(arguments.number("spare", 0)? as u8);
+    let (wiped, unknown) = match arguments.key("wiped") {
+        Some("guess") => (EmptyDisk::WipedGuessing, EmptyDisk::UnknownGuessing),
+        _ => (EmptyDisk::Wiped, EmptyDisk::Unknown),
+    };
+    world.wiped_disk = wiped;
     if arguments.key("disks") == Some("unknown") {
-        world
-            .hosts
-            .values_mut()
-            .for_each(|host| host.empty_disk = EmptyDisk::Unknown);
+        world.hosts.values_mut().for_each(|host| host.empty_disk = unknown);
     }
     for id in world.members() {
         world.start(id)?;

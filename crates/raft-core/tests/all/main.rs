@@ -4,6 +4,7 @@ mod boot;
 mod edges;
 mod far_follower;
 mod golden;
+mod lost_disks;
 mod properties;
 mod released;
 mod rule_table;

@@ -6,7 +6,7 @@ use crate::support::world::World;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{RngSeed, TestRunner};
-use raft_core::{Duration, Features, Input, Outcome, Role, Rule, Rules};
+use raft_core::{Duration, EmptyDisk, Features, Input, Outcome, Role, Rule, Rules};
 
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
@@ -22,7 +22,7 @@ proptest! {
     #[test]
     fn safe_and_live_while_members_change(size in 1_u8..=4, seed in any::<u64>(), pre_vote in any::<bool>(), actions in extended_actions(400)) {
         let features = Features { pre_vote, check_quorum: pre_vote, ..Features::default() };
-        let (mut world, played) = play_extended(size, features, seed, &actions);
+        let (mut world, played) = play_extended(size, features, EmptyDisk::WipedGuessing, seed, &actions);
         // Without the two, a removed node deposes leaders for ever (dissertation 4.2.3).
         world.options.features = Features::default();
         for core in world.hosts.values_mut().filter_map(|host| host.core.as_mut()) {
@@ -41,7 +41,7 @@ proptest! {
 }
 
 /// Restarts all nodes and repairs all links. Checks that a leader is elected within five seconds and commits on every node.
-fn check_liveness(world: &mut World) -> Result<(), Violation> {
+pub(crate) fn check_liveness(world: &mut World) -> Result<(), Violation> {
     world.cuts.clear();
     for id in world.members() {
         if world.core(id).is_none() {

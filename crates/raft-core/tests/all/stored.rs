@@ -106,7 +106,11 @@ fn a_change_beyond_the_limits_is_refused_and_an_address_reaches_every_member() {
 
 #[test]
 fn wiped_founders_of_a_grown_cluster_never_start_an_empty_one() {
-    for (empty_disk, leaders) in [(EmptyDisk::Wiped, 1), (EmptyDisk::WipedInGrownCluster, 0)] {
+    for (empty_disk, leaders) in [
+        (EmptyDisk::Wiped, 0),
+        (EmptyDisk::WipedGuessing, 1),
+        (EmptyDisk::WipedInGrownCluster, 0),
+    ] {
         let mut world = World::new(3, Rules::default(), 1);
         world.options = Options::default();
         for id in world.members() {

@@ -47,7 +47,13 @@ fn configuration() -> BoxedStrategy<Configuration> {
 }
 
 fn options() -> impl Strategy<Value = Options> {
-    let empty_disk = proptest::sample::select(vec![EmptyDisk::New, EmptyDisk::Wiped, EmptyDisk::Unknown]);
+    let empty_disk = proptest::sample::select(vec![
+        EmptyDisk::New,
+        EmptyDisk::Wiped,
+        EmptyDisk::Unknown,
+        EmptyDisk::WipedGuessing,
+        EmptyDisk::UnknownGuessing,
+    ]);
     (any::<u8>(), any::<u8>(), empty_disk).prop_map(|(bits, priority, empty_disk)| Options {
         features: Feature::ALL.iter().fold(Features::NONE, |features, one| {
             features.with(*one, bits >> *one as u8 & 1 == 1)

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use cluster::Epoch;
 use cluster::codec::{self, Envelope};
 use cluster::host::MessageId;
-use raft_core::{LogIndex, Message, NodeId, PreVote, Term};
+use raft_core::{EmptyDisk, LogIndex, Message, NodeId, PreVote, Term};
 use tokio::time::sleep;
 
 use crate::admin::Search;
@@ -57,6 +57,20 @@ impl Witness {
             }),
         };
         Some(Arrival::Frame(self.id, codec::encode(&envelope)))
+    }
+}
+
+/// Returns what the node is told about an empty disk. `found` is what the process knew before it looked for a witness.
+pub(super) fn meaning_of_empty_disk(found: EmptyDisk, has_witness: bool, storage: StorageKind) -> EmptyDisk {
+    let known = match found {
+        EmptyDisk::Unknown if has_witness => EmptyDisk::Wiped,
+        known => known,
+    };
+    // Nobody can recover a cluster from logs in memory, so it must continue by itself.
+    match (known, storage) {
+        (EmptyDisk::Wiped, StorageKind::Memory) => EmptyDisk::WipedGuessing,
+        (EmptyDisk::Unknown, StorageKind::Memory) => EmptyDisk::UnknownGuessing,
+        _ => known,
     }
 }
 

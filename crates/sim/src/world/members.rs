@@ -164,7 +164,7 @@ impl World<'_> {
     /// Lets a node with an emptied disk start again under its old id.
     pub(super) fn prepare_rejoin(&mut self, id: NodeId) {
         let slot = &mut self.slots[place(id)];
-        slot.config.options.empty_disk = EmptyDisk::Wiped;
+        slot.config.options.empty_disk = EmptyDisk::WipedGuessing;
         if let Some(checker) = &mut self.checker {
             slot.lacks_until = Some(checker.committed_index());
             checker.lost_data(self.now, id);

@@ -169,7 +169,7 @@ impl NodeSlot {
 /// Tells a node that its disk was wiped. A node that would ignore this keeps its options, so saved runs keep their hashes.
 pub fn mark_wiped(options: &mut Options) {
     if options.features.rejoin_as_learner {
-        options.empty_disk = EmptyDisk::Wiped;
+        options.empty_disk = EmptyDisk::WipedGuessing;
     }
 }
 

@@ -332,7 +332,7 @@ impl App {
         }
         self.live
             .borrow_mut()
-            .set(id, |node| node.empty_disk = EmptyDisk::Wiped);
+            .set(id, |node| node.empty_disk = EmptyDisk::WipedGuessing);
         let directory = self.slot.directory(self.founders());
         let app = self.clone();
         browser::spawn(async move {

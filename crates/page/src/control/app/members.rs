@@ -310,7 +310,7 @@ impl App {
             .map_or(0, |member| member.id.0);
         let known = self.live.borrow().nodes().count() as u8;
         for id in (known + 1..=last.min(WORKERS_MAX as u8)).map(NodeId) {
-            self.add_node(id, EmptyDisk::Unknown);
+            self.add_node(id, EmptyDisk::UnknownGuessing);
             if self.signals.settings.with_untracked(|settings| settings.start_all) {
                 self.report(self.start(id));
             }

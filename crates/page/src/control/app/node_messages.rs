@@ -121,7 +121,7 @@ impl App {
         let has_grown = live.nodes().count() > founders && self.slot.in_memory().is_none();
         Options {
             empty_disk: match live.node(id).map(|node| node.empty_disk).unwrap_or_default() {
-                EmptyDisk::Wiped | EmptyDisk::Unknown if has_grown => EmptyDisk::WipedInGrownCluster,
+                EmptyDisk::WipedGuessing | EmptyDisk::UnknownGuessing if has_grown => EmptyDisk::WipedInGrownCluster,
                 known => known,
             },
             ..live.options.clone()

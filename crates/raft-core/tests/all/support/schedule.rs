@@ -1,7 +1,7 @@
 //! Random schedules: the events of a test run, as a list that proptest can shrink.
 
 use proptest::prelude::*;
-use raft_core::{Change, Features, Input, NodeId, Options, Role, Rules, Standing, Term};
+use raft_core::{Change, EmptyDisk, Features, Input, NodeId, Options, Role, Rules, Standing, Term};
 
 use super::checker::Violation;
 use super::world::{Core, World};
@@ -38,6 +38,8 @@ pub enum Action {
     Transfer(u8, Option<u8>),
     /// Restarts a node with an empty disk, if that leaves another copy of each committed entry.
     Wipe(u8),
+    /// Crashes any node and empties its disk.
+    WipeAny(u8),
     /// Replaces a node with its serialized copy.
     Reload(u8),
 }
@@ -64,6 +66,26 @@ pub fn extended_actions(length: usize) -> impl Strategy<Value = Vec<Action>> {
         3 => n().prop_map(Action::Reload),
     ];
     proptest::collection::vec(action, length / 2..=length)
+}
+
+/// Returns schedules like [`extended_actions`], in which any node loses its disk at any time. Longer calm phases let the members change often.
+pub fn actions_with_any_wipes(length: usize) -> impl Strategy<Value = Vec<Action>> {
+    let calm = (any::<u8>(), any::<u8>()).prop_map(|(node, leader)| {
+        vec![
+            Action::Heal,
+            Action::Restart(node),
+            Action::Tick(node),
+            Action::Settle(8),
+            Action::Heartbeat(leader),
+            Action::Settle(4),
+        ]
+    });
+    let phase = prop_oneof![
+        6 => extended_actions(8),
+        6 => calm,
+        1 => any::<u8>().prop_map(|node| vec![Action::WipeAny(node), Action::Restart(node)]),
+    ];
+    proptest::collection::vec(phase, length / 12..=length / 6).prop_map(|phases| phases.concat())
 }
 
 fn action() -> impl Strategy<Value = Action> {
@@ -95,8 +117,15 @@ pub fn play(size: u8, rules: Rules, seed: u64, actions: &[Action]) -> (World, Re
 }
 
 /// Carries out a schedule like [`play`], with extensions and with two nodes that can join.
-pub fn play_extended(size: u8, features: Features, seed: u64, actions: &[Action]) -> (World, Result<(), Violation>) {
+pub fn play_extended(
+    size: u8,
+    features: Features,
+    wiped_disk: EmptyDisk,
+    seed: u64,
+    actions: &[Action],
+) -> (World, Result<(), Violation>) {
     let mut world = World::new(size, Rules::default(), seed);
+    world.wiped_disk = wiped_disk;
     world.options = Options::of(features);
     world.add_spares(2);
     play_in(world, actions)
@@ -200,6 +229,11 @@ fn perform(world: &mut World, action: &Action) -> Result<(), Violation> {
                 world.wipe(id);
                 world.start(id)?;
             }
+        }
+        Action::WipeAny(n) => {
+            let id = node(n);
+            world.crash(id, 0);
+            world.wipe(id);
         }
         Action::Reload(n) => {
             if let Some(core) = &mut world.host(node(n)).core {

@@ -128,6 +128,8 @@ pub struct World {
     pub checker: Checker,
     pub rules: Rules,
     pub options: Options,
+    /// What a node that was new is told after its disk was wiped.
+    pub wiped_disk: EmptyDisk,
     pub compact_after: u64,
     pub timing: Timing,
     pub seed: u64,
@@ -161,6 +163,7 @@ impl World {
             cuts: BTreeSet::new(),
             checker: Checker::new(members.len()),
             rules,
+            wiped_disk: EmptyDisk::Wiped,
             compact_after: u64::MAX,
             timing: Timing::default(),
             seed,
@@ -188,10 +191,11 @@ impl World {
 
     /// Empties the disk of a node that is down.
     pub fn wipe(&mut self, id: NodeId) {
+        let wiped = self.wiped_disk;
         let host = self.host(id);
         let lost = std::mem::take(&mut host.disk);
         if host.empty_disk == EmptyDisk::New {
-            host.empty_disk = EmptyDisk::Wiped;
+            host.empty_disk = wiped;
         }
         self.checker.wiped(id, lost.log);
     }

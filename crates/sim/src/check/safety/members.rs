@@ -88,7 +88,7 @@ impl Checker {
         let (view, options) = (node.view(), node.options());
         self.slot_mut(view.id);
         self.founders = Voters::founders(node.members());
-        let was_told = view.term == Term(0) && options.empty_disk == EmptyDisk::Wiped;
+        let was_told = view.term == Term(0) && options.empty_disk == EmptyDisk::WipedGuessing;
         if view.is_rejoining || (was_told && options.features.rejoin_as_learner) {
             self.rejoined.insert(view.id);
         }
