@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicU8, Ordering};
 
 use recorder::ReplayedRun;
 use tests::{Page, drive, eventually};
@@ -14,15 +15,27 @@ use crate::opening::recorder_is_there;
 use crate::slow_motion::is_slow;
 use crate::time::is_judged_safe;
 
-/// A cluster of processes with its page. Each test starts its own when its turn comes: clusters that start at the same
-/// time could choose the same ports.
+/// The port of the first node.
+const FIRST_PORT: u16 = 7101;
+
+/// A cluster of processes with its page.
 pub(crate) struct Servers {
     /// The process that serves the page. `ftq cluster` also starts the nodes.
     page: Child,
     /// Nodes that the test has started itself.
     nodes: Vec<Child>,
     folder: PathBuf,
+    /// The host of all nodes.
+    host: String,
     address: String,
+}
+
+/// Returns an address of this machine that no other cluster has. On a shared one, a new cluster could take the port of a
+/// node that another test has just crashed.
+fn own_host() -> String {
+    static MADE: AtomicU8 = AtomicU8::new(1);
+    let [_, _, a, b] = std::process::id().to_be_bytes();
+    format!("127.{a}.{b}.{}", MADE.fetch_add(1, Ordering::Relaxed))
 }
 
 fn ftq() -> Command {
@@ -52,16 +65,21 @@ impl Servers {
     /// Starts a cluster with `ftq cluster`.
     pub(crate) fn start(name: &str, nodes: u8) -> Servers {
         let folder = std::env::temp_dir().join(format!("ftqueue-{name}-{}", std::process::id()));
-        let nodes = nodes.to_string();
-        let (page, address) = serve(
-            ftq()
-                .args(["cluster", "--port", "0", "--nodes", &nodes, "--dir"])
-                .arg(&folder),
-        );
+        let host = own_host();
+        std::fs::create_dir_all(&folder).expect("the folder can be created");
+        let configured = ftq()
+            .args(["configure", "--config"])
+            .arg(folder.join("cluster.toml"))
+            .args((FIRST_PORT..).take(nodes.into()).map(|port| format!("{host}:{port}")))
+            .output()
+            .expect("ftq was built");
+        assert!(configured.status.success(), "{configured:?}");
+        let (page, address) = serve(ftq().args(["cluster", "--port", "0", "--dir"]).arg(&folder));
         Servers {
             page,
             nodes: Vec::new(),
             folder,
+            host,
             address,
         }
     }
@@ -103,9 +121,12 @@ impl Servers {
 
     /// Returns the address of the first node, for HTTP.
     pub(crate) fn first_node(&self) -> String {
-        let text = std::fs::read_to_string(self.file()).expect("the cluster runs");
-        let port = text.lines().find_map(|line| line.strip_prefix("port = "));
-        format!("http://127.0.0.1:{}", port.expect("it lists its nodes"))
+        format!("http://{}:{FIRST_PORT}", self.host)
+    }
+
+    /// Returns the file with the standard error output of a node that the test has started.
+    fn log(&self, id: u8) -> PathBuf {
+        self.folder.join(format!("node-{id}.err"))
     }
 
     /// Starts a node as soon as its previous process has released its folder.
@@ -116,7 +137,7 @@ impl Servers {
         ftq()
             .args(["node", "--id", &id.to_string(), "--config"])
             .arg(self.file())
-            .stderr(Stdio::null())
+            .stderr(File::create(self.log(id)).expect("the folder can be written"))
             .spawn()
             .expect("ftq was built")
     }
@@ -127,6 +148,11 @@ impl Drop for Servers {
         for process in [&mut self.page].into_iter().chain(&mut self.nodes) {
             let _ = process.kill();
             let _ = process.wait();
+        }
+        if std::thread::panicking() {
+            for (id, _) in (1..).zip(&self.nodes) {
+                eprintln!("{}", std::fs::read_to_string(self.log(id)).unwrap_or_default());
+            }
         }
         let _ = std::fs::remove_dir_all(&self.folder);
     }
