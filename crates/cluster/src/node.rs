@@ -256,6 +256,12 @@ impl Node {
                 self.report_builder.mark_changed();
             }
             NodeInput::KeepQueueLimit(keeps) => self.keeps_queue_limit = keeps,
+            NodeInput::Disconnected(_) if self.paused => {}
+            NodeInput::Disconnected(peer) => {
+                // The last messages of the peer come first.
+                self.tick(out);
+                self.step_core(Input::Disconnected(peer), out);
+            }
             NodeInput::SetPaused(paused) => self.set_paused(paused, out),
             NodeInput::Synced { write, wall_us } if self.paused => {
                 self.deferred.push(NodeInput::Synced { write, wall_us })

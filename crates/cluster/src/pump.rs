@@ -64,6 +64,8 @@ pub enum Arrival<Port> {
     Message(Box<ToNode>, Option<Port>),
     /// A frame from a peer.
     Frame(NodeId, Vec<u8>),
+    /// The connection from a peer has closed, after its last frame.
+    Closed(NodeId),
 }
 
 /// A flush that takes longer than this, in wall microseconds, stalls the host: messages have accumulated meanwhile.
@@ -265,6 +267,7 @@ impl<P: Platform> Pump<P> {
         let input = match arrival {
             Arrival::Time(_) => return,
             Arrival::Frame(from, bytes) => NodeInput::Arrive { from, bytes },
+            Arrival::Closed(peer) => NodeInput::Disconnected(peer),
             Arrival::Message(message, port) => match *message {
                 // A node boots once: each boot has a host of its own.
                 ToNode::Boot(_) | ToNode::PageDetached => return,

@@ -19,10 +19,13 @@ pub const INFLIGHT_APPENDS_MAX: usize = 64;
 pub const APPLY_ENTRIES_MAX: usize = 1024;
 /// Default of [`Config::compact_after`].
 pub const COMPACT_AFTER_ENTRIES: u64 = 4096;
-/// Most bytes of a snapshot in one InstallSnapshot.
+/// Bytes of a snapshot that a leader sends in one InstallSnapshot. Each part and its answer also serve as a heartbeat. So a part is small: on
+/// a link of 50 kB/s, one still arrives in each election timeout.
+pub const SNAPSHOT_PART_BYTES: usize = 4 * 1024;
+/// Most bytes of a snapshot that a follower accepts in one InstallSnapshot. Earlier releases send this many.
 pub const SNAPSHOT_PART_BYTES_MAX: usize = 64 * 1024;
 /// Most parts of a snapshot that the leader sends to one follower ahead of its acknowledgements.
-pub const SNAPSHOT_PARTS_INFLIGHT_MAX: usize = 8;
+pub const SNAPSHOT_PARTS_INFLIGHT_MAX: usize = 128;
 /// Factor by which a leader's log may exceed its usual length while a follower receives a snapshot. The follower then finds
 /// the entries after the snapshot in the log.
 pub const KEPT_FOR_TRANSFER: u64 = 8;
@@ -71,6 +74,8 @@ pub enum Revision {
     /// A follower that has acknowledged all entries of a snapshot receives only its first part, until it confirms that it needs the rest.
     OnePartFirst,
     /// A node with a large machine takes its next snapshot sooner if the entries are large.
-    #[default]
     SnapshotsBySize,
+    /// A leader sends a snapshot in small parts, and a follower keeps them for the next term of this leader.
+    #[default]
+    SmallSnapshotParts,
 }

@@ -50,6 +50,9 @@ pub enum Input<C> {
         /// The successor; `None` lets the leader choose.
         to: Option<NodeId>,
     },
+    /// The connection from this peer has closed. If that is the leader, the node soon asks for pre-votes, instead of waiting for its election
+    /// timeout. A host need not report this, and a wrong report breaks no guarantee.
+    Disconnected(NodeId),
 }
 
 /// The host's number for a request. The core returns it with each outcome, and never sends it to another node.

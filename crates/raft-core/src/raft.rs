@@ -7,6 +7,7 @@
 mod changes;
 mod contact;
 mod election;
+mod failover;
 mod follower;
 mod handover;
 mod leader;
@@ -298,6 +299,7 @@ impl<M: Machine> Raft<M> {
             Input::SetTiming(timing) => self.set_timing(timing, out),
             Input::ChangeMembers { ticket, change } => self.change_members(ticket, &change, out),
             Input::TransferLeadership { ticket, to } => self.transfer_leadership(ticket, to, out),
+            Input::Disconnected(peer) => self.disconnected(peer, out),
         }
         self.settle(out);
     }

@@ -78,7 +78,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 10: what was in progress at the start of each branch, and the requests of the first run;
+/// - version 11: nodes without data that never guess, closed connections, and the revision with small parts of snapshots;
+/// - version 10: also what was in progress at the start of each branch, and the requests of the first run;
 /// - version 9: also the revision of the core that takes snapshots by size;
 /// - version 8: also the raised limit of queues;
 /// - version 7: also the extension `quiet_commit`;
@@ -88,7 +89,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 11;
+const VERSION: u8 = 12;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
 const WITHOUT_COMPARISON: u8 = 2;

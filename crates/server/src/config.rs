@@ -25,6 +25,8 @@ const HOST_BYTES_MAX: usize = 253;
 const SECRET_LENGTH_MIN: usize = 16;
 /// The port of a node unless another one is named, and the first port that [`free_addresses`] tries.
 pub const DEFAULT_PORT: u16 = 7101;
+/// The one extension that the process switches, and not the core.
+const FAST_FAILOVER: &str = "fast_failover";
 /// The comment above the nodes in a new file.
 const FOUNDERS_COMMENT: &str = "\n# The founders. Do not add or remove any later: `ftq node --join` and `ftq client members` change the members.\n";
 
@@ -49,6 +51,8 @@ pub struct ClusterConfig {
     pub compact_after: u64,
     /// The extensions of Raft that the nodes use.
     pub features: Features,
+    /// Whether a follower starts an election early when the connection from its leader closes.
+    pub fast_failover: bool,
     /// The founders, in rising order of their ids. The log has the present members.
     pub nodes: Vec<Member>,
     /// The folder with the data of the nodes. By default the folder of `cluster.toml`.
@@ -296,6 +300,7 @@ impl ClusterConfig {
             timing,
             compact_after: raw.compact_after,
             features: features(&raw.extensions)?,
+            fast_failover: raw.extensions.get(FAST_FAILOVER) != Some(&false),
             nodes,
             folder: folder.to_owned(),
         })
@@ -452,15 +457,20 @@ fn check_nodes(nodes: &[Member]) -> Result<(), ConfigError> {
 
 /// Returns the features for the section `[extensions]`.
 fn features(switches: &BTreeMap<String, bool>) -> Result<Features, ConfigError> {
-    switches
-        .iter()
-        .try_fold(Features::default(), |features, (name, is_on)| {
+    switches.iter().filter(|(name, _)| *name != FAST_FAILOVER).try_fold(
+        Features::default(),
+        |features, (name, is_on)| {
             let Some(feature) = Feature::ALL.iter().find(|feature| feature.name() == name) else {
-                let names: Vec<&str> = Feature::ALL.iter().map(|feature| feature.name()).collect();
+                let names: Vec<&str> = Feature::ALL
+                    .iter()
+                    .map(|feature| feature.name())
+                    .chain([FAST_FAILOVER])
+                    .collect();
                 return refused(&format!("extensions: unknown key {name:?}: use {}", names.join(", ")));
             };
             Ok(features.with(*feature, *is_on))
-        })
+        },
+    )
 }
 
 /// Parses `HOST` or `HOST:PORT`.

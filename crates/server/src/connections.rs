@@ -331,7 +331,11 @@ async fn serve_socket(context: &ConnectionContext, mut socket: WebSocket) -> Res
         }
     };
     match role {
-        ConnectionRole::Peer(peer) => receive_frames(context, peer, socket).await,
+        ConnectionRole::Peer(peer) => {
+            let received = receive_frames(context, peer, socket).await;
+            let _ = context.node.try_send(Arrival::Closed(peer));
+            received
+        }
         ConnectionRole::Client => serve_client(context, context.clients.open(), &greeting, socket).await,
         ConnectionRole::Observer => context.observers.serve(&context.node, socket).await,
     }

@@ -419,6 +419,8 @@ impl Process<'_> {
                         },
                     },
                     Arrival::Frame(peer, frame) if !self.is_in_epoch(&mut epoch, peer, &frame) => {}
+                    // An attached page shows the timeouts of the paper.
+                    Arrival::Closed(_) if !self.config.fast_failover || self.stream.borrow().sends_output() => {}
                     arrival => waiting.push(arrival),
                 }
             }

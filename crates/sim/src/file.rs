@@ -6,17 +6,19 @@ use std::fmt;
 
 use cluster::host::WORKERS_MAX;
 use cluster::metered::{MeteredError, take_within};
-use raft_core::{Features, Instant, NodeId, PRIORITY_MAX, TimingError};
+use raft_core::{EmptyDisk, Features, Instant, NodeId, PRIORITY_MAX, TimingError};
 
 use crate::plan::{FaultSpec, Scenario, TAIL_US_MAX, nodes_in};
-use crate::settings::{RATE_MAX, SECONDS_MAX, skewed};
+use crate::settings::{RATE_MAX, SECONDS_MAX, Wipes, skewed};
 
 /// The first bytes of every file.
 pub const MAGIC: [u8; 8] = *b"ftqrun\r\n";
 /// The version of the format that this build writes.
-pub const VERSION: u8 = 5;
+pub const VERSION: u8 = 6;
 /// The oldest version that this build reads. Its nodes use no extension, and all of them are founders.
 const VERSION_MIN: u8 = 3;
+/// The first version that says when disks are wiped. In earlier ones, nodes without data guess.
+const VERSION_WITH_WIPES: u8 = 6;
 /// The longest file, in bytes.
 pub const FILE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
@@ -67,7 +69,8 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
     }
     let settings = &scenario.settings;
     let extensions = (settings.features, &settings.priorities, settings.spares);
-    let body = postcard::to_allocvec(&(scenario, extensions)).map_err(|error| error.to_string())?;
+    let hosts = (settings.wipes, settings.lost_disk, settings.connections_close);
+    let body = postcard::to_allocvec(&(scenario, extensions, hosts)).map_err(|error| error.to_string())?;
     if body.len() + HEAD_BYTES > FILE_BYTES_MAX {
         return Err(format!(
             "the run takes {} bytes, and a file can hold {FILE_BYTES_MAX}: make it shorter",
@@ -107,7 +110,12 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
         VERSION_MIN => ((Features::NONE, Vec::new(), 0), rest),
         _ => take_within(rest, EXTENSIONS_BYTES_MAX).map_err(|_| FileError::Damaged)?,
     };
+    let (hosts, rest) = match *version {
+        VERSION_WITH_WIPES.. => take_within(rest, EXTENSIONS_BYTES_MAX).map_err(|_| FileError::Damaged)?,
+        _ => ((Wipes::Harmless, EmptyDisk::WipedGuessing, false), rest),
+    };
     let settings = &mut scenario.settings;
+    (settings.wipes, settings.lost_disk, settings.connections_close) = hosts;
     (settings.features, settings.priorities, settings.spares) = extensions;
     if !rest.is_empty() {
         return Err(FileError::Damaged);
@@ -161,6 +169,10 @@ fn check(scenario: &Scenario) -> Result<(), FileError> {
     sound(
         settings.founders() > 0 && (settings.spares == 0 || settings.features.change_members),
         "the number of founders is out of range",
+    )?;
+    sound(
+        matches!(settings.lost_disk, EmptyDisk::Wiped | EmptyDisk::WipedGuessing),
+        "its wiped nodes do not know that they were wiped",
     )?;
     let is_priority = |(node, priority): &(NodeId, u8)| is_member(*node) && *priority <= PRIORITY_MAX;
     sound(

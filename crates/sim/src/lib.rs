@@ -44,5 +44,5 @@ pub use leader_time::LeaderTime;
 pub use plan::{Fault, FaultSpec, Scenario};
 pub use run::{Outcome, Progress, run, run_observed, run_observed_async, run_recorded, run_recorded_async, run_up_to};
 pub use service::AckRates;
-pub use settings::{FaultKind, FaultKinds, Priorities, RATE_MAX, SECONDS_MAX, ScenarioOptions, Settings};
+pub use settings::{FaultKind, FaultKinds, Priorities, RATE_MAX, SECONDS_MAX, ScenarioOptions, Settings, Wipes};
 pub use world::{SentWrite, World};

@@ -75,6 +75,8 @@ pub struct Outcome {
     pub asked: u64,
     /// Number of operations that were answered by the time the repaired cluster agreed.
     pub acknowledged: u64,
+    /// If a wipe left no working majority: the numbers of operations that were due and answered before that.
+    pub served_until_loss: Option<(u64, u64)>,
     /// Number of faults that began.
     pub faults: u64,
     /// How often each kind of fault took effect.
@@ -188,6 +190,7 @@ async fn carry_out_in<'a>(
         nodes: world.settings().founders(),
         asked: 0,
         acknowledged: 0,
+        served_until_loss: None,
         faults: 0,
         coverage: Coverage::default(),
         leader_time: LeaderTime::default(),
@@ -227,6 +230,7 @@ async fn carry_out_in<'a>(
     if outcome.converged.is_none() && outcome.convergence_unjudged.is_none() {
         outcome.acknowledged = world.answered();
     }
+    outcome.served_until_loss = world.served_until_loss;
     outcome.faults = world.faults_begun();
     outcome.coverage = world.coverage;
     let settings = world.settings();

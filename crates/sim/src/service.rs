@@ -16,10 +16,13 @@ pub struct AckRates {
 }
 
 impl AckRates {
-    /// Adds a run, unless it has fewer than three nodes or no operations.
+    /// Adds a run, unless it has fewer than three nodes or no operations. It counts until a wipe leaves no working majority.
     pub fn add(&mut self, seed: u64, outcome: &Outcome) {
+        let (asked, acknowledged) = outcome
+            .served_until_loss
+            .unwrap_or((outcome.asked, outcome.acknowledged));
         if outcome.nodes >= NODES_MIN
-            && let Some(share) = (outcome.acknowledged * 1000).checked_div(outcome.asked)
+            && let Some(share) = (acknowledged * 1000).checked_div(asked)
         {
             self.shares.push((share, seed));
         }

@@ -6,7 +6,7 @@
 use std::fmt;
 
 use cluster::host::WORKERS_MAX;
-use raft_core::{Duration, Feature, Features, NodeId, PRIORITY_DEFAULT, Rule, Rules, Timing};
+use raft_core::{Duration, EmptyDisk, Feature, Features, NodeId, PRIORITY_DEFAULT, Rule, Rules, Timing};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use serde::{Deserialize, Serialize};
@@ -303,7 +303,7 @@ pub struct Settings {
     pub rules: Rules,
     /// Number of applied entries after which a node takes a snapshot.
     pub compact_after: u64,
-    /// The extensions of Raft that the nodes use. [`mod@crate::file`] stores this field and the next two separately.
+    /// The extensions of Raft that the nodes use. [`mod@crate::file`] stores this field and those after it separately.
     #[serde(skip)]
     pub features: Features,
     /// The priorities of nodes in elections. A node that is not listed has the default.
@@ -312,6 +312,27 @@ pub struct Settings {
     /// Number of nodes that run, but are no members until a change adds them. They have the highest ids.
     #[serde(skip)]
     pub spares: u8,
+    /// When the fault `rejoin` wipes a disk.
+    #[serde(skip)]
+    pub wipes: Wipes,
+    /// What a node is told about its disk after this fault, and before it joins.
+    #[serde(skip)]
+    pub lost_disk: EmptyDisk,
+    /// Whether nodes notice the crash of a peer by its closed connection, as servers do.
+    #[serde(skip)]
+    pub connections_close: bool,
+}
+
+/// When the fault `rejoin` wipes a disk.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Wipes {
+    /// As in files before version 6: only when the guesses of nodes without data are right. Nodes that join know that they are new.
+    #[default]
+    Harmless,
+    /// When a majority of the present and planned voters keeps its data, so the cluster must continue.
+    OfMinority,
+    /// At any time. The cluster may then have to wait for ever.
+    Any,
 }
 
 impl Settings {
@@ -400,6 +421,10 @@ impl Settings {
             features,
             priorities,
             spares,
+            // A cluster that waits hides all later faults, so most seeds avoid that.
+            wipes: if seed % 5 == 2 { Wipes::Any } else { Wipes::OfMinority },
+            lost_disk: EmptyDisk::Wiped,
+            connections_close: features.pre_vote && seed % 4 == 1,
         }
     }
 

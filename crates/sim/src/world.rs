@@ -26,6 +26,7 @@ mod nodes;
 mod reports;
 mod rollback;
 mod why_stalled;
+mod wipes;
 
 use std::borrow::Cow;
 
@@ -35,7 +36,7 @@ use cluster::host::{AdminRequest, Fact, Request, RequestId};
 use cluster::node::{Node, NodeConfig, NodeOutbox};
 use cluster::slow_disks::SlowDisks;
 use netem::{Fate, Link, LinkSettings};
-use raft_core::{Config, Duration, Instant, LogIndex, NodeId, Options, Refusal};
+use raft_core::{Config, Duration, EmptyDisk, Instant, LogIndex, NodeId, Options, Refusal};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use trace::tape::NodeSegment;
@@ -51,7 +52,7 @@ use crate::disk::{Disk, UnflushedTail};
 use crate::hash::Hash;
 use crate::leader_time::LeaderTime;
 use crate::plan::{FIRST_FAULT, Fault, FaultSpec, Scenario};
-use crate::settings::{FaultKind, Settings};
+use crate::settings::{FaultKind, Settings, Wipes};
 
 /// The random stream of disks and of messages between clients and nodes, separate from that of the plan.
 const WORLD_STREAM: u64 = 2;
@@ -150,6 +151,8 @@ pub struct World<'a> {
     /// The deadline by which the repaired cluster must have a leader, until it has one.
     leader_due: Option<leadership::LeaderDue>,
     leader_time: LeaderTime,
+    /// The numbers of operations that were due and answered when a wipe first left no working majority.
+    pub(crate) served_until_loss: Option<(u64, u64)>,
     pub(crate) conduct: Conduct,
     pub(crate) audit: HistoryChecker,
     pub(crate) coverage: Coverage,
@@ -275,6 +278,7 @@ impl<'a> World<'a> {
             next_sample: FIRST_FAULT,
             leader_due: None,
             leader_time: LeaderTime::default(),
+            served_until_loss: None,
             conduct: Conduct::default(),
             audit: HistoryChecker::default(),
             coverage: Coverage::default(),
@@ -465,6 +469,8 @@ impl NodeSlot {
     }
 
     fn new(id: NodeId, members: &[NodeId], settings: &Settings) -> NodeSlot {
+        // A server that joins cannot know whether a former member had its number.
+        let is_unsure = !members.contains(&id) && settings.wipes != Wipes::Harmless;
         let raft = Config {
             id,
             members: members.to_vec(),
@@ -482,6 +488,7 @@ impl NodeSlot {
             config: NodeConfig {
                 options: Options {
                     priorities: settings.priorities.clone(),
+                    empty_disk: if is_unsure { settings.lost_disk } else { EmptyDisk::New },
                     ..Options::of(settings.features)
                 },
                 raft,

@@ -63,3 +63,24 @@ fn a_leader_with_a_full_disk_hands_over() {
         more(10);
     });
 }
+
+/// No election timeout ends in the time of this test, so only the closed connections can start the election.
+#[test]
+fn the_followers_of_a_killed_leader_wait_for_no_timeout() {
+    let mut servers = Servers::started(3);
+    servers.wait_for_all();
+    servers.make_leader(1);
+    let text = fs::read_to_string(servers.file()).unwrap();
+    let patient = text
+        .replace("election_min_ms = 150", "election_min_ms = 600000")
+        .replace("election_max_ms = 300", "election_max_ms = 610000");
+    fs::write(servers.file(), patient).unwrap();
+    for id in [2, 3] {
+        servers.supervisor.kill(NodeId(id));
+        servers.supervisor.start(NodeId(id)).unwrap();
+        servers.wait_until_ready(id);
+    }
+    servers.wait_for_all();
+    servers.supervisor.kill(NodeId(1));
+    servers.ask("create_queue 7");
+}

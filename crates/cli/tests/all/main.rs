@@ -10,6 +10,7 @@ mod http;
 mod kept;
 mod kubernetes;
 mod leaders;
+mod lost_disks;
 mod members;
 mod namespaces;
 mod perfetto;

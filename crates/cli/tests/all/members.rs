@@ -85,7 +85,7 @@ impl Servers {
         });
     }
 
-    fn wait_for_voters(&self, expected: &[u8]) {
+    pub(crate) fn wait_for_voters(&self, expected: &[u8]) {
         eventually(WITHIN, "the voters", || {
             let roster = self.change("");
             (!roster.is_changing && voters(&roster) == expected).then_some(())
@@ -93,7 +93,7 @@ impl Servers {
     }
 
     /// Returns the state of a founder, if it runs.
-    fn state(&self, id: usize) -> Option<State> {
+    pub(crate) fn state(&self, id: usize) -> Option<State> {
         ureq::get(format!("{}/health/state", addresses(self)[id - 1]))
             .call()
             .ok()?
@@ -102,7 +102,7 @@ impl Servers {
             .ok()
     }
 
-    fn ask(&self, operation: &str) -> Answer {
+    pub(crate) fn ask(&self, operation: &str) -> Answer {
         self.client()
             .submit(operation.parse().unwrap(), PATIENCE)
             .result
@@ -354,15 +354,18 @@ fn a_wiped_node_votes_only_when_it_has_caught_up() {
 #[test]
 fn the_only_founder_starts_no_second_cluster_without_its_data() {
     let mut servers = Servers::new(1).start_all();
-    let _second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address()]);
+    let contact = servers.config.nodes[0].address();
+    let _second = Node::start(&servers.file(), &["--join", &contact]);
     servers.wait_for_voters(&[1, 2]);
+    let _third = Node::start(&servers.file(), &["--join", &contact, "--id", "3"]);
+    servers.wait_for_voters(&[1, 2, 3]);
     servers.ask("create_queue 7");
     servers.kill_all();
     // On a new machine, only `cluster.toml` is left, which names no other node.
     let data = servers.folder().join("new").display().to_string();
     let _first = Node::start(&servers.file(), &["--id", "1", "--data", &data]);
     servers.wait_until_ready(1);
-    assert_eq!(servers.state(1).unwrap().voters, [1, 2].map(NodeId));
+    assert_eq!(servers.state(1).unwrap().voters, [1, 2, 3].map(NodeId));
     assert_eq!(servers.ask("push 1 42"), Answer::Pushed);
 }
 

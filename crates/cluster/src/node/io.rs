@@ -118,6 +118,8 @@ pub enum NodeInput {
     SetOptions(Box<Options>),
     /// Whether the node must not raise the limit of queues, because a member has a version that cannot read the entry for it.
     KeepQueueLimit(bool),
+    /// The connection from this peer has closed.
+    Disconnected(NodeId),
 }
 
 /// What the host has to do after a step. Each step adds to the fields, so one outbox can serve many steps.

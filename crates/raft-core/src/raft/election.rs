@@ -48,6 +48,15 @@ impl<M: Machine> Raft<M> {
         };
     }
 
+    /// Lets the election timer end after `timeout`, unless it ends earlier anyway.
+    pub(super) fn shorten_election_timer(&mut self, timeout: Duration, out: &mut Out<M>) {
+        let deadline = self.now + timeout;
+        if deadline < self.timer.deadline {
+            (self.timer.deadline, self.timer.timeout) = (deadline, timeout);
+            out.events.push(Event::ElectionTimerSet { timeout });
+        }
+    }
+
     /// Restarts the heartbeat timer.
     pub(super) fn start_heartbeat_timer(&mut self) {
         let timeout = self.config.timing.heartbeat;

@@ -19,12 +19,12 @@ use serde::{Deserialize, Serialize};
 
 use super::leader::Leader;
 use super::log::Log;
-use super::transfer::Transfer;
+use super::transfer::{Parts, Transfer};
 use super::{Out, Raft, RoleState};
 use crate::{
     AppendRefusal, Configuration, Event, IgnoreReason, InstallOutcome, InstallSnapshot, InstallSnapshotReply,
     KEPT_FOR_TRANSFER, KEPT_FOR_TRANSFER_ENTRIES_MAX, LogIndex, Machine, Message, NodeId, Outbox, Revision,
-    SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES_MAX, SNAPSHOT_PARTS_INFLIGHT_MAX, Snapshot, Term,
+    SNAPSHOT_BYTES_MAX, Snapshot, Term,
 };
 
 /// A snapshot that this node is receiving.
@@ -186,7 +186,7 @@ impl<M: Machine> Raft<M> {
             return InstallOutcome::Installed; // All its entries are committed on this node.
         }
         let mut incoming = match self.incoming.take() {
-            Some(begun) if begun.is_of(from, &part) => begun,
+            Some(begun) if begun.is_of(from, &part, self.revision) => begun,
             _ => Incoming {
                 leader: from,
                 term: part.term,
@@ -197,7 +197,7 @@ impl<M: Machine> Raft<M> {
                 end: None,
             },
         };
-        incoming.add(part);
+        incoming.add(part, Parts::of(self.revision).window);
         if !incoming.is_whole() {
             let bytes = incoming.data.len() as u64;
             self.incoming = Some(incoming);
@@ -273,7 +273,8 @@ impl<M: Machine> Raft<M> {
                 if let Some(transfer) = &mut peer.transfer
                     && transfer.last_included_index == reply.last_included_index
                 {
-                    transfer.note_received(usize::try_from(bytes).unwrap_or(usize::MAX), reply.question, peer.asked);
+                    let bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
+                    transfer.note_received(bytes, reply.question, peer.asked, Parts::of(self.revision));
                 }
             }
             InstallOutcome::StaleTerm => self.ignore(from, IgnoreReason::NotAsked, out),
@@ -282,16 +283,13 @@ impl<M: Machine> Raft<M> {
 }
 
 impl Incoming {
-    /// Adds a part at the end of the data, or stores it if there is a gap before it.
-    fn add(&mut self, part: InstallSnapshot) {
+    /// Adds a part at the end of the data, or stores it if there is a gap before it, unless `ahead_max` parts wait there.
+    fn add(&mut self, part: InstallSnapshot, ahead_max: usize) {
         let end = part.offset.saturating_add(part.data.len() as u64);
         if part.done {
             self.end = Some(end);
         }
-        if part.offset > self.data.len() as u64
-            && self.ahead.len() < SNAPSHOT_PARTS_INFLIGHT_MAX
-            && !part.data.is_empty()
-        {
+        if part.offset > self.data.len() as u64 && self.ahead.len() < ahead_max && !part.data.is_empty() {
             self.ahead.insert(part.offset, part.data);
         } else if part.offset == self.data.len() as u64 {
             self.data.extend_from_slice(&part.data);
@@ -313,13 +311,12 @@ impl Incoming {
         self.end == Some(self.data.len() as u64)
     }
 
-    fn is_of(&self, leader: NodeId, part: &InstallSnapshot) -> bool {
-        (
-            self.leader,
-            self.term,
-            self.last_included_index,
-            self.last_included_term,
-        ) == (leader, part.term, part.last_included_index, part.last_included_term)
+    /// Reports whether a part belongs to this snapshot. Another leader may encode the same state in other bytes.
+    fn is_of(&self, leader: NodeId, part: &InstallSnapshot, revision: Revision) -> bool {
+        self.leader == leader
+            && (self.last_included_index, self.last_included_term)
+                == (part.last_included_index, part.last_included_term)
+            && (self.term == part.term || revision >= Revision::SmallSnapshotParts)
     }
 }
 
@@ -380,15 +377,18 @@ impl Leader {
         let may_have_it = revision >= Revision::OnePartFirst
             && progress.match_index >= snapshot.last_included_index
             && transfer.received == 0;
+        let parts = Parts::of(revision);
         let window = if peer.silent || may_have_it {
             1
+        } else if transfer.received == 0 {
+            parts.first_window
         } else {
-            SNAPSHOT_PARTS_INFLIGHT_MAX
+            parts.window
         };
         let mut asks = message_due;
-        while let Some(from) = transfer.next_offset(data.len(), window, peer.asked) {
+        while let Some(from) = transfer.next_offset(data.len(), parts.bytes, window, peer.asked) {
             asks = false;
-            let to = from.saturating_add(SNAPSHOT_PART_BYTES_MAX).min(data.len());
+            let to = from.saturating_add(parts.bytes).min(data.len());
             send(peer.asked, from, &data[from..to], to == data.len());
         }
         if asks {

@@ -7,11 +7,44 @@ use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{LogIndex, SNAPSHOT_PART_BYTES_MAX};
+use crate::{LogIndex, Revision, SNAPSHOT_PART_BYTES, SNAPSHOT_PART_BYTES_MAX, SNAPSHOT_PARTS_INFLIGHT_MAX};
 
 /// A part is lost if the follower answers the third question after it without having it. If no message could overtake another, one
 /// question would be enough. The others come with later heartbeats, and no message is delayed by that much.
 const QUESTIONS_UNTIL_LOST: u64 = 3;
+
+/// How a revision of the core divides a snapshot.
+#[derive(Clone, Copy)]
+pub(super) struct Parts {
+    /// The size of a part.
+    pub(super) bytes: usize,
+    /// Most parts in flight.
+    pub(super) window: usize,
+    /// Most parts in flight until the follower has said how much it has. It may have the beginning from an earlier term.
+    pub(super) first_window: usize,
+    /// Most parts that the leader sends again at once. It knows only that the first of them is lost, but with small parts, a round trip for
+    /// each loss would take too long.
+    repeated: usize,
+}
+
+impl Parts {
+    pub(super) fn of(revision: Revision) -> Parts {
+        if revision < Revision::SmallSnapshotParts {
+            return Parts {
+                bytes: SNAPSHOT_PART_BYTES_MAX,
+                window: 8,
+                first_window: 8,
+                repeated: 1,
+            };
+        }
+        Parts {
+            bytes: SNAPSHOT_PART_BYTES,
+            window: SNAPSHOT_PARTS_INFLIGHT_MAX,
+            first_window: SNAPSHOT_PART_BYTES_MAX / SNAPSHOT_PART_BYTES,
+            repeated: SNAPSHOT_PARTS_INFLIGHT_MAX,
+        }
+    }
+}
 
 /// The transfer of a snapshot to a follower.
 ///
@@ -53,7 +86,7 @@ impl Transfer {
 
     /// Records that the follower has this many bytes without a gap. It replied to this question, or to a part that was sent after it. `asked`
     /// is the number of the last question so far.
-    pub(super) fn note_received(&mut self, bytes: usize, question: u64, asked: u64) {
+    pub(super) fn note_received(&mut self, bytes: usize, question: u64, asked: u64, parts: Parts) {
         if bytes < self.received && question > self.asked_before {
             // The follower has lost its parts, and starts again.
             self.parts.clear();
@@ -63,15 +96,18 @@ impl Transfer {
             self.sent = self.sent.max(bytes);
             while self.parts.pop_front_if(|part| part.offset < bytes).is_some() {}
         }
-        if let Some(missing) = self.parts.front_mut() {
-            missing.lost |= question >= missing.asked_before.saturating_add(QUESTIONS_UNTIL_LOST);
+        let is_overdue = |part: &SentPart| question >= part.asked_before.saturating_add(QUESTIONS_UNTIL_LOST);
+        if self.parts.front().is_some_and(is_overdue) {
+            for part in self.parts.iter_mut().take(parts.repeated) {
+                part.lost |= is_overdue(part);
+            }
         }
     }
 
     /// Returns the offset of the next part to send: first a lost one, then a new one. Returns `None` if `window` parts are in flight or all
     /// are sent.
-    pub(super) fn next_offset(&mut self, length: usize, window: usize, asked: u64) -> Option<usize> {
-        if let Some(missing) = self.parts.front_mut().filter(|part| part.lost) {
+    pub(super) fn next_offset(&mut self, length: usize, part_bytes: usize, window: usize, asked: u64) -> Option<usize> {
+        if let Some(missing) = self.parts.iter_mut().find(|part| part.lost) {
             (missing.lost, missing.asked_before) = (false, asked);
             return Some(missing.offset.min(length));
         }
@@ -80,7 +116,7 @@ impl Transfer {
         if self.parts.len() >= window || (offset >= length && !is_empty) {
             return None;
         }
-        self.sent = offset.saturating_add(SNAPSHOT_PART_BYTES_MAX).min(length);
+        self.sent = offset.saturating_add(part_bytes).min(length);
         self.parts.push_back(SentPart {
             offset,
             asked_before: asked,

@@ -6,7 +6,7 @@ use raft_core::{
     Event, FollowReason, HardState, INFLIGHT_APPENDS_MAX, IgnoreReason, Input, InstallOutcome, InstallSnapshot,
     InstallSnapshotReply, Instant, LogIndex, Malformed, Message, NodeId, Outbox, Outcome, PENDING_REQUESTS_MAX,
     Payload, Raft, ReadRound, Recovered, RequestVote, RequestVoteReply, Revision, Role, Rule, Rules,
-    SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES_MAX, Term, Ticket, Timing, TimingError, VoteRefusal,
+    SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES, SNAPSHOT_PART_BYTES_MAX, Term, Ticket, Timing, TimingError, VoteRefusal,
 };
 
 /// Node 1 of a cluster, without the other nodes. Its writes finish at once, unless `disk_held` is set.
@@ -798,10 +798,15 @@ fn a_part_of_an_older_term_is_refused() {
 
 /// Returns the leader of three nodes, with a snapshot of three parts that node 2 needs, and the offsets of the sent parts.
 fn leader_with_three_parts() -> (Node, Vec<u64>) {
+    leader_with_three_parts_of(Revision::default(), SNAPSHOT_PART_BYTES)
+}
+
+fn leader_with_three_parts_of(revision: Revision, part_bytes: usize) -> (Node, Vec<u64>) {
     let mut node = Node::new(3, &[1], Rules::default());
-    let state = format!("2 {}\n", "x".repeat(SNAPSHOT_PART_BYTES_MAX * 2)).into_bytes();
+    node.core.set_revision(revision);
+    let state = format!("2 {}\n", "x".repeat(part_bytes * 2)).into_bytes();
     let mut offset = 0;
-    for data in state.chunks(SNAPSHOT_PART_BYTES_MAX) {
+    for data in state.chunks(part_bytes) {
         let done = offset + data.len() == state.len();
         node.receive(2, Message::InstallSnapshot(part((5, 1), offset as u64, data, done)));
         offset += data.len();
@@ -813,15 +818,17 @@ fn leader_with_three_parts() -> (Node, Vec<u64>) {
 
 #[test]
 fn a_late_copy_of_a_refusal_costs_one_part_of_a_snapshot() {
-    for (revision, parts) in [(Revision::default(), 1), (Revision::First, 3)] {
-        let (mut node, _) = leader_with_three_parts();
-        node.core.set_revision(revision);
+    for (revision, bytes, parts) in [
+        (Revision::default(), SNAPSHOT_PART_BYTES, 1),
+        (Revision::First, SNAPSHOT_PART_BYTES_MAX, 3),
+    ] {
+        let (mut node, _) = leader_with_three_parts_of(revision, bytes);
         for _ in 0..5 {
             node.matched(2, 6);
             assert_eq!(parts_sent(&node.conflict(2, 6, 1)).len(), parts, "{revision:?}");
         }
         // This time the follower has really lost its log.
-        assert_eq!(parts_after(&mut node, 0, SNAPSHOT_PART_BYTES_MAX).len(), 3 - parts);
+        assert_eq!(parts_after(&mut node, 0, bytes).len(), 3 - parts);
     }
 }
 
@@ -864,7 +871,7 @@ fn ask(node: &mut Node) -> u64 {
 
 #[test]
 fn a_part_is_sent_again_when_the_third_question_after_it_is_answered_without_it() {
-    const PART: usize = SNAPSHOT_PART_BYTES_MAX;
+    const PART: usize = SNAPSHOT_PART_BYTES;
     let nothing = [0_u64; 0];
     let (mut node, sent) = leader_with_three_parts();
     assert_eq!(
@@ -884,8 +891,8 @@ fn a_part_is_sent_again_when_the_third_question_after_it_is_answered_without_it(
     );
     assert_eq!(
         parts_after(&mut node, 3, PART),
-        [PART as u64],
-        "the third answer without it: it was lost"
+        sent[1..],
+        "the third answer without it: it was lost, and the next may be lost too"
     );
     assert_eq!(
         parts_after(&mut node, 4, PART),
@@ -894,17 +901,13 @@ fn a_part_is_sent_again_when_the_third_question_after_it_is_answered_without_it(
     );
     assert_eq!((ask(&mut node), ask(&mut node), ask(&mut node)), (5, 6, 7));
     assert_eq!(parts_after(&mut node, 6, PART), nothing);
-    assert_eq!(parts_after(&mut node, 7, PART), [PART as u64], "lost once more");
-    assert_eq!(
-        parts_after(&mut node, 7, 3 * PART),
-        nothing,
-        "and the third had been there"
-    );
+    assert_eq!(parts_after(&mut node, 7, PART), sent[1..], "lost once more");
+    assert_eq!(parts_after(&mut node, 7, 3 * PART), nothing, "now both have arrived");
 }
 
 #[test]
 fn a_follower_that_lost_its_parts_receives_them_again() {
-    const PART: usize = SNAPSHOT_PART_BYTES_MAX;
+    const PART: usize = SNAPSHOT_PART_BYTES;
     let (mut node, sent) = leader_with_three_parts();
     assert_eq!((ask(&mut node), ask(&mut node)), (1, 2));
     assert_eq!(parts_after(&mut node, 0, 2 * PART), [0_u64; 0]);
@@ -950,7 +953,7 @@ fn a_follower_stores_parts_after_a_gap_up_to_a_limit() {
 #[test]
 fn limits_have_their_documented_values() {
     assert_eq!((APPEND_BYTES_MAX, SNAPSHOT_PART_BYTES_MAX), (65_536, 65_536));
-    assert_eq!(SNAPSHOT_BYTES_MAX, 67_108_864);
+    assert_eq!((SNAPSHOT_PART_BYTES, SNAPSHOT_BYTES_MAX), (4_096, 67_108_864));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use raft_core::{
     Config, Duration, Event, Input, Instant, LogIndex, Machine, Message, NodeId, Outbox, Raft, Recovered, Rules,
-    SNAPSHOT_PART_BYTES_MAX, Ticket, Timing,
+    SNAPSHOT_PART_BYTES, Ticket, Timing,
 };
 
 /// A machine whose state has a fixed size.
@@ -44,11 +44,14 @@ const FAR: NodeId = NodeId(3);
 const TURN: Duration = Duration::from_millis(10);
 const ONE_WAY_MS: u64 = 1_500;
 const COMPACT_AFTER: u64 = 4_096;
+/// The unit of the size of the machine.
+const BLOCK_BYTES: usize = 64 * 1024;
+const PARTS_A_BLOCK: usize = BLOCK_BYTES / SNAPSHOT_PART_BYTES;
 
 /// Three nodes with disks that finish at once. Messages from and to the third take 1,500 ms.
 struct Far {
     now: Instant,
-    parts: usize,
+    blocks: usize,
     nodes: BTreeMap<NodeId, Raft<Large>>,
     /// The messages in flight, by the time of arrival and the order of sending: sender, receiver, message.
     arriving: BTreeMap<(Instant, u64), (NodeId, NodeId, Message<u64>)>,
@@ -68,10 +71,10 @@ struct Far {
 }
 
 impl Far {
-    fn new(parts: usize) -> Far {
+    fn new(blocks: usize) -> Far {
         let mut far = Far {
             now: Instant(0),
-            parts,
+            blocks,
             nodes: BTreeMap::new(),
             arriving: BTreeMap::new(),
             sent: 0,
@@ -111,7 +114,7 @@ impl Far {
         // The last part is not full.
         let machine = Large {
             applied: 0,
-            bytes: self.parts * SNAPSHOT_PART_BYTES_MAX - 100,
+            bytes: self.blocks * BLOCK_BYTES - 100,
         };
         let raft = Raft::boot(config, recovered, machine, self.now, &mut Outbox::default());
         self.nodes.insert(id, raft.expect("it boots"));
@@ -223,8 +226,8 @@ fn a_distant_follower_receives_its_snapshot_while_the_leader_handles_1000_pushes
     far.run(40, 1_000);
     assert_eq!(far.needed.len(), 1, "one transfer: {:?}", far.needed);
     assert_eq!(far.installed, far.needed);
-    let part = SNAPSHOT_PART_BYTES_MAX as u64;
-    let parts = [0, part, 2 * part].map(|offset| (far.needed[0], offset));
+    let offsets = (0..3 * BLOCK_BYTES as u64).step_by(SNAPSHOT_PART_BYTES);
+    let parts: Vec<_> = offsets.map(|offset| (far.needed[0], offset)).collect();
     assert_eq!(far.parts_sent, parts, "no part is sent twice, for none is lost");
     // It lags only by the entries of one round trip.
     let lag = far.applied(LEADER) - far.applied(FAR);
@@ -244,7 +247,7 @@ fn a_snapshot_with_lost_parts_arrives() {
         far.run(200, 100);
         assert!(!far.installed.is_empty(), "one of {one_of} is lost");
         assert_eq!(far.installed[0], far.needed[0], "one of {one_of} is lost");
-        assert!(far.parts_sent.len() > 20, "one of {one_of} is lost");
+        assert!(far.parts_sent.len() > 20 * PARTS_A_BLOCK, "one of {one_of} is lost");
     }
 }
 
@@ -256,7 +259,7 @@ fn parts_that_arrive_twice_and_out_of_order_are_combined() {
     far.boot_far(1_000);
     far.run(60, 1_000);
     assert_eq!(far.installed, far.needed[..1]);
-    assert_eq!(far.parts_sent.len(), 20, "late is not lost");
+    assert_eq!(far.parts_sent.len(), 20 * PARTS_A_BLOCK, "late is not lost");
     assert!(far.applied(FAR) + 5_000 > far.applied(LEADER));
 }
 
@@ -277,7 +280,7 @@ fn a_transfer_finishes_its_snapshot_although_the_leader_compacts_meanwhile() {
     assert!(far.needed.len() <= far.installed.len() + 1);
     assert!(newest > far.installed[0]);
     assert!(
-        far.parts_sent.len() <= 3 * far.needed.len(),
+        far.parts_sent.len() <= 3 * PARTS_A_BLOCK * far.needed.len(),
         "and no part is sent twice"
     );
     // With fewer pushes, the follower catches up.
@@ -295,7 +298,7 @@ fn the_leader_does_not_retain_its_log_for_a_silent_follower() {
     far.nodes.remove(&FAR);
     far.run(200, 1_000);
     // The leader retains a limited number of entries, and later only the usual number.
-    let interval = (3 * SNAPSHOT_PART_BYTES_MAX / 32) as u64;
+    let interval = (3 * BLOCK_BYTES / 32) as u64;
     assert!((far.longest_log as u64) < 10 * interval, "{}", far.longest_log);
     let length = far.nodes[&LEADER].view().log.len() as u64;
     assert!(length < 3 * interval, "{length}");

@@ -167,7 +167,10 @@ fn elects_after_interrupted_join(lost: EmptyDisk, are_disks_slow: bool, steps: u
     let leader = world.leader();
     world.ask_for(Standing::Voter, &[4])?;
     // With slow disks, Node 4 has its admission before that is committed.
-    let slow: Vec<NodeId> = (1..=3).map(NodeId).filter(|id| are_disks_slow && *id != leader).collect();
+    let slow: Vec<NodeId> = (1..=3)
+        .map(NodeId)
+        .filter(|id| are_disks_slow && *id != leader)
+        .collect();
     for id in &slow {
         world.host(*id).disk_held = true;
     }

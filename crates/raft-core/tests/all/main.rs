@@ -2,9 +2,11 @@
 
 mod boot;
 mod edges;
+mod failover;
 mod far_follower;
 mod golden;
 mod lost_disks;
+mod narrow_link;
 mod properties;
 mod released;
 mod rule_table;

@@ -316,6 +316,7 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         NodeInput::Tick
         | NodeInput::SetOptions(_)
         | NodeInput::KeepQueueLimit(_)
+        | NodeInput::Disconnected(_)
         | NodeInput::Arrive { .. }
         | NodeInput::Synced { .. }
         | NodeInput::Request { .. }

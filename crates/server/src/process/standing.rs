@@ -11,7 +11,7 @@ use raft_core::{Event, FollowReason, LeadershipEvent, MembershipEvent, Standing}
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::admin::{Inquiry, Search};
-use crate::config::Member;
+use crate::config::{Member, StorageKind};
 use crate::directory::Directory;
 use crate::os;
 
@@ -23,7 +23,11 @@ const ALONE_MAX: Duration = Duration::from_secs(5);
 const EPOCH_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Why a node without data waits, and what helps.
-const WAITS_TO_REJOIN: &str = "this node started without data, so it does not vote until a leader has sent it the log, or all members have \
+const WAITS_TO_REJOIN: &str = "this node started without data, so it does not vote until a leader has sent it the log. Start the other \
+    nodes. If those with data are no majority, stop all nodes and run `ftq store recover`. Only if this node has never run before, you can \
+    start it with --new instead";
+/// The same for logs in memory, which nobody can recover.
+const WAITS_IN_MEMORY: &str = "this node started without data, so it does not vote until a leader has sent it the log, or all members have \
     answered. Start the other nodes. Only if this node has never run before, you can start it with --new instead";
 
 /// Starts the thread that stores the addresses of the members, and notices when the node was removed.
@@ -73,7 +77,10 @@ async fn check_for_ever(directory: &Directory) {
             roster.member(me.id).is_none()
         } else {
             if status.is_rejoining && !is_in_doubt && !std::mem::replace(&mut has_explained, true) {
-                tracing::warn!("{WAITS_TO_REJOIN}");
+                match directory.book.config.storage {
+                    StorageKind::Memory => tracing::warn!("{WAITS_IN_MEMORY}"),
+                    StorageKind::Sqlite | StorageKind::Log => tracing::warn!("{WAITS_TO_REJOIN}"),
+                }
             }
             continue;
         };

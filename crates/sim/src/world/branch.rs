@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use cluster::node::{Node, NodeInput, NodeOutbox};
 use netem::LinkSettings;
-use raft_core::{COMPACT_AFTER_ENTRIES, Duration, Instant, NodeId, Options, Rules, Timing};
+use raft_core::{COMPACT_AFTER_ENTRIES, Duration, EmptyDisk, Instant, NodeId, Options, Rules, Timing};
 use trace::SimulatedFault;
 use trace::tape::{DiskState, InFlightFrame, Tape, mark_wiped};
 
@@ -15,7 +15,7 @@ use super::{World, place};
 use crate::check::HistoryChecker;
 use crate::disk::Disk;
 use crate::plan::Scenario;
-use crate::settings::{FaultKinds, Settings};
+use crate::settings::{FaultKinds, Settings, Wipes};
 
 /// The duration of a flush, in microseconds: about that of a Worker's disk.
 const FLUSH_US: u64 = 700;
@@ -182,6 +182,10 @@ fn settings(seed: u64, nodes: u8, node: Option<&Node>) -> Settings {
         features: options.features,
         priorities: options.priorities,
         spares: node.map_or(0, |node| nodes.saturating_sub(node.members().len() as u8)),
+        // A person wipes the disks of a branch, as on the page.
+        wipes: Wipes::Harmless,
+        lost_disk: EmptyDisk::WipedGuessing,
+        connections_close: false,
     }
 }
 

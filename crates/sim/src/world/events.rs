@@ -23,6 +23,11 @@ pub(super) enum Event {
         /// The fault that caused or delayed this frame, if any.
         by: Option<FaultKind>,
     },
+    /// A node notices that the connection from a peer has closed.
+    Closed {
+        from: NodeId,
+        to: NodeId,
+    },
     Request {
         to: NodeId,
         request: RequestId,
@@ -149,7 +154,7 @@ impl<'a> World<'a> {
     /// Returns what an event touches.
     fn touches(&self, event: &Event) -> Touched {
         match event {
-            Event::Frame { to, .. } | Event::Request { to, .. } => Touched::Node(place(*to)),
+            Event::Frame { to, .. } | Event::Closed { to, .. } | Event::Request { to, .. } => Touched::Node(place(*to)),
             Event::Reply { request, .. } => Touched::Client(self.caller_of(*request)),
             Event::Ask { .. }
             | Event::AdminDue { .. }
@@ -189,6 +194,7 @@ impl<'a> World<'a> {
                 }
                 self.input(place(to), NodeInput::Arrive { from, bytes })
             }
+            Event::Closed { from, to } => self.input(place(to), NodeInput::Disconnected(from)),
             Event::Request { to, request, body } => self.input(place(to), NodeInput::Request { request, body }),
             Event::AdminDue { deadline } => {
                 if deadline == self.admin.deadline() {

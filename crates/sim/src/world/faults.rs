@@ -3,7 +3,7 @@
 
 use cluster::node::{Node, NodeInput};
 use netem::{Fate, LinkSettings};
-use raft_core::{Duration, Features, NodeId, Role, Timing};
+use raft_core::{Duration, Features, Instant, NodeId, Role, Timing};
 use trace::RunEventKind;
 use trace::tape::TapeSegment;
 
@@ -169,7 +169,7 @@ impl World<'_> {
                     removed,
                 })
             }
-            FaultSpec::Rejoin { node, .. } => self.may_rejoin(node).then_some(what),
+            FaultSpec::Rejoin { node, .. } => self.wipes_now(node).then_some(what),
             FaultSpec::NewIdentity { node, .. } => {
                 (self.told_members.contains(&node) && self.spare().is_some() && self.may_lose(node)).then_some(what)
             }
@@ -383,6 +383,16 @@ impl World<'_> {
         self.coverage.note_all(kinds);
     }
 
+    /// Tells the peers of a crashed node that its connections have closed. The news follows its last frames, over the same links.
+    fn close_connections(&mut self, from: NodeId) {
+        for to in self.ids().into_iter().filter(|to| *to != from) {
+            let link = link_place(self.slots.len(), from, to);
+            if let Fate::Arrives { at_us, .. } = self.links[link].send(self.now.0) {
+                self.schedule(Instant(at_us.max(self.latest_us[link])), Event::Closed { from, to });
+            }
+        }
+    }
+
     /// Crashes a node. Returns false if it does not run.
     pub(super) fn crash(&mut self, place: usize, tail: UnflushedTail) -> bool {
         self.record_steps(place);
@@ -406,6 +416,9 @@ impl World<'_> {
         self.trace.word(u64::from(id.0) << 8 | 1);
         self.trace.word(self.now.0);
         self.report_node(|| RunEventKind::Crashed { node: id });
+        if self.scenario.settings.connections_close {
+            self.close_connections(id);
+        }
         if self.scenario.settings.clients_are_told {
             for client in 0..self.callers.len() {
                 self.callers[client].client.node_down(self.now, id);

@@ -1,16 +1,13 @@
-//! The faults that change the members or the leader, and those after which a node has no data.
+//! The faults that change the members or the leader.
 //!
 //! A plan cannot know who the voters will be. So the world decides when a fault begins whether Raft can survive it.
 
 use cluster::host::{AdminRequest, Request, RequestId};
 use cluster::node::Node;
-use raft_core::{Change, Duration, EmptyDisk, NodeId, Role, Standing};
-use trace::RunEventKind;
-use trace::tape::TapeSegment;
+use raft_core::{Change, Duration, NodeId, Role, Standing};
 
 use super::{Event, FAULTS_NUMBER, World, place};
-use crate::check::{Checker, Violation};
-use crate::disk::{Disk, UnflushedTail};
+use crate::check::Checker;
 use crate::plan::{FaultSpec, SHORT_US_MAX, nodes_in};
 use crate::settings::FaultKind;
 
@@ -95,7 +92,7 @@ impl World<'_> {
     }
 
     /// Reports whether a node has lost its data, and has not caught up.
-    fn lacks_data(&self, id: NodeId) -> bool {
+    pub(super) fn lacks_data(&self, id: NodeId) -> bool {
         self.slots
             .get(place(id))
             .is_none_or(|slot| slot.is_gone() || slot.lacks_until.is_some())
@@ -126,53 +123,6 @@ impl World<'_> {
             return lasts.min(Duration(SHORT_US_MAX));
         }
         lasts
-    }
-
-    /// Reports whether a node can lose its data and rejoin. The nodes without data must be no majority of any
-    /// configuration, present or earlier. If they are half of the voters, they need the answers of all nodes.
-    pub(super) fn may_rejoin(&self, id: NodeId) -> bool {
-        let is_empty = |other: &&NodeId| **other == id || self.lacks_data(**other);
-        let mut groups = self.checker.iter().flat_map(Checker::all_groups);
-        let all_answer =
-            !self.slots.iter().any(|slot| slot.is_gone()) && self.active().all(|fault| fault.lasts.0 <= SHORT_US_MAX);
-        !self.slots[place(id)].is_gone()
-            && groups.all(|group| group.iter().filter(is_empty).count() * 2 <= group.len())
-            && (all_answer || self.works_without(&[id]))
-    }
-
-    /// Crashes a node and empties its disk. If `is_refused`, a bit flips first, and the node must refuse its log.
-    pub(super) fn destroy_disk(&mut self, id: NodeId, is_refused: bool) -> Result<(), Violation> {
-        let place = place(id);
-        let is_damaged = is_refused && self.slots[place].disk.flip_acknowledged(500, 0);
-        self.crash(place, UnflushedTail::Kept);
-        if is_damaged {
-            self.boot(place)?;
-            self.crash(place, UnflushedTail::Kept);
-        }
-        let slot = &mut self.slots[place];
-        (slot.disk, slot.restored_disk) = (Disk::new(&slot.config.raft.rules), None);
-        self.record_segment(
-            place,
-            TapeSegment::Down {
-                at: self.now,
-                starts_as: None,
-            },
-        );
-        Ok(())
-    }
-
-    /// Lets a node with an emptied disk start again under its old id.
-    pub(super) fn prepare_rejoin(&mut self, id: NodeId) {
-        let slot = &mut self.slots[place(id)];
-        slot.config.options.empty_disk = EmptyDisk::WipedGuessing;
-        if let Some(checker) = &mut self.checker {
-            slot.lacks_until = Some(checker.committed_index());
-            checker.lost_data(self.now, id);
-        }
-        if !std::mem::take(&mut slot.lost) {
-            self.report(|| RunEventKind::Lost { node: id });
-        }
-        self.coverage.note(FaultKind::Rejoin);
     }
 
     /// Returns a node that can join.

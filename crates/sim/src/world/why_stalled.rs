@@ -1,4 +1,5 @@
-//! Explains why a cluster cannot agree although its code is right: its disks or links are too slow for its timers.
+//! Explains why a cluster cannot agree although its code is right: too many voters have lost their data, or its disks or
+//! links are too slow for its timers.
 
 use cluster::client::ANSWER_TIMEOUT_MAX;
 use raft_core::Duration;
@@ -7,13 +8,13 @@ use super::{NodeSlot, World};
 use crate::settings::Settings;
 
 impl World<'_> {
-    /// Returns why the cluster cannot be expected to agree, although all faults are over: its timers are too short for
-    /// its disks or links (§5.6), or its clients time out before its disks answer. Returns `None` if nothing excuses
-    /// it.
+    /// Returns why the cluster cannot be expected to agree, although all faults are over: no majority has its data,
+    /// its timers are too short for its disks or links (§5.6), or its clients time out before its disks answer. Returns
+    /// `None` if nothing excuses it.
     pub(crate) fn why_stalled(&self) -> Option<String> {
         let settings = self.settings();
         let one_way = Duration(settings.delay_us + settings.jitter_us);
-        if let Some(why) = self.slow_disks_reason() {
+        if let Some(why) = self.lost_majority().or_else(|| self.slow_disks_reason()) {
             return Some(why);
         }
         if let Some(warning) = settings.timing.warning(one_way) {

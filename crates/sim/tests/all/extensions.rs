@@ -1,11 +1,11 @@
 //! Tests the extensions of Raft in whole runs: partial networks, slow disks, members that change, and lost disks.
 
 use cluster::host::AdminRequest;
-use raft_core::{Change, Duration, Feature, Features, Instant, NodeId, Refusal, Rule, Standing, Timing};
+use raft_core::{Change, Duration, EmptyDisk, Feature, Features, Instant, NodeId, Refusal, Rule, Standing, Timing};
 use sim::check::Property;
 use sim::shrink::shrink;
 use sim::{
-    Fault, FaultKinds, FaultSpec, Outcome, Scenario, ScenarioOptions, UnflushedTail, World, ablations, file, run,
+    Fault, FaultKinds, FaultSpec, Outcome, Scenario, ScenarioOptions, UnflushedTail, Wipes, World, ablations, file, run,
 };
 use trace::UserAction;
 
@@ -293,8 +293,9 @@ fn a_file_with_impossible_members_is_refused() {
 
 /// Both nodes miss each other's answers. They ask again only when the leader's heartbeats stop.
 #[test]
-fn half_of_the_voters_rejoin_also_without_check_quorum() {
+fn half_of_the_voters_that_guess_rejoin_also_without_check_quorum() {
     let mut scenario = calm(4, without(Feature::CheckQuorum));
+    (scenario.settings.wipes, scenario.settings.lost_disk) = (Wipes::Harmless, EmptyDisk::WipedGuessing);
     let leader = leader_at(&scenario, 2_000).unwrap();
     let [one, other] = [0, 1].map(|after| NodeId((leader.0 + after) % 4 + 1));
     let fault = |ms, what| Fault {
@@ -318,4 +319,21 @@ fn half_of_the_voters_rejoin_also_without_check_quorum() {
     ];
     let outcome = clean(&scenario);
     assert_eq!((outcome.faults, outcome.converged), (3, Some(true)));
+}
+
+#[test]
+fn a_closed_connection_replaces_a_crashed_leader_before_any_timeout() {
+    for (connections_close, is_replaced) in [(true, true), (false, false)] {
+        let mut scenario = with(
+            calm(5, Features::default()),
+            FaultSpec::LeaderCrash {
+                tail: UnflushedTail::Kept,
+            },
+        );
+        let settings = &mut scenario.settings;
+        (settings.delay_us, settings.jitter_us, settings.flush_us) = (500, 500, (1_000, 2_000));
+        settings.connections_close = connections_close;
+        assert_eq!(leader_at(&scenario, 2_050).is_some(), is_replaced);
+        assert_eq!(clean(&scenario).elections, 2);
+    }
 }

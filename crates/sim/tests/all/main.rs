@@ -12,3 +12,4 @@ mod plain;
 mod readers;
 mod runs;
 mod verdicts;
+mod wipes;

@@ -37,11 +37,12 @@ fn no_guarantee_is_violated_and_every_fault_takes_effect() {
     for seed in 0..60 {
         let outcome = outcome(seed, seconds(30));
         assert_eq!(outcome.violation, None, "seed {seed}");
-        assert_eq!(
-            (outcome.linearizable, outcome.converged),
-            (Some(true), Some(true)),
-            "seed {seed}"
-        );
+        assert_eq!(outcome.linearizable, Some(true), "seed {seed}");
+        let waits = outcome
+            .convergence_unjudged
+            .is_some_and(|why| why.contains("recovers it"));
+        assert_eq!(outcome.converged, (!waits).then_some(true), "seed {seed}");
+        assert!(!waits || outcome.served_until_loss.is_some(), "seed {seed}");
         coverage.add(&outcome.coverage);
     }
     assert_eq!(coverage.lacking(FaultKinds::all()), []);

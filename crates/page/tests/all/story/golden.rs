@@ -35,6 +35,8 @@ pub(super) fn calm(nodes: u8, features: Features) -> Scenario {
         clients_are_told: true,
         compact_after: 4_096,
         priorities: Vec::new(),
+        // Workers have no connections.
+        connections_close: false,
         ..Settings::drawn(1, options)
     };
     Scenario {

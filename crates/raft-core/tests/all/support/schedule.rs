@@ -40,6 +40,8 @@ pub enum Action {
     Wipe(u8),
     /// Crashes any node and empties its disk.
     WipeAny(u8),
+    /// Tells a node that the connection from its leader has closed, whether that is true or not.
+    Disconnect(u8),
     /// Replaces a node with its serialized copy.
     Reload(u8),
 }
@@ -64,6 +66,7 @@ pub fn extended_actions(length: usize) -> impl Strategy<Value = Vec<Action>> {
         2 => (n(), proptest::option::of(n())).prop_map(|(leader, to)| Action::Transfer(leader, to)),
         1 => n().prop_map(Action::Wipe),
         3 => n().prop_map(Action::Reload),
+        3 => n().prop_map(Action::Disconnect),
     ];
     proptest::collection::vec(action, length / 2..=length)
 }
@@ -234,6 +237,11 @@ fn perform(world: &mut World, action: &Action) -> Result<(), Violation> {
             let id = node(n);
             world.crash(id, 0);
             world.wipe(id);
+        }
+        Action::Disconnect(n) => {
+            let id = node(n);
+            let leader = world.core(id).and_then(|core| core.view().leader);
+            world.step(id, leader.map(Input::Disconnected).into_iter().collect())?;
         }
         Action::Reload(n) => {
             if let Some(core) = &mut world.host(node(n)).core {

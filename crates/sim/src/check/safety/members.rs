@@ -43,11 +43,20 @@ impl Checker {
 
     /// Returns the groups of voters of which decisions need a majority now, or may need one without a further request.
     pub(crate) fn open_groups(&self) -> impl Iterator<Item = &Vec<NodeId>> {
+        self.open_configurations()
+            .flat_map(|voters| [&voters.groups[0], &voters.planned])
+    }
+
+    /// Returns the groups of voters of which a leader may need a majority now.
+    pub(crate) fn groups_in_force(&self) -> impl Iterator<Item = &Vec<NodeId>> {
+        self.open_configurations().flat_map(|voters| &voters.groups)
+    }
+
+    /// Returns the last committed configuration, and those of later entries in any log.
+    fn open_configurations(&self) -> impl Iterator<Item = &Voters> {
         let open = self.slots.iter().flat_map(|slot| slot.log.since(self.committed.end()));
-        let all = open
-            .map(|(_, link)| self.voters_by(link.configuration))
-            .chain([self.committed_voters()]);
-        all.flat_map(|voters| [&voters.groups[0], &voters.planned])
+        open.map(|(_, link)| self.voters_by(link.configuration))
+            .chain([self.committed_voters()])
     }
 
     /// Returns all groups of voters that the cluster has had or planned.
@@ -88,7 +97,8 @@ impl Checker {
         let (view, options) = (node.view(), node.options());
         self.slot_mut(view.id);
         self.founders = Voters::founders(node.members());
-        let was_told = view.term == Term(0) && options.empty_disk == EmptyDisk::WipedGuessing;
+        let was_told =
+            view.term == Term(0) && matches!(options.empty_disk, EmptyDisk::Wiped | EmptyDisk::WipedGuessing);
         if view.is_rejoining || (was_told && options.features.rejoin_as_learner) {
             self.rejoined.insert(view.id);
         }

@@ -1,0 +1,46 @@
+//! Tests that server processes wait when the voters with data are no majority, instead of losing what was acknowledged.
+
+use std::fs;
+
+use ftqueue::Answer;
+use raft_core::NodeId;
+
+use crate::members::Node;
+use crate::servers::Servers;
+
+/// The removed Nodes 2 and 3 tell the wiped Node 1 that it is the only voter. Node 5 lacks the items.
+#[test]
+fn a_wiped_node_does_not_believe_removed_nodes() {
+    let mut servers = Servers::started(3);
+    servers.ask("create_queue 7");
+    servers.change("remove 2 3");
+    servers.wait_for_voters(&[1]);
+    let join = |servers: &Servers, id| {
+        Node::start(
+            &servers.file(),
+            &["--join", &servers.config.nodes[0].address(), "--id", id],
+        )
+    };
+    let fourth = join(&servers, "4");
+    servers.wait_for_voters(&[1, 4]);
+    let fifth = join(&servers, "5");
+    servers.wait_for_voters(&[1, 4, 5]);
+    drop(fifth);
+    for item in 1..=3 {
+        servers.ask(&format!("push 1 {item}"));
+    }
+    drop(fourth);
+    servers.supervisor.kill(NodeId(1));
+    fs::remove_dir_all(servers.config.folder_of(NodeId(1))).unwrap();
+    let _fifth = Node::start(&servers.file(), &["--id", "5"]);
+    let first = Node::start(&servers.file(), &["--id", "1"]);
+    first.says("ftq store recover");
+    assert!(
+        servers
+            .state(1)
+            .is_some_and(|state| state.is_rejoining && state.leader.is_none())
+    );
+    let _fourth = Node::start(&servers.file(), &["--id", "4"]);
+    assert_eq!(servers.ask("qsize 1"), Answer::Size(3));
+    servers.wait_until_ready(1);
+}
