@@ -16,6 +16,7 @@ use server::config::{self, ClusterConfig, StorageKind};
 use server::join::{self, Join};
 use server::page_server::{self, Nodes, RemoteStart};
 use server::process::{self, PlannedStop, Supervised};
+use server::shutdown::Shutdown;
 use server::supervisor::Supervisor;
 use server::{front, os, probe};
 
@@ -37,7 +38,8 @@ const NODE_EXAMPLES: &str = "Examples:
   ftq node --join one --secret-file secret --listen 0.0.0.0
 
 A node that has joined starts again with the same command, or without --join.
-On Ctrl-C or SIGTERM, a leader first makes another node the leader.";
+On Ctrl-C or SIGTERM, a node first answers the requests that it has accepted,
+and a leader makes another node the leader.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = NODE_EXAMPLES)]
@@ -104,7 +106,7 @@ pub(crate) fn address(text: &str) -> Result<(String, u16), String> {
 pub(crate) fn node(args: &Node) -> Result<Exit, String> {
     let stop = PlannedStop::default();
     let planned = stop.clone();
-    signals::prepare_and_exit_on_signal(move || planned.hand_over())?;
+    signals::prepare_and_exit_on_signal(move || planned.finish())?;
     if args.join.is_none() {
         args.config.check_exists()?;
     }
@@ -231,7 +233,9 @@ pub(crate) struct Front {
 /// # Errors
 /// The configuration cannot be read, or the address cannot be used.
 pub(crate) fn front(args: &Front) -> Result<Exit, String> {
-    signals::exit_on_signal()?;
+    let shutdown = Shutdown::default();
+    let planned = shutdown.clone();
+    signals::prepare_and_exit_on_signal(move || planned.finish())?;
     let config = args.config.read()?;
     start_log(false);
     let scheme = if config.tls.is_some() { "https" } else { "http" };
@@ -245,7 +249,7 @@ pub(crate) fn front(args: &Front) -> Result<Exit, String> {
         );
         out::announce(&text);
     };
-    front::serve(&config, args.listen, !args.no_token, ready).map(|()| Exit::Clean)
+    front::serve(&config, args.listen, !args.no_token, shutdown, ready).map(|()| Exit::Clean)
 }
 
 const PAGE_EXAMPLES: &str = "Example:

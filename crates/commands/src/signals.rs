@@ -1,7 +1,7 @@
 //! Handles the signals that end a command: SIGINT (Ctrl-C), SIGTERM (a time limit) and SIGHUP (a closed terminal).
 
 use std::fs::File;
-use std::io::Read as _;
+use std::io::{Read as _, Write as _};
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -156,9 +156,13 @@ pub(crate) fn exit_on_signal() -> Result<(), String> {
 /// The system does not allow it.
 pub(crate) fn prepare_and_exit_on_signal(prepare: impl FnOnce() + Send + 'static) -> Result<(), String> {
     let failed = |error| format!("signals cannot be handled: {error}");
-    on_hangup(|| low_level::exit(EXIT_CODE_OF_SIGNALS + SIGHUP))?;
     let signals = Signals::handle(ALWAYS_ENDING)?;
     let (mut woken, wake) = UnixStream::pair().map_err(failed)?;
+    let (first, mut hangup) = (signals.first.clone(), wake.try_clone().map_err(failed)?);
+    on_hangup(move || {
+        first.store(SIGHUP as usize, Ordering::Relaxed);
+        let _ = hangup.write_all(&[0]);
+    })?;
     for &signal in ALWAYS_ENDING.iter().filter(|signal| !is_ignored(**signal)) {
         wake.try_clone()
             .and_then(|wake| low_level::pipe::register(signal, wake))

@@ -17,10 +17,10 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::Router;
-use axum::body::Bytes;
+use axum::body::{Bytes, to_bytes};
 use axum::extract::{DefaultBodyLimit, FromRequest, Path, RawQuery, Request, State};
 use axum::http::{HeaderMap, StatusCode, header};
-use axum::middleware;
+use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use cluster::client::Failure;
@@ -40,6 +40,7 @@ use crate::address_book::AddressBook;
 use crate::cluster_client::ClusterClient;
 use crate::config::ClusterConfig;
 use crate::obstacles;
+use crate::shutdown::{GRACE, STOPS, Shutdown};
 use crate::tls::Identity;
 
 /// The time for one operation. After it, the answer is a problem.
@@ -55,6 +56,7 @@ const BODY_MAX: Duration = Duration::from_secs(5);
 pub(crate) struct Api {
     book: AddressBook,
     access: Access,
+    shutdown: Shutdown,
     /// Opened by the first request, because most nodes receive none.
     client: OnceLock<Result<ClusterClient, String>>,
 }
@@ -121,13 +123,18 @@ struct Size {
 }
 
 /// Returns the routes for the queues and the members.
-pub(crate) fn routes(book: AddressBook, access: Access) -> Router {
-    routes_of(Api::new(book, access))
+pub(crate) fn routes(book: AddressBook, access: Access, shutdown: Shutdown) -> Router {
+    routes_of(Api::new(book, access, shutdown))
 }
 
 /// Returns all routes of a front end. Call this in the task that serves them.
-pub(crate) fn front_routes(config: &Arc<ClusterConfig>, access: Access, tls: Option<Arc<Identity>>) -> Router {
-    let api = Api::new(AddressBook::open(config), access);
+pub(crate) fn front_routes(
+    config: &Arc<ClusterConfig>,
+    access: Access,
+    tls: Option<Arc<Identity>>,
+    shutdown: Shutdown,
+) -> Router {
+    let api = Api::new(AddressBook::open(config), access, shutdown);
     // Connects to the nodes before the first request. If this fails, each request reports it.
     let _ = api.client();
     health::front_routes(Arc::clone(&api), tls).merge(routes_of(api))
@@ -152,8 +159,19 @@ fn routes_of(api: Arc<Api>) -> Router {
         .fallback(|| async { Problem::no_such_route() })
         .method_not_allowed_fallback(|| async { Problem::other_method() })
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
+        .layer(middleware::from_fn_with_state(Arc::clone(&api), accept))
         .layer(middleware::from_fn_with_state(Arc::clone(&api), access::check))
         .with_state(api)
+}
+
+/// Passes a request on, and delays the end of the server until its answer. Refuses it if the server is shutting down.
+async fn accept(State(api): State<Arc<Api>>, request: Request, next: Next) -> Response {
+    let Some(_hold) = api.shutdown.accept_operation() else {
+        // With an unread body, the system would reset the connection, and the client could miss the answer.
+        let _ = timeout(GRACE, to_bytes(request.into_body(), BODY_BYTES_MAX)).await;
+        return Problem::unavailable(STOPS).into_response();
+    };
+    next.run(request).await
 }
 
 /// Returns the answer to an operation for which the server has no place.
@@ -168,7 +186,7 @@ pub(crate) fn overloaded() -> Response {
     responses((status = 201, description = "The queue was created", body = Queue), Problems)
 )]
 async fn create(State(api): State<Arc<Api>>, headers: HeaderMap, request: Request) -> Result<Response, Problem> {
-    let NewQueue { label: Whole(label) } = read_body(request).await?;
+    let NewQueue { label: Whole(label) } = read_body(&api, request).await?;
     if !(LABEL_MIN..=LABEL_MAX).contains(&label) {
         return Err(Problem::of_queue(QueueError::LabelOutOfRange));
     }
@@ -211,7 +229,7 @@ async fn push(
     headers: HeaderMap,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (qid, NewItems { items }) = (queue(&qid)?, read_body(request).await?);
+    let (qid, NewItems { items }) = (queue(&qid)?, read_body(&api, request).await?);
     let pushed = items.len();
     let write = Write::push(qid, items.iter().map(|item| item.0).collect());
     let write = write.ok_or_else(|| {
@@ -321,7 +339,7 @@ fn number<T: std::str::FromStr>(what: &str, text: &str) -> Result<T, Problem> {
 }
 
 /// Reads the body of a request as JSON.
-async fn read_body<T: DeserializeOwned>(request: Request) -> Result<T, Problem> {
+async fn read_body<T: DeserializeOwned>(api: &Api, request: Request) -> Result<T, Problem> {
     let kind = request.headers().get(header::CONTENT_TYPE);
     let kind = kind.and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     if !kind
@@ -333,17 +351,20 @@ async fn read_body<T: DeserializeOwned>(request: Request) -> Result<T, Problem> 
     {
         return Err(Problem::not_json());
     }
-    let bytes = timeout(BODY_MAX, Bytes::from_request(request, &())).await;
+    let bytes = timeout(BODY_MAX, Bytes::from_request(request, &()));
+    let bytes = api.shutdown.until_closing(bytes).await;
+    let bytes = bytes.ok_or_else(|| Problem::unavailable(STOPS))?;
     let bytes = bytes.map_err(|_| Problem::bad_request("the body did not arrive in time"))?;
     let bytes = bytes.map_err(|rejection| Problem::body(rejection.status(), &rejection.body_text()))?;
     body::parse(&bytes).map_err(|why| Problem::bad_request(&why))
 }
 
 impl Api {
-    fn new(book: AddressBook, access: Access) -> Arc<Api> {
+    fn new(book: AddressBook, access: Access, shutdown: Shutdown) -> Arc<Api> {
         Arc::new(Api {
             book,
             access,
+            shutdown,
             client: OnceLock::new(),
         })
     }
@@ -363,20 +384,26 @@ impl Api {
         let client = self.client().map_err(Problem::unavailable)?;
         let is_reachable = client.unreachable().len() < self.book.members().len();
         let patience = if is_reachable { PATIENCE } else { UNREACHABLE_MAX };
-        let (sender, result) = oneshot::channel();
+        let (sender, mut result) = oneshot::channel();
         client.start(operation, key, patience, move |done| {
             drop(sender.send(done));
         });
-        let done = result
-            .await
-            .map_err(|_| Problem::unavailable("this server is shutting down"))?;
+        let (done, is_given_up) = match self.shutdown.until_closing(&mut result).await {
+            Some(done) => (done, false),
+            None => {
+                client.cancel_all();
+                (result.await, true)
+            }
+        };
+        let done = done.map_err(|_| Problem::unavailable(STOPS))?;
+        let why = || is_given_up.then(|| STOPS.to_owned()).or_else(|| client.obstacles());
         done.result.map_err(|failure| match failure {
             Failure::Queue(error) => Problem::of_queue(error),
             Failure::Cancelled => Problem::unavailable(&obstacles::explained(
                 "no leader accepted the operation in time, and nothing was done",
-                client.obstacles(),
+                why(),
             )),
-            Failure::OutcomeUnknown => Problem::unknown(client.obstacles()),
+            Failure::OutcomeUnknown => Problem::unknown(why()),
             Failure::KeyReused => Problem::key_reused(),
         })
     }

@@ -156,7 +156,7 @@ impl ClusterClient {
             match result.recv_timeout(ASK_INTERVAL) {
                 Ok(done) => return done,
                 Err(RecvTimeoutError::Timeout) if continues() => {}
-                Err(RecvTimeoutError::Timeout) => drop(self.events.0.send(Event::Cancelled)),
+                Err(RecvTimeoutError::Timeout) => self.cancel_all(),
                 // The task of the clients calls back in any case, unless it has ended.
                 Err(RecvTimeoutError::Disconnected) => return cancelled(operation),
             }
@@ -183,6 +183,11 @@ impl ClusterClient {
         {
             (submission.callback)(cancelled(submission.operation));
         }
+    }
+
+    /// Cancels all operations of this client and its clones. The result of each says whether it may have been applied, or may still be.
+    pub(crate) fn cancel_all(&self) {
+        let _ = self.events.0.send(Event::Cancelled);
     }
 
     /// Returns the nodes that the client knows.

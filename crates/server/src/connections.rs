@@ -1,34 +1,26 @@
-//! Accepts connections to this node: frames from peers, requests from clients, pages that observe the node, and HTTP.
+//! Serves the connections to this node: frames from peers, requests from clients, pages that observe the node, and questions about its health.
 //!
 //! Nothing is parsed before its length is limited, and no frame or request is processed before the [handshake](crate::handshake) has shown that
 //! the other end knows the cluster's secret.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
-use std::future::pending;
-use std::io;
+use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::SyncSender;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use axum::Router;
 use axum::extract::State;
 use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use cluster::codec::{self, FRAME_BYTES_MAX};
 use cluster::host::{Reply, Request, RequestId, ToNode};
-use hyper::body::Incoming;
-use hyper::server::conn::http1;
-use hyper::service::{Service as _, service_fn};
-use hyper_util::rt::{TokioIo, TokioTimer};
-use hyper_util::service::TowerToHyperService;
 use raft_core::{NodeId, Standing};
-use tokio::net::TcpListener;
-use tokio::sync::{Semaphore, watch};
-use tokio::time::{sleep, timeout};
+use tokio::sync::watch;
+use tokio::time::timeout;
 
 use crate::activity;
 use crate::api;
@@ -43,25 +35,13 @@ use crate::obstacles;
 use crate::os;
 use crate::platform::Arrival;
 use crate::roster::{ASK_ROSTER, ASK_SETTINGS, WAITS};
-use crate::sockets::{READ_BYTES, SEND_MAX, has_left, left, receive, send, send_all};
-use crate::tls::{Identity, Stream};
+use crate::shutdown::{GRACE, STOPS, Shutdown};
+use crate::sockets::{READ_BYTES, SEND_MAX, left, receive, send, send_all};
+use crate::tls::Identity;
 use crate::to_client::{PROBE, ToClient};
 
 /// The time that the other end has for the handshake.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
-/// The places for connections that use HTTP or have not authenticated yet.
-const PLACES: Places = Places {
-    all: 640,
-    reserved: 128,
-    idle: 448,
-    request_max: Duration::from_secs(5),
-};
-/// The time that a connection has for its first request while places are scarce.
-const CROWDED_REQUEST_MAX: Duration = Duration::from_secs(1);
-/// The pause after the system refused to accept a connection.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
-/// The shortest interval between two log lines about failures of TLS. Each client tries again several times a second.
-const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// The number of requests of one client that wait for a reply. A client with more is disconnected.
 const UNANSWERED_MAX: usize = 4_096;
 
@@ -75,6 +55,7 @@ pub(crate) struct ConnectionContext {
     pub(crate) node: SyncSender<Arrival>,
     pub(crate) clients: ClientConnections,
     pub(crate) keys: KeyedRequests,
+    pub(crate) shutdown: Shutdown,
     pub(crate) metrics: Metrics,
     pub(crate) observers: Observers,
     /// The certificate of the node, if connections are encrypted.
@@ -84,115 +65,6 @@ pub(crate) struct ConnectionContext {
     pub(crate) has_booted: AtomicBool,
     /// While the node cannot write to its disk, the reason.
     pub(crate) out_of_space: watch::Sender<Option<String>>,
-}
-
-/// The limits for open connections of a server. They do not count connections that have become WebSockets.
-///
-/// Peers must always reach a node: if HTTP used all places, a restarted node could not take part in elections. Whether a connection is from a peer
-/// is known only after its first request, so some places stay free for it.
-#[derive(Clone, Copy)]
-struct Places {
-    /// The number of open connections. Further ones wait.
-    all: usize,
-    /// If fewer places are free, the server refuses operations over HTTP, and closes connections that have sent no request.
-    reserved: usize,
-    /// If more connections are open, the server closes each after its answer, so that others get a turn.
-    idle: usize,
-    /// The time that a connection has to send the head of a request, also of the next one.
-    request_max: Duration,
-}
-
-/// Accepts connections for ever, encrypted with `tls` if it is given. A connection without requests is closed soon.
-pub(crate) async fn serve(listener: TcpListener, tls: Option<Arc<Identity>>, routes: Router) {
-    serve_within(PLACES, listener, tls, routes).await;
-}
-
-async fn serve_within(places: Places, listener: TcpListener, tls: Option<Arc<Identity>>, routes: Router) {
-    let permits = Arc::new(Semaphore::new(places.all));
-    let logged = Arc::new(Mutex::new(None));
-    loop {
-        let permit = Arc::clone(&permits).acquire_owned().await;
-        let stream = match listener.accept().await {
-            Ok((stream, _)) => stream,
-            Err(error) => {
-                // For example because this process has too many open files.
-                tracing::warn!("a connection was not accepted: {error}");
-                sleep(ACCEPT_PAUSE).await;
-                continue;
-            }
-        };
-        let _ = stream.set_nodelay(true);
-        let (routes, tls) = (TowerToHyperService::new(routes.clone()), tls.clone());
-        let (permits, logged) = (Arc::clone(&permits), Arc::clone(&logged));
-        let has_asked = Arc::new(AtomicBool::new(false));
-        let displaced = displaced(places, Arc::clone(&permits), Arc::clone(&has_asked));
-        let served = async move {
-            let stream: Box<dyn Stream> = match tls {
-                None => Box::new(stream),
-                Some(tls) => match timeout(places.request_max, tls.acceptor().accept(stream)).await {
-                    Ok(Ok(stream)) => Box::new(stream),
-                    // The client does not use TLS, or does not trust the certificate of this node.
-                    Ok(Err(error)) => return log_tls_failure(&error, &logged),
-                    Err(_) => return,
-                },
-            };
-            let service = service_fn(move |request: hyper::Request<Incoming>| {
-                has_asked.store(true, Ordering::Relaxed);
-                let free = permits.available_permits();
-                let is_refused = free < places.reserved && request.uri().path().starts_with("/v1/");
-                let answer = (!is_refused).then(|| routes.call(request));
-                async move {
-                    let mut response = match answer {
-                        Some(answer) => answer.await?,
-                        None => api::overloaded(),
-                    };
-                    if free < places.all - places.idle && response.status() != StatusCode::SWITCHING_PROTOCOLS {
-                        let close = HeaderValue::from_static("close");
-                        response.headers_mut().insert(header::CONNECTION, close);
-                    }
-                    Ok::<_, Infallible>(response)
-                }
-            });
-            let mut http = http1::Builder::new();
-            http.timer(TokioTimer::new()).header_read_timeout(places.request_max);
-            // This returns as soon as the connection has become a WebSocket.
-            let _ = http
-                .serve_connection(TokioIo::new(stream), service)
-                .with_upgrades()
-                .await;
-        };
-        tokio::spawn(async move {
-            tokio::select! {
-                // A request that has arrived counts, even if this process was too busy to read it in time.
-                biased;
-                () = served => {}
-                () = displaced => {}
-            }
-            drop(permit);
-        });
-    }
-}
-
-/// Waits until a connection without any request must give up its place, which a peer may need.
-async fn displaced(places: Places, permits: Arc<Semaphore>, has_asked: Arc<AtomicBool>) {
-    loop {
-        sleep(CROWDED_REQUEST_MAX).await;
-        if has_asked.load(Ordering::Relaxed) {
-            return pending().await;
-        }
-        if permits.available_permits() < places.reserved {
-            return;
-        }
-    }
-}
-
-/// Logs that TLS has failed, unless the last such line, at `logged`, is recent. Ignores a probe that only opens the port.
-fn log_tls_failure(error: &io::Error, logged: &Mutex<Option<Instant>>) {
-    let mut logged = logged.lock().unwrap_or_else(PoisonError::into_inner);
-    if !has_left(error) && logged.is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
-        *logged = Some(Instant::now());
-        tracing::info!("a connection was refused, because TLS failed: {error}");
-    }
 }
 
 /// Returns the routes of a node, except those of the queues ([`crate::api`]).
@@ -238,7 +110,7 @@ async fn state(State(context): State<Arc<ConnectionContext>>) -> Response {
     }
 }
 
-/// Reports whether the node takes part in the cluster: it follows a leader, or leads a majority.
+/// Reports whether the node takes part in the cluster: it follows a leader closely, or leads a majority.
 async fn ready(State(context): State<Arc<ConnectionContext>>) -> Response {
     match check_ready(&context).await {
         Ok(()) => ok_with_warning(&context.directory).into_response(),
@@ -247,6 +119,9 @@ async fn ready(State(context): State<Arc<ConnectionContext>>) -> Response {
 }
 
 async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
+    if context.shutdown.has_begun() {
+        return Err(STOPS.to_owned());
+    }
     context.tls.as_deref().map_or(Ok(()), Identity::check_valid)?;
     context.directory.why_waiting().map_or(Ok(()), Err)?;
     if let Some(why) = context.out_of_space.borrow().as_deref() {
@@ -388,7 +263,7 @@ async fn receive_frames(context: &ConnectionContext, peer: NodeId, mut socket: W
     }
 }
 
-/// Passes the requests of a client to the node, and the replies to the client, until the client leaves.
+/// Passes the requests of a client to the node, and the replies to the client, until the client leaves or the server ends.
 async fn serve_client(
     context: &ConnectionContext,
     mut client: ClientConnection<'_>,
@@ -406,8 +281,11 @@ async fn serve_client(
     news.mark_changed();
     let mut waits = context.directory.waits.subscribe();
     waits.mark_changed();
-    loop {
+    let _hold = context.shutdown.hold_connection();
+    let (mut closing, mut is_closing) = (pin!(context.shutdown.closing()), false);
+    while !is_closing || !waiting.is_empty() {
         tokio::select! {
+            () = &mut closing, if !is_closing => is_closing = true,
             // The handshake has succeeded, because `ftq health` must not get a waiting node restarted.
             Ok(()) = waits.changed() => {
                 if let Some(why) = context.directory.why_waiting() {
@@ -438,6 +316,12 @@ async fn serve_client(
                 Some(Ok(Message::Binary(bytes))) => {
                     let decoded: Result<(RequestId, Request), _> = codec::decode(&bytes);
                     let (client_id, body) = decoded.map_err(|error| Refusal(format!("a client's request: {error}")))?;
+                    if is_closing {
+                        // The client then knows that nothing was done, and asks another node.
+                        let refusal = ToClient::Reply { request: client_id, reply: Reply::NotLeader { leader: None } };
+                        send(&mut socket, Message::binary(codec::encode(&refusal))).await?;
+                        continue;
+                    }
                     if waiting.len() >= UNANSWERED_MAX {
                         return Err(Refusal(format!("a client has {UNANSWERED_MAX} requests without a reply")));
                     }
@@ -458,110 +342,8 @@ async fn serve_client(
             },
         }
     }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::io::{BufRead as _, BufReader, Write as _};
-    use std::net::{SocketAddr, TcpStream};
-
-    use super::*;
-
-    const WITHIN: Duration = Duration::from_secs(60);
-
-    /// Starts a server with these routes.
-    fn start(places: Places, routes: Router) -> SocketAddr {
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        listener.set_nonblocking(true).unwrap();
-        let address = listener.local_addr().unwrap();
-        os::spawn("network", move || {
-            os::network().unwrap().block_on(async {
-                let listener = TcpListener::from_std(listener).unwrap();
-                serve_within(places, listener, None, routes).await;
-            });
-        })
-        .unwrap();
-        address
-    }
-
-    /// Sends a request with further headers, and returns the connection.
-    fn ask(address: SocketAddr, path: &str, headers: &str) -> TcpStream {
-        let mut stream = TcpStream::connect(address).unwrap();
-        stream.set_read_timeout(Some(WITHIN)).unwrap();
-        write!(stream, "GET {path} HTTP/1.1\r\nHost: a\r\n{headers}\r\n").unwrap();
-        stream
-    }
-
-    /// Returns the lines of an answer before its body.
-    fn head(stream: &TcpStream) -> Vec<String> {
-        let lines = BufReader::new(stream).lines().map(Result::unwrap);
-        lines.take_while(|line| !line.is_empty()).collect()
-    }
-
-    #[test]
-    fn http_requests_keep_no_peer_out() {
-        let places = Places {
-            all: 16,
-            reserved: 8,
-            idle: 4,
-            ..PLACES
-        };
-        // No operation is ever answered.
-        let routes = Router::new().route("/v1/queues", get(pending::<()>));
-        let address = start(places, routes.route("/cluster", get(|| async { "ok" })));
-        // The first ones stay open until the end of the test.
-        let open: Vec<TcpStream> = (0..40).map(|_| ask(address, "/v1/queues", "")).collect();
-        let refused = head(&open[39]);
-        assert_eq!(refused[0], "HTTP/1.1 503 Service Unavailable");
-        let peer = head(&ask(address, "/cluster", ""));
-        assert_eq!(peer[0], "HTTP/1.1 200 OK");
-        for answer in [refused, peer] {
-            assert!(answer.contains(&"connection: close".to_owned()), "{answer:?}");
-        }
-    }
-
-    /// A new connection for each request costs more than the request.
-    #[test]
-    fn a_few_hundred_clients_keep_their_connections() {
-        let address = start(PLACES, Router::new().route("/v1/queues", get(|| async { "ok" })));
-        let mut open = Vec::new();
-        for _ in 0..300 {
-            let client = ask(address, "/v1/queues", "");
-            let answer = head(&client);
-            assert!(!answer.contains(&"connection: close".to_owned()), "{answer:?}");
-            open.push(client);
-        }
-    }
-
-    #[test]
-    fn silent_connections_keep_no_peer_out() {
-        let places = Places {
-            all: 16,
-            reserved: 8,
-            idle: 4,
-            request_max: 2 * WITHIN,
-        };
-        let address = start(places, Router::new().route("/cluster", get(|| async { "ok" })));
-        let _silent: Vec<TcpStream> = (0..20).map(|_| TcpStream::connect(address).unwrap()).collect();
-        assert_eq!(head(&ask(address, "/cluster", ""))[0], "HTTP/1.1 200 OK");
-    }
-
-    /// Every program leaves like this when it ends, so it is no error.
-    #[test]
-    fn a_client_may_leave_without_closing_its_connection() {
-        let (sender, received) = std::sync::mpsc::channel();
-        let receive_one = move |upgrade: WebSocketUpgrade| async move {
-            upgrade.on_upgrade(move |mut socket| async move {
-                let _ = sender.send(receive(&mut socket).await);
-            })
-        };
-        let address = start(PLACES, Router::new().route("/cluster", get(receive_one)));
-        let upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
-                       Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
-        let client = ask(address, "/cluster", upgrade);
-        assert_eq!(head(&client)[0], "HTTP/1.1 101 Switching Protocols");
-        drop(client);
-        let received = received.recv_timeout(WITHIN).unwrap();
-        assert!(received.is_none(), "{received:?}");
-    }
+    send(&mut socket, Message::Close(None)).await?;
+    // With unread requests, the system would reset the connection, and drop the replies that it has not sent yet.
+    let _ = timeout(GRACE, async { while let Some(Ok(_)) = receive(&mut socket).await {} }).await;
+    Ok(())
 }

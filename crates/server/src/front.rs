@@ -5,10 +5,12 @@ use std::sync::Arc;
 
 use crate::api::{self, Access};
 use crate::config::ClusterConfig;
+use crate::shutdown::Shutdown;
 use crate::tls::Identity;
-use crate::{connections, os};
+use crate::{listener, os};
 
-/// Answers HTTP on this address until the process ends. Calls `ready` with the address as soon as it listens.
+/// Answers HTTP on this address until the process ends. Calls `ready` with the address as soon as it listens. Another thread can
+/// prepare the end with `shutdown`.
 ///
 /// Without `asks_token`, it accepts every request to `localhost` without a token, as if it came from this machine. This is meant for a container
 /// whose port is published on 127.0.0.1.
@@ -19,6 +21,7 @@ pub fn serve(
     config: &Arc<ClusterConfig>,
     listen: SocketAddr,
     asks_token: bool,
+    shutdown: Shutdown,
     ready: impl FnOnce(SocketAddr),
 ) -> Result<(), String> {
     let access = Access {
@@ -38,10 +41,10 @@ pub fn serve(
         .transpose()?;
     let failed = |error: std::io::Error| format!("{listen}: {error}");
     os::network()?.block_on(async {
-        let routes = api::front_routes(config, access, tls.clone());
+        let routes = api::front_routes(config, access, tls.clone(), shutdown.clone());
         let listener = tokio::net::TcpListener::bind(listen).await.map_err(failed)?;
         ready(listener.local_addr().map_err(failed)?);
-        connections::serve(listener, tls, routes).await;
+        listener::serve(listener, tls, routes, shutdown).await;
         Ok(())
     })
 }

@@ -6,7 +6,7 @@
 //! | one node | [`process`] runs it, [`config`] reads `cluster.toml`, [`store`] reads and converts its data |
 //! | connections | [`handshake`] authenticates both ends, [`tls`] encrypts, [`cluster_client`] sends operations to the leader |
 //! | members | [`admin`] lists and changes them, [`join`] adds this node, [`address_book`] remembers where they are |
-//! | HTTP | [`api`] answers it on every node, [`front`] on a front end |
+//! | HTTP | [`api`] answers it on every node, [`front`] on a front end, [`shutdown`] answers the last requests of both |
 //! | many nodes | [`supervisor`] starts them as processes, [`page_server`] shows them on the page, [`controller`] restarts their containers |
 //!
 //! *Architecture Invariant:* this crate decides nothing about Raft or queues. `cluster` handles every message, and its run loop
@@ -29,6 +29,7 @@ pub mod front;
 pub mod handshake;
 pub mod join;
 mod keyed_requests;
+mod listener;
 mod metrics;
 mod observers;
 mod obstacles;
@@ -40,6 +41,7 @@ mod platform;
 pub mod probe;
 pub mod process;
 pub mod roster;
+pub mod shutdown;
 pub mod site_files;
 mod sockets;
 pub mod sqlite;

@@ -55,6 +55,7 @@ use crate::os;
 use crate::pace::Pace;
 use crate::peers::Peers;
 use crate::platform::{Arrival, ProcessPlatform, WallClock, arrivals};
+use crate::shutdown::Shutdown;
 use crate::supervision::{self, Kind, NodeStreamWriter, StreamLevel};
 use crate::tls::Identity;
 
@@ -124,7 +125,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
     let config = Arc::clone(&book.config);
     let (inbox, arrivals) = mpsc::sync_channel(ARRIVALS_MAX);
     let stream = match options.supervised {
-        Some(_) => connect_supervisor(inbox.clone())?,
+        Some(_) => connect_supervisor(inbox.clone(), stop.clone())?,
         None => NodeStreamWriter::default(),
     };
     let tls = config.tls.as_ref().map(|files| Identity::watch(files, Some(me.name())));
@@ -134,6 +135,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         node: inbox,
         clients: ClientConnections::default(),
         keys: KeyedRequests::default(),
+        shutdown: Shutdown::default(),
         metrics: Metrics::default(),
         observers: Observers::new(options.supervised.is_some(), &config),
         tls: tls.transpose()?,
@@ -198,7 +200,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
 }
 
 /// Starts to read the messages of the supervisor. Returns the stream to it.
-fn connect_supervisor(inbox: SyncSender<Arrival>) -> Result<NodeStreamWriter, String> {
+fn connect_supervisor(inbox: SyncSender<Arrival>, stop: PlannedStop) -> Result<NodeStreamWriter, String> {
     let stream =
         NodeStreamWriter::from_stdout().map_err(|error| format!("the supervisor cannot be reached: {error}"))?;
     os::spawn("supervisor", move || {
@@ -214,6 +216,7 @@ fn connect_supervisor(inbox: SyncSender<Arrival>) -> Result<NodeStreamWriter, St
             }
         }
         // The supervisor has ended, and nobody else looks after this node.
+        stop.finish_with_all_nodes();
         std::process::exit(0);
     })?;
     Ok(stream)
@@ -231,12 +234,13 @@ fn start_network(
         context.metrics.frames.clone(),
         network.handle().clone(),
     );
-    let routes = connections::routes(Arc::clone(context)).merge(api::routes(directory.book.clone(), access));
-    let tls = context.tls.clone();
+    let (tls, shutdown) = (context.tls.clone(), context.shutdown.clone());
+    let routes = api::routes(directory.book.clone(), access, shutdown.clone());
+    let routes = connections::routes(Arc::clone(context)).merge(routes);
     os::spawn("network", move || {
         let ended = network.block_on(async move {
             let listener = tokio::net::TcpListener::from_std(listener)?;
-            connections::serve(listener, tls, routes).await;
+            crate::listener::serve(listener, tls, routes, shutdown).await;
             Ok::<(), std::io::Error>(())
         });
         tracing::error!("the network has ended: {ended:?}");

@@ -27,8 +27,8 @@ use crate::files::LOCK;
 use crate::process::Supervised;
 use crate::supervision::{self, Kind};
 
-/// The time that nodes have to exit before [`Supervisor::stop`] kills them.
-const EXIT_MAX: Duration = Duration::from_millis(300);
+/// The time that nodes have to answer their clients and exit before [`Supervisor::stop`] kills them.
+const EXIT_MAX: Duration = Duration::from_millis(500);
 /// After the supervisor has waited for the recorder, the node may have unsent inputs for this long.
 const CATCHING_UP: Duration = Duration::from_secs(2);
 /// The time that a node has to read a message from the supervisor.

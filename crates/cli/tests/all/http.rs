@@ -54,7 +54,7 @@ pub(crate) fn addresses(servers: &Servers) -> Vec<String> {
 }
 
 /// A front end. It ends when this value is dropped.
-pub(crate) struct Front(Child);
+pub(crate) struct Front(pub(crate) Child);
 
 impl Drop for Front {
     fn drop(&mut self) {

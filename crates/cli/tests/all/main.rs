@@ -17,6 +17,7 @@ mod perfetto;
 mod released;
 mod servers;
 mod shell;
+mod stops;
 mod stored;
 mod supervisor;
 mod tls;

@@ -13,6 +13,7 @@ use tokio::sync::oneshot;
 
 use super::Api;
 use crate::obstacles;
+use crate::shutdown::STOPS;
 use crate::tls::Identity;
 use crate::to_client::PROBE;
 
@@ -37,6 +38,9 @@ pub(super) fn front_routes(api: Arc<Api>, tls: Option<Arc<Identity>>) -> Router 
 
 /// Checks that a front end is ready: its certificate is valid, and a leader answers it.
 async fn check_front(api: &Api, tls: Option<&Identity>) -> Result<(), String> {
+    if api.shutdown.has_begun() {
+        return Err(STOPS.to_owned());
+    }
     tls.map_or(Ok(()), Identity::check_valid)?;
     let client = api.client()?;
     let (sender, result) = oneshot::channel();

@@ -12,9 +12,10 @@ use utoipa::ToSchema;
 
 use super::problem::{Problem, Problems};
 use super::{Api, PATIENCE, read_body};
-use crate::admin::{self, Newcomer, Order};
+use crate::admin::{self, Newcomer, Order, OrderError};
 use crate::config::DEFAULT_PORT;
 use crate::roster::Roster;
+use crate::shutdown::STOPS;
 
 /// The time for which an answer waits for a leader to list the members, or for the end of an accepted change.
 const WAIT_MAX: Duration = Duration::from_secs(3);
@@ -71,7 +72,9 @@ pub(super) struct Successor {
     responses((status = 200, description = "The members. Without a `leader`, they can be outdated", body = Roster), Problems)
 )]
 pub(super) async fn list_members(State(api): State<Arc<Api>>) -> Result<Response, Problem> {
-    Ok(axum::Json(admin::list(&api.book, WAIT_MAX).await?).into_response())
+    let roster = api.shutdown.until_closing(admin::list(&api.book, WAIT_MAX)).await;
+    let roster = roster.ok_or_else(|| Problem::unavailable(STOPS))?;
+    Ok(axum::Json(roster?).into_response())
 }
 
 /// Adds nodes. Start each with `ftq node --join HOST --id N`.
@@ -84,7 +87,7 @@ pub(super) async fn list_members(State(api): State<Arc<Api>>) -> Result<Response
     )
 )]
 pub(super) async fn add_members(State(api): State<Arc<Api>>, request: Request) -> Result<Response, Problem> {
-    let NewMembers { nodes, learner } = read_body(request).await?;
+    let NewMembers { nodes, learner } = read_body(&api, request).await?;
     let nodes = nodes.into_iter().map(|node| Newcomer {
         id: node.id.map(NodeId),
         address: Some((node.host, node.port.unwrap_or(DEFAULT_PORT))),
@@ -107,7 +110,7 @@ pub(super) async fn add_members(State(api): State<Arc<Api>>, request: Request) -
     )
 )]
 pub(super) async fn remove_members(State(api): State<Arc<Api>>, request: Request) -> Result<Response, Problem> {
-    let MemberIds { ids } = read_body(request).await?;
+    let MemberIds { ids } = read_body(&api, request).await?;
     carry_out(&api, Order::Remove(ids)).await
 }
 
@@ -121,7 +124,7 @@ pub(super) async fn remove_members(State(api): State<Arc<Api>>, request: Request
     )
 )]
 pub(super) async fn promote_members(State(api): State<Arc<Api>>, request: Request) -> Result<Response, Problem> {
-    let MemberIds { ids } = read_body(request).await?;
+    let MemberIds { ids } = read_body(&api, request).await?;
     carry_out(&api, Order::Promote(ids)).await
 }
 
@@ -131,13 +134,17 @@ pub(super) async fn promote_members(State(api): State<Arc<Api>>, request: Reques
     responses((status = 200, description = "The node leads", body = Roster), Problems)
 )]
 pub(super) async fn transfer_leadership(State(api): State<Arc<Api>>, request: Request) -> Result<Response, Problem> {
-    let Successor { id } = read_body(request).await?;
+    let Successor { id } = read_body(&api, request).await?;
     carry_out(&api, Order::Transfer(id.map(NodeId))).await
 }
 
 async fn carry_out(api: &Api, order: Order) -> Result<Response, Problem> {
-    let goals = admin::submit(&api.book, &order, PATIENCE).await?;
-    let (roster, has_ended) = admin::follow(&api.book, &goals, WAIT_MAX, |_| {}).await?;
+    let change = async {
+        let goals = admin::submit(&api.book, &order, PATIENCE).await?;
+        admin::follow(&api.book, &goals, WAIT_MAX, |_| {}).await
+    };
+    let ended = api.shutdown.until_closing(change).await;
+    let (roster, has_ended) = ended.unwrap_or_else(|| Err(OrderError::Unknown(STOPS.to_owned())))?;
     let status = if has_ended {
         StatusCode::OK
     } else {

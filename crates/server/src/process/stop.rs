@@ -1,4 +1,4 @@
-//! Transfers the leadership before a planned stop, so that clients need not wait for an election timeout.
+//! Prepares the planned stop of a node. It answers its clients, and transfers its leadership so that they need not wait for an election timeout.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -7,11 +7,13 @@ use cluster::host::{AdminRequest, Reply, Request};
 use tokio::time::sleep;
 
 use crate::connections::{ConnectionContext, ask_node};
-use crate::os;
+use crate::shutdown::RESULTS_MAX;
 
-/// The longest delay of a stop. Container engines and service managers kill a slow process.
-const TRANSFER_MAX: Duration = Duration::from_millis(1_500);
-/// The pause between checks. After the transfer, the network thread has this time to send the last replies.
+/// The time for accepted operations when the supervisor stops all nodes. The supervisor needs the rest of its own time for the recorded run.
+const ALL_NODES_RESULTS_MAX: Duration = Duration::from_millis(300);
+/// The least time for which the node still takes part. If all nodes stop at once, the operations that the others have accepted need its disk.
+const LINGER: Duration = Duration::from_millis(100);
+/// The pause between checks.
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// Lets another thread prepare the end of the process. Clones belong to the same node.
@@ -19,18 +21,33 @@ const PAUSE: Duration = Duration::from_millis(20);
 pub struct PlannedStop(pub(super) Arc<OnceLock<Arc<ConnectionContext>>>);
 
 impl PlannedStop {
-    /// Makes another node the leader if this one leads. Returns when the process can end.
-    pub fn hand_over(&self) {
-        let Some(context) = self.0.get().filter(|context| context.clients.is_leading()) else {
-            return;
-        };
-        let _ = os::block_on(async {
-            tokio::select! {
-                () = transfer(context) => sleep(PAUSE).await,
-                () = others_have_stopped(context) => {}
-                () = sleep(TRANSFER_MAX) => {}
-            }
-        });
+    /// Answers all accepted requests, and makes another node the leader if this one leads. Returns when the process can end.
+    pub fn finish(&self) {
+        if let Some(context) = self.0.get() {
+            context.shutdown.finish_with(RESULTS_MAX, async {
+                tokio::join!(hand_over(context), linger());
+            });
+        }
+    }
+
+    /// Answers all accepted requests while the other nodes stop, too. Returns when the process can end.
+    pub(super) fn finish_with_all_nodes(&self) {
+        if let Some(context) = self.0.get() {
+            context.shutdown.finish_with(ALL_NODES_RESULTS_MAX, linger());
+        }
+    }
+}
+
+async fn linger() {
+    sleep(LINGER).await;
+}
+
+async fn hand_over(context: &ConnectionContext) {
+    if context.clients.is_leading() {
+        tokio::select! {
+            () = transfer(context) => {}
+            () = others_have_stopped(context) => {}
+        }
     }
 }
 
