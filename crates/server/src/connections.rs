@@ -29,6 +29,7 @@ use crate::config::ClusterConfig;
 use crate::directory::Directory;
 use crate::handshake::{self, ConnectionRole, Greeting, Refusal, ServerHandshake};
 use crate::keyed_requests::KeyedRequests;
+use crate::lag::Lag;
 use crate::metrics::{self, Metrics};
 use crate::observers::Observers;
 use crate::obstacles;
@@ -55,6 +56,7 @@ pub(crate) struct ConnectionContext {
     pub(crate) node: SyncSender<Arrival>,
     pub(crate) clients: ClientConnections,
     pub(crate) keys: KeyedRequests,
+    pub(crate) lag: Lag,
     pub(crate) shutdown: Shutdown,
     pub(crate) metrics: Metrics,
     pub(crate) observers: Observers,
@@ -141,6 +143,7 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
         Some(Reply::NotLeader { leader: None } | Reply::Lost { leader: None }) => "this node knows no leader",
         Some(_) if is_rejoining => "this node started without data, and still catches up",
         Some(_) if is_outside => "this node is not a member as far as its log says",
+        Some(Reply::NotLeader { .. } | Reply::Lost { .. }) => return context.lag.check(),
         Some(_) => return Ok(()),
         None if !context.has_booted.load(Ordering::Relaxed) => "this node still reads its data",
         None if context.clients.is_leading() => "this node leads, but no majority has confirmed this in time",

@@ -29,6 +29,7 @@ pub mod front;
 pub mod handshake;
 pub mod join;
 mod keyed_requests;
+mod lag;
 mod listener;
 mod metrics;
 mod observers;

@@ -49,6 +49,7 @@ use crate::file_system::Lock;
 use crate::files::{NodeFolder, SYSTEM};
 use crate::join::Join;
 use crate::keyed_requests::KeyedRequests;
+use crate::lag::Lag;
 use crate::metrics::Metrics;
 use crate::observers::Observers;
 use crate::os;
@@ -135,6 +136,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         node: inbox,
         clients: ClientConnections::default(),
         keys: KeyedRequests::default(),
+        lag: Lag::default(),
         shutdown: Shutdown::default(),
         metrics: Metrics::default(),
         observers: Observers::new(options.supervised.is_some(), &config),
@@ -428,6 +430,7 @@ impl Process<'_> {
                     arrival => waiting.push(arrival),
                 }
             }
+            self.context.lag.observe(&pump.node.view(), &waiting);
             // Without a recorder, the inputs are not needed.
             if !pump.platform.is_recorded() {
                 drop(pump.node.take_steps());

@@ -14,6 +14,7 @@ mod lost_disks;
 mod members;
 mod namespaces;
 mod perfetto;
+mod ready;
 mod released;
 mod servers;
 mod shell;
