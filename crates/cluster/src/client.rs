@@ -73,6 +73,8 @@ pub struct WriteKey {
     pub key: u64,
     /// A hash of that key and the operation. It is the nonce of the write's session.
     pub name: u64,
+    /// Whether a refusal is final, too. Otherwise each repetition tries a refused write again, and so does an earlier attempt that arrives late.
+    pub is_refusal_final: bool,
 }
 
 /// The client already has an operation in progress.
@@ -167,7 +169,8 @@ impl Client {
     }
 
     /// Creates a client for a single write with this key. Other clients can send the write again with the same key, for at least
-    /// [`ftqueue::KEY_LIFETIME_MS`]. If the write has changed the queues, they get the same answer. If the queues have refused it, they try again.
+    /// [`ftqueue::KEY_LIFETIME_MS`]. If the write has changed the queues, they get the same answer. If the queues have refused it, they get the
+    /// same refusal or try again, as [`WriteKey::is_refusal_final`] says.
     ///
     /// All these clients share one session. Each of them uses the next sequence number only after it has seen that the previous one was refused.
     /// So a write that changes the queues is the last of its session.
@@ -192,7 +195,7 @@ impl Client {
             tries: 0,
             leaders: Vec::new(),
             may_be_applied: false,
-            may_get_old_refusal: self.key.is_some(),
+            may_get_old_refusal: self.key.is_some_and(|key| !key.is_refusal_final),
             answer_timeout: ANSWER_TIMEOUT_MIN,
             search_pause: SEARCH_PAUSE_MIN,
             busy_pause: BUSY_PAUSE_MIN,
@@ -416,7 +419,7 @@ impl Client {
                 write: write.clone(),
             },
             (Operation::Write(_), None) => match self.key {
-                Some(WriteKey { key, name }) => Request::OpenKeyedSession {
+                Some(WriteKey { key, name, .. }) => Request::OpenKeyedSession {
                     nonce: name,
                     key,
                     elapsed_ms: 0,

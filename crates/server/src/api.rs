@@ -35,6 +35,7 @@ use utoipa::{Modify, OpenApi, ToSchema};
 pub use self::access::Access;
 use self::body::{NewItems, NewQueue, Whole};
 pub(crate) use self::health::{READY_MAX, readiness};
+use self::keys::KeyHeader;
 use self::problem::{Problem, Problems};
 use crate::address_book::AddressBook;
 use crate::cluster_client::ClusterClient;
@@ -182,7 +183,7 @@ pub(crate) fn overloaded() -> Response {
 /// Creates an empty queue with a new label.
 #[utoipa::path(
     post, path = "/v1/queues", request_body = NewQueue,
-    params(("Idempotency-Key" = Option<String>, Header, description = "Names this write. The cluster applies it once, however often it is sent with the same key", min_length = 1, max_length = 255, pattern = "^[!-~]+$")),
+    params(KeyHeader),
     responses((status = 201, description = "The queue was created", body = Queue), Problems)
 )]
 async fn create(State(api): State<Arc<Api>>, headers: HeaderMap, request: Request) -> Result<Response, Problem> {
@@ -219,7 +220,7 @@ async fn find(State(api): State<Arc<Api>>, Path(label): Path<String>) -> Result<
     post, path = "/v1/queues/{qid}/items", request_body = NewItems,
     params(
         ("qid" = u64, Path, description = "The id of the queue"),
-        ("Idempotency-Key" = Option<String>, Header, description = "Names this write. The cluster applies it once, however often it is sent with the same key", min_length = 1, max_length = 255, pattern = "^[!-~]+$")
+        KeyHeader
     ),
     responses((status = 201, description = "The items were added. A majority of the nodes has them on disk", body = Pushed), Problems)
 )]
@@ -250,7 +251,7 @@ async fn push(
     post, path = "/v1/queues/{qid}/pop",
     params(
         ("qid" = u64, Path, description = "The id of the queue"),
-        ("Idempotency-Key" = Option<String>, Header, description = "Names this write. The cluster applies it once, however often it is sent with the same key", min_length = 1, max_length = 255, pattern = "^[!-~]+$")
+        KeyHeader
     ),
     responses((status = 200, description = "The item, which is no longer in the queue", body = Item), Problems)
 )]

@@ -113,7 +113,7 @@ fn ten_times_the_sessions() {
                 let agent = ureq::agent();
                 for key in (client..sessions).step_by(CLIENTS) {
                     let request = agent.post(format!("{node}/v1/queues/1/items"));
-                    let request = request.header("Idempotency-Key", format!("key-{key}"));
+                    let request = request.header("Idempotency-Key", format!("\"key-{key}\""));
                     let answer = request.send_json(json!({ "items": [7] })).unwrap();
                     answer.into_body().read_to_vec().unwrap();
                 }

@@ -192,7 +192,10 @@ fn two_crashed_containers_and_a_cut_one_lose_nothing() {
 
     // This machine reaches the front end and the page.
     let url = format!("http://127.0.0.1:{}/v1/queues/1/pop", compose.front);
-    let mut popped = ureq::post(&url).send_empty().unwrap();
+    let mut popped = ureq::post(&url)
+        .header("Idempotency-Key", "\"pop\"")
+        .send_empty()
+        .unwrap();
     assert_eq!(popped.body_mut().read_json::<Value>().unwrap()["item"], 42);
     let url = format!("http://127.0.0.1:{}/processes.js", compose.page);
     let script = ureq::get(&url).call().unwrap().body_mut().read_to_string().unwrap();

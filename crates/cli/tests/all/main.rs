@@ -8,6 +8,7 @@ mod endurance;
 mod evaluate;
 mod http;
 mod kept;
+mod keys;
 mod kubernetes;
 mod leaders;
 mod lost_disks;

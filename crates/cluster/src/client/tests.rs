@@ -768,7 +768,7 @@ proptest! {
     fn a_refused_write_with_a_key_is_tried_again_and_applied_once(turns in prop::collection::vec(0..4_usize, 0..30), created_at in 0..30_usize) {
         let (mut machine, mut index, now) = (FtQueue::default(), 0, Instant(0));
         let started = |key, operation| {
-            let mut client = Client::once(0, 0, members(1), WriteKey { key, name: key });
+            let mut client = Client::once(0, 0, members(1), WriteKey { key, name: key, is_refusal_final: false });
             client.submit(now, operation).unwrap();
             client
         };

@@ -152,7 +152,7 @@ impl Load<'_> {
         eventually(PATIENCE, "an answer over HTTPS", || {
             let id = nodes.next()?.id;
             let mut connection = connections.remove(&id).or_else(|| authority.connect(config, id).ok())?;
-            let (status, answer) = connection.post(&path, &format!("item-{item}"), &body).ok()?;
+            let (status, answer) = connection.post(&path, &format!("\"item-{item}\""), &body).ok()?;
             connections.insert(id, connection);
             assert!([201, 503, 504].contains(&status), "push {item}: {status} {answer}");
             (status == 201).then_some(())
