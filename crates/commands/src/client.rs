@@ -25,7 +25,7 @@ use server::config::ClusterConfig;
 use server::os;
 
 use self::members::MembersCommand;
-use crate::cluster_file::ClusterFile;
+use crate::cluster_file::{ClusterFile, Contacts};
 use crate::exit::Exit;
 use crate::out;
 use crate::signals::{self, OperationSignals};
@@ -37,6 +37,7 @@ const EXAMPLES: &str = "Examples:
   printf 'pop 1\\nqsize 1\\n' | ftq client
                               one operation a line, one answer a line
   ftq client members          lists the nodes; `members --help` has more
+  ftq client --node four      finds the cluster through the node on this host
 
 Exit codes:
   0  the operation was answered
@@ -50,6 +51,8 @@ Exit codes:
 pub(crate) struct Client {
     #[command(flatten)]
     config: ClusterFile,
+    #[command(flatten)]
+    contacts: Contacts,
     /// How long an operation is tried, in seconds (default: 10)
     #[arg(long, value_name = "SECONDS", value_parser = seconds, global = true)]
     patience: Option<f64>,
@@ -83,7 +86,7 @@ fn seconds(text: &str) -> Result<f64, String> {
 /// # Errors
 /// The configuration cannot be read, or the arguments are not an operation.
 pub(crate) fn client(args: &Client) -> Result<Exit, String> {
-    let config = args.config.read()?;
+    let config = args.contacts.config(&args.config)?;
     let timeout = args.timeout.map(Duration::from_secs_f64);
     let patience = Duration::from_secs_f64(args.patience.or(args.timeout).unwrap_or(PATIENCE_S));
     let patience = patience.min(timeout.unwrap_or(patience));
@@ -224,7 +227,18 @@ fn answer(done: &OperationResult, client: &ClusterClient) -> (String, Exit) {
 
 /// Returns the reason for a missing answer, as far as it is known.
 fn why_no_answer(client: &ClusterClient) -> String {
-    client.obstacles().unwrap_or_else(|| "no leader answered".to_owned())
+    client.obstacles().unwrap_or_else(|| "no leader answered".to_owned()) + &how_to_find(client)
+}
+
+/// Returns further sentences for a client that has reached no node, or else an empty text.
+fn how_to_find(client: &ClusterClient) -> String {
+    let book = client.book();
+    if book.has_heard_a_node() || client.unreachable().len() < book.members().len() {
+        return String::new();
+    }
+    let advice = "If the members have changed or moved, name any one with --node HOST[:PORT]";
+    let sentences = book.failed_contacts().into_iter().chain([advice.to_owned()]);
+    sentences.fold(String::new(), |text, sentence| format!("{text}. {sentence}"))
 }
 
 /// The way to the thread that prints lines above the prompt, if the terminal allows that.

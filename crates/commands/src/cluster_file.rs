@@ -1,9 +1,10 @@
-//! The flags `--config` and `--data`, which many commands share.
+//! The flags that name a cluster, which many commands share: `--config`, `--data` and `--node`.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use server::config::ClusterConfig;
+use server::config::{self, ClusterConfig};
+use server::{address_book, join};
 
 use crate::out;
 
@@ -14,14 +15,25 @@ pub(crate) const FILE: &str = "cluster.toml";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ClusterFile {
-    /// The file of the cluster, which `ftq cluster` or `ftq configure` wrote
-    #[arg(
-        long = "config",
-        value_name = "FILE",
-        env = "FTQUEUE_CONFIG",
-        default_value = "ftqueue-data/cluster.toml"
-    )]
+    /// The file of the cluster (default: ftqueue-data/cluster.toml, or else cluster.toml)
+    #[arg(long = "config", value_name = "FILE", env = "FTQUEUE_CONFIG")]
+    #[arg(default_value = default_file(), hide_default_value = true)]
     pub(crate) file: PathBuf,
+}
+
+/// Returns the file that `ftq cluster` writes, unless only that of `ftq configure` exists.
+fn default_file() -> &'static str {
+    const IN_DIR: &str = "ftqueue-data/cluster.toml";
+    if Path::new(FILE).exists() && !Path::new(IN_DIR).exists() {
+        FILE
+    } else {
+        IN_DIR
+    }
+}
+
+/// Parses `HOST[:PORT]`.
+pub(crate) fn address(text: &str) -> Result<(String, u16), String> {
+    config::parse_address(text).map(|(host, port)| (host, port.unwrap_or(config::DEFAULT_PORT)))
 }
 
 impl ClusterFile {
@@ -75,5 +87,42 @@ impl DataFolder {
             config.folder.clone_from(folder);
         }
         Ok(config)
+    }
+}
+
+/// The flags with which a client finds members that `cluster.toml` does not list.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Contacts {
+    /// The address of any member, which names the others (default port: 7101)
+    #[arg(long = "node", value_name = "HOST[:PORT]", env = "FTQUEUE_NODE", global = true)]
+    #[arg(value_parser = address, value_delimiter = ',')]
+    contacts: Vec<(String, u16)>,
+    /// A file with the secret, to use --node without cluster.toml (default: the variable FTQUEUE_SECRET)
+    #[arg(long, value_name = "FILE", global = true)]
+    secret_file: Option<PathBuf>,
+    /// The folder for data of a node of this machine, which has the addresses of the members
+    #[arg(long, value_name = "DIR", env = server::supervisor::DATA_VARIABLE, global = true)]
+    data: Option<PathBuf>,
+}
+
+impl Contacts {
+    /// Returns the configuration with these contacts. Without the file, a contact has the settings.
+    ///
+    /// # Errors
+    /// As [`ClusterFile::read`], or the file is missing and no contact answers.
+    pub(crate) fn config(&self, file: &ClusterFile) -> Result<Arc<ClusterConfig>, String> {
+        let fetch = |contact| join::fetch_config(contact, self.secret_file.as_deref(), &file.file);
+        let mut config = match self.contacts.split_first() {
+            Some((first, others)) if file.check_exists().is_err() => {
+                fetch(first).or_else(|why| others.iter().find_map(|other| fetch(other).ok()).ok_or(why))?
+            }
+            _ => Arc::unwrap_or_clone(file.read()?),
+        };
+        let stored = self
+            .data
+            .iter()
+            .flat_map(|data| address_book::contacts_in(&config, data));
+        config.contacts = self.contacts.iter().cloned().chain(stored).collect();
+        Ok(Arc::new(config))
     }
 }

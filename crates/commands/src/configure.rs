@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use server::config::{ClusterConfig, Member, StorageKind};
 
 use crate::exit::Exit;
-use crate::{out, servers};
+use crate::{cluster_file, out, servers};
 
 const EXAMPLE: &str = "Example:
   ftq configure one two three
@@ -17,7 +17,7 @@ Then copy cluster.toml to each machine, and start node 1 on the machine `one`:
 #[command(after_help = EXAMPLE)]
 pub(crate) struct Configure {
     /// The host of each node, numbered from 1: a name or an address (default port: 7101)
-    #[arg(required = true, value_name = "HOST[:PORT]", value_parser = servers::address)]
+    #[arg(required = true, value_name = "HOST[:PORT]", value_parser = cluster_file::address)]
     addresses: Vec<(String, u16)>,
     /// The storage of the nodes (default: sqlite)
     ///

@@ -20,7 +20,7 @@ use server::shutdown::Shutdown;
 use server::supervisor::Supervisor;
 use server::{front, os, probe};
 
-use crate::cluster_file::{self, ClusterFile, DataFolder};
+use crate::cluster_file::{self, ClusterFile, Contacts, DataFolder};
 use crate::cluster_run::ClusterRun;
 use crate::exit::Exit;
 use crate::signals::{self, Signals};
@@ -36,7 +36,10 @@ const NODE_EXAMPLES: &str = "Examples:
   ftq node --config cluster.toml --id 1 --listen 0.0.0.0
   ftq node --join 127.0.0.1   a further node for the cluster of this machine
   ftq node --join one --secret-file secret --listen 0.0.0.0
+  ftq node --id 4 --join one --advertise new-host --listen 0.0.0.0
+                              moves a member to another address
 
+A join that was interrupted continues with the same command.
 A node that has joined starts again with the same command, or without --join.
 On Ctrl-C or SIGTERM, a node first answers the requests that it has accepted,
 and a leader makes another node the leader.";
@@ -60,12 +63,16 @@ pub(crate) struct Node {
     ///
     /// The node gets a free number, catches up and becomes a voter. If cluster.toml is missing, the
     /// node fetches it.
-    #[arg(long, value_name = "HOST[:PORT]", value_parser = address)]
+    #[arg(long, value_name = "HOST[:PORT]", value_parser = cluster_file::address)]
     join: Option<(String, u16)>,
     /// Where the others reach the node that joins (default: its own address, and a free port)
+    ///
+    /// With --id, it moves this member to the address.
     #[arg(long, value_name = "HOST[:PORT]", value_parser = config::parse_address, requires = "join")]
     advertise: Option<(String, Option<u16>)>,
     /// A file with the secret, to join without cluster.toml (default: the variable FTQUEUE_SECRET)
+    ///
+    /// Copy the line `secret = "…"` from the cluster.toml of a member into it, or only its value.
     #[arg(long, value_name = "FILE", requires = "join")]
     secret_file: Option<PathBuf>,
     /// Joins as a learner, which receives the log and does not vote
@@ -92,11 +99,6 @@ pub(crate) struct Node {
     /// Sends all inputs of the node to the supervisor
     #[arg(long, hide = true, requires = "supervised")]
     taped: bool,
-}
-
-/// Parses `HOST[:PORT]`.
-pub(crate) fn address(text: &str) -> Result<(String, u16), String> {
-    config::parse_address(text).map(|(host, port)| (host, port.unwrap_or(config::DEFAULT_PORT)))
 }
 
 /// Runs one node until a signal ends the program.
@@ -217,6 +219,8 @@ Each node answers HTTP, too. /openapi.json describes all routes.";
 pub(crate) struct Front {
     #[command(flatten)]
     config: ClusterFile,
+    #[command(flatten)]
+    contacts: Contacts,
     /// The address to listen on; other machines need the http_token of cluster.toml
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:8200")]
     listen: SocketAddr,
@@ -236,7 +240,7 @@ pub(crate) fn front(args: &Front) -> Result<Exit, String> {
     let shutdown = Shutdown::default();
     let planned = shutdown.clone();
     signals::prepare_and_exit_on_signal(move || planned.finish())?;
-    let config = args.config.read()?;
+    let config = args.contacts.config(&args.config)?;
     start_log(false);
     let scheme = if config.tls.is_some() { "https" } else { "http" };
     let ready = |mut address: SocketAddr| {

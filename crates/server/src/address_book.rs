@@ -3,9 +3,10 @@
 //! The file `members.json` keeps the latter for the next start, when no founder may be left. It is only a hint: each connection checks
 //! which node it has reached.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::sync::Arc;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use raft_core::{NodeId, Term};
 use serde::{Deserialize, Serialize};
@@ -15,6 +16,7 @@ use crate::config::{ClusterConfig, Member, StorageKind};
 use crate::epochs::{Epochs, epoch_of};
 use crate::os;
 use crate::roster::{Roster, RosterMember};
+use crate::whereabouts::distinct;
 
 /// The name of the file, in the folder of the cluster.
 pub(crate) const FILE: &str = "members.json";
@@ -25,6 +27,16 @@ pub struct AddressBook {
     pub(crate) config: Arc<ClusterConfig>,
     pub(crate) epochs: Epochs,
     learned: watch::Sender<Learned>,
+    hints: Arc<Mutex<Hints>>,
+}
+
+/// Further addresses to try. With them, a process finds members that have moved while the cluster had no leader.
+#[derive(Default)]
+struct Hints {
+    /// The members that each node has last named.
+    named: BTreeMap<NodeId, Vec<Member>>,
+    /// By the address of each contact: the node that has answered there, or why none has.
+    contacts: BTreeMap<String, Result<Member, String>>,
 }
 
 /// The latest members that a node has named.
@@ -50,6 +62,7 @@ impl AddressBook {
             config: Arc::clone(config),
             epochs: Epochs::default(),
             learned: watch::Sender::new(stored(config)),
+            hints: Arc::default(),
         }
     }
 
@@ -80,8 +93,11 @@ impl AddressBook {
             return;
         }
         let members = roster.members.iter().map(RosterMember::node);
-        let members = members.filter(|node| roster.configuration_index > 0 && node.check().is_ok());
-        let members: Vec<Member> = members.collect();
+        let mut members: Vec<Member> = members.filter(|node| node.check().is_ok()).collect();
+        self.hints().named.insert(NodeId(roster.answered_by), members.clone());
+        if roster.configuration_index == 0 {
+            members.clear();
+        }
         self.learned.send_if_modified(|known| {
             let is_restored = epoch_of(Term(roster.term)) != epoch_of(Term(known.leader_term));
             if roster.is_from_leader() && (roster.term >= known.leader_term || is_restored) {
@@ -111,6 +127,43 @@ impl AddressBook {
             }
             is_news
         });
+    }
+
+    /// Returns the contacts of the configuration. Their numbers are unknown.
+    pub(crate) fn contacts(&self) -> Vec<Member> {
+        let contacts = self.config.contacts.iter();
+        distinct(contacts.map(|(host, port)| Member::at(NodeId::NOBODY, host.clone(), *port)))
+    }
+
+    /// Records the answer of a contact, and adopts its members.
+    pub(crate) fn hear(&self, contact: &Member, answer: Result<&Roster, &str>) {
+        let node = answer.map_err(str::to_owned).and_then(|roster| {
+            self.check(roster)?;
+            let id = NodeId(roster.answered_by);
+            Ok(Member { id, ..contact.clone() })
+        });
+        self.hints().contacts.insert(contact.address(), node);
+        if let Ok(roster) = answer {
+            self.learn(roster);
+        }
+    }
+
+    /// Returns the address of each contact that has failed, with the reason.
+    pub fn failed_contacts(&self) -> Vec<String> {
+        let hints = self.hints();
+        let contacts = hints.contacts.iter();
+        let failed = contacts.filter_map(|(address, node)| Some(format!("{address}: {}", node.as_ref().err()?)));
+        failed.collect()
+    }
+
+    /// Reports whether any node has named its members.
+    pub fn has_heard_a_node(&self) -> bool {
+        !self.hints().named.is_empty()
+    }
+
+    /// Locks the hints. A panic while they are locked leaves them usable.
+    fn hints(&self) -> MutexGuard<'_, Hints> {
+        self.hints.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Writes the file if it can: a client need not be allowed to write to the folder.
@@ -150,8 +203,9 @@ impl AddressBook {
 
     /// Returns the addresses at which a node may be, the most likely first.
     pub(crate) fn addresses(&self, id: NodeId) -> Vec<Member> {
-        let learned = self.learned.borrow();
-        let all = learned.members.iter().chain(&self.config.nodes);
+        let (learned, hints) = (self.learned.borrow(), self.hints());
+        let hinted = hints.contacts.values().flatten().chain(hints.named.values().flatten());
+        let all = learned.members.iter().chain(&self.config.nodes).chain(hinted);
         distinct(all.filter(|node| node.id == id).cloned())
     }
 
@@ -168,8 +222,13 @@ pub(crate) fn stored(config: &ClusterConfig) -> Learned {
     stored.filter(|stored| stored.name == config.name).unwrap_or_default()
 }
 
-/// Returns the first node with each address.
-pub(crate) fn distinct(nodes: impl Iterator<Item = Member>) -> Vec<Member> {
-    let mut seen = BTreeSet::new();
-    nodes.filter(|node| seen.insert(node.address())).collect()
+/// Returns the addresses that a node has left in its folder for data: its own, and those of the last members that it knew.
+pub fn contacts_in(config: &ClusterConfig, folder: &Path) -> Vec<(String, u16)> {
+    let config = ClusterConfig {
+        folder: folder.to_owned(),
+        ..config.clone()
+    };
+    let joined = config.joined().into_iter().filter_map(|id| config.node(id).ok());
+    let nodes = joined.chain(stored(&config).members);
+    nodes.map(|node| (node.host, node.port)).collect()
 }

@@ -11,7 +11,7 @@ use cluster::host::{AdminRequest, Reply, Request};
 use raft_core::{NodeId, Refusal, Standing};
 use tokio::time::{sleep, timeout};
 
-pub(crate) use self::inquiry::{Inquiry, Search};
+pub(crate) use self::inquiry::{Inquiry, Search, ask_contact, follow_contacts};
 pub use self::order::{Newcomer, Order, OrderError};
 use crate::address_book::AddressBook;
 use crate::roster::{Part, Roster};

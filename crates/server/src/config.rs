@@ -57,6 +57,8 @@ pub struct ClusterConfig {
     pub nodes: Vec<Member>,
     /// The folder with the data of the nodes. By default the folder of `cluster.toml`.
     pub folder: PathBuf,
+    /// The hosts and ports of nodes that can tell where the members are. They are not from the file.
+    pub contacts: Vec<(String, u16)>,
 }
 
 /// A node of the cluster.
@@ -303,6 +305,7 @@ impl ClusterConfig {
             fast_failover: raw.extensions.get(FAST_FAILOVER) != Some(&false),
             nodes,
             folder: folder.to_owned(),
+            contacts: Vec::new(),
         })
     }
 

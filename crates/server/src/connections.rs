@@ -24,6 +24,7 @@ use tokio::time::timeout;
 
 use crate::activity;
 use crate::api;
+use crate::call_back::{self, ASK_CALL};
 use crate::client_connections::{ClientConnection, ClientConnections};
 use crate::config::ClusterConfig;
 use crate::directory::Directory;
@@ -334,6 +335,9 @@ async fn serve_client(
                     if context.node.try_send(Arrival::Message(Box::new(message), None)).is_ok() {
                         waiting.insert(request, client_id);
                     }
+                }
+                Some(Ok(Message::Text(text))) if text.starts_with(ASK_CALL) => {
+                    send(&mut socket, Message::text(call_back::answer(&context.config, &text).await)).await?;
                 }
                 Some(Ok(Message::Text(text))) if text.as_str() == ASK_ROSTER => news.mark_changed(),
                 Some(Ok(Message::Text(text))) if text.as_str() == ASK_SETTINGS => {

@@ -10,12 +10,13 @@ use ftqueue::FIRST_QUEUES_MAX;
 use raft_core::{Change, LogIndex, NodeId, Options, Refusal, Standing};
 use tokio::sync::watch;
 
-use crate::address_book::{AddressBook, distinct};
+use crate::address_book::AddressBook;
 use crate::config::Member;
 use crate::epochs::{OwnEpoch, epoch_of};
 use crate::handshake::{self, Greeting, Introduction};
 use crate::obstacles::Obstacles;
 use crate::roster::{LoggedAddress, Roster, RosterMember, numbers};
+use crate::whereabouts::Whereabouts;
 
 /// The nodes that one node knows.
 pub(crate) struct Directory {
@@ -38,6 +39,8 @@ struct Inner {
     logged: BTreeMap<NodeId, Member>,
     /// The address that each peer has given in its greeting. With it, a node answers a leader that its log does not name yet.
     introduced: BTreeMap<NodeId, Member>,
+    /// The address of the open connection to each peer.
+    reached: BTreeMap<NodeId, Member>,
     /// The peers that knew no extension when they were last connected.
     basic: BTreeSet<NodeId>,
     /// The peers that could not raise the limit of queues when they were last connected.
@@ -186,28 +189,53 @@ impl Directory {
         self.news.send_replace(());
     }
 
+    /// Records the address of the open connection to a peer, or that there is none.
+    pub(crate) fn set_reached(&self, peer: NodeId, at: Option<Member>) {
+        match at {
+            Some(at) => self.inner().reached.insert(peer, at),
+            None => self.inner().reached.remove(&peer),
+        };
+    }
+
+    /// Returns the peers to which a connection is open, each with its address.
+    pub(crate) fn reached(&self) -> Vec<Member> {
+        self.inner().reached.values().cloned().collect()
+    }
+
     /// Returns the addresses at which a node may be, the most likely first.
     pub(crate) fn addresses(&self, id: NodeId) -> Vec<Member> {
+        let hints = self.book.addresses(id);
+        self.whereabouts(&self.inner(), id).candidates(hints)
+    }
+
+    /// Returns the members whose new addresses this node must commit: it leads, and all members can read such an entry.
+    pub(crate) fn moved(&self) -> Vec<Member> {
         let inner = self.inner();
-        let known = [inner.logged.get(&id).cloned(), inner.introduced.get(&id).cloned()];
-        drop(inner);
-        let ([logged, introduced], others) = (known, self.book.addresses(id));
-        distinct(logged.into_iter().chain(others).chain(introduced))
+        let status = inner.status.iter().filter(|status| status.leader == Some(self.me.id));
+        let members: Vec<NodeId> = status.flat_map(|status| status.configuration.ids()).collect();
+        if !self.book.config.features.change_members || members.iter().any(|id| inner.basic.contains(id)) {
+            return Vec::new();
+        }
+        let known = members.into_iter().map(|id| self.whereabouts(&inner, id));
+        known
+            .filter(|known| known.has_moved())
+            .filter_map(Whereabouts::latest)
+            .collect()
+    }
+
+    fn whereabouts<'a>(&'a self, inner: &'a Inner, id: NodeId) -> Whereabouts<'a> {
+        let own = (id == self.me.id).then_some(&self.me);
+        Whereabouts {
+            logged: inner.logged.get(&id),
+            founder: self.book.config.nodes.iter().find(|node| node.id == id),
+            claimed: own.or(inner.introduced.get(&id)),
+            reached: own.or(inner.reached.get(&id)),
+        }
     }
 
     /// Returns a node with its priority, and with the address that it has last given itself: it may have moved.
     fn node(&self, inner: &Inner, id: NodeId) -> Option<Member> {
-        let founder = self.book.config.member(id).ok();
-        let logged = inner.logged.get(&id);
-        let own = if id == self.me.id {
-            Some(&self.me)
-        } else {
-            inner.introduced.get(&id)
-        };
-        Some(Member {
-            priority: founder.or(logged)?.priority,
-            ..own.or(logged).or(founder)?.clone()
-        })
+        self.whereabouts(inner, id).latest()
     }
 
     /// Returns these options with the priorities and the versions of the present members.

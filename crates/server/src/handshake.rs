@@ -29,6 +29,9 @@ const REVISION: u8 = 4;
 /// Why a page cannot observe a node. Their messages differ between revisions.
 pub(crate) const OTHER_REVISION: &str = "page and node have different versions: install the same ftq";
 
+/// Why a client refuses a node whose proof is wrong.
+pub(crate) const OTHER_SECRET: &str = "the node does not know the cluster's secret";
+
 /// What the other end has said about itself with its proof.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Greeting {
@@ -203,7 +206,7 @@ impl<'a> ClientHandshake<'a> {
         let expected = proof_of(self.secret, Side::Node, &self.hello, &nonce);
         expected
             .verify_slice(&proof)
-            .map_err(|_| Refusal("the node does not know the cluster's secret".to_owned()))?;
+            .map_err(|_| Refusal(OTHER_SECRET.to_owned()))?;
         let proof = bytes_of(proof_of(self.secret, Side::Caller, &self.hello, &nonce));
         Ok(text(&Answer::Proof {
             nonce,

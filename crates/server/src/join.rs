@@ -1,8 +1,12 @@
-//! Makes a new node a member of a running cluster, for `ftq node --join`.
+//! Makes a node a member of a running cluster, for `ftq node --join`. Each step can be repeated after a crash.
 //!
 //! 1. Without a `cluster.toml`, the node fetches the settings and the founders, and writes the file.
-//! 2. It opens its port, and asks the leader to add this address. The leader commits the plan, with a free number.
-//! 3. It stores its number and address in `joined/`, and boots with an empty disk. The leader does the rest.
+//! 2. It finds its place among the members, opens its port, and checks its certificate. A member calls it back at its address.
+//! 3. If it is a new member, it notes its address in `joined/`, and asks the leader to add it. Only this step changes the cluster.
+//! 4. It stores its number and address in `joined/`, and boots with an empty disk. The leader does the rest.
+
+mod settings;
+mod survey;
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
@@ -16,16 +20,18 @@ use raft_core::{NodeId, Standing};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep};
 
+pub use self::settings::{SECRET_VARIABLE, fetch_config};
 use crate::address_book::AddressBook;
-use crate::admin::{self, Inquiry, Newcomer, Order, Search};
-use crate::config::{ClusterConfig, DEFAULT_PORT, Member, quoted};
+use crate::admin::{self, Inquiry, Newcomer, Order, OrderError, Search};
+use crate::call_back::Call;
+use crate::config::{ClusterConfig, DEFAULT_PORT, Member};
 use crate::files::{Files, LOCK};
 use crate::os;
-use crate::roster::{Roster, numbers};
+use crate::placement::{self, Place, Wish};
+use crate::roster::{Roster, RosterMember, numbers};
+use crate::store::Store;
 use crate::tls::Identity;
 
-/// The environment variable with the cluster's secret, for a node that joins without a `cluster.toml`.
-pub const SECRET_VARIABLE: &str = "FTQUEUE_SECRET";
 /// The time in which a leader must accept the node.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// The time in which the named node must open its port. It may be starting, too.
@@ -48,38 +54,14 @@ pub struct Join {
 
 impl Join {
     /// Writes `cluster.toml` with the settings of the cluster.
-    pub(crate) fn fetch_config(&self, file: &Path) -> Result<(), String> {
-        let secret = match &self.secret_file {
-            Some(file) => os::read_short(file)?,
-            None => std::env::var(SECRET_VARIABLE).unwrap_or_default(),
-        };
-        let secret = format!("secret = {}\n", quoted(secret.trim_end()));
-        let folder = folder_of(file);
-        let parse = |text: &str| ClusterConfig::parse(text, folder).map_err(|error| error.to_string());
-        let contact = Member {
-            id: NodeId(1),
-            ..self.contact()
-        };
-        let mut unknown = parse(&format!(
-            "{secret}name = \"?\"\nmade_ms = 0\n[[node]]\n{}",
-            contact.to_toml()
-        ))?;
-        unknown.name.clear();
-        let settings = os::block_on(async {
+    pub(crate) fn write_config(&self, file: &Path) -> Result<(), String> {
+        let (text, _) = os::block_on(async {
             self.own_host().await?;
-            let asked = async { Inquiry::open(&unknown, &self.contact()).await?.0.settings().await };
-            asked.await.map_err(|why| {
-                self.failed(&format!(
-                    "{why}. Give the cluster's secret with --secret-file or {SECRET_VARIABLE}. If the cluster uses TLS, copy its cluster.toml to {}",
-                    file.display()
-                ))
-            })
+            let fetched = settings::fetch(&self.contact(), self.secret_file.as_deref(), file).await;
+            fetched.map_err(|why| self.failed(&why))
         })??;
-        let text = format!(
-            "# The configuration of an FTQueue cluster, as `ftq node --join` has fetched it.\n\n{secret}{settings}"
-        );
-        parse(&text)?;
-        write_durably(file, &text)
+        let comment = "# The configuration of an FTQueue cluster, as `ftq node --join` has fetched it.";
+        write_durably(file, &format!("{comment}\n\n{text}"))
     }
 
     /// Makes the node a member, unless it is one. Returns it with its open port.
@@ -91,111 +73,168 @@ impl Join {
     ) -> Result<(Member, TcpListener), String> {
         let book = AddressBook::open(config);
         let (node, listener) = os::block_on(async {
-            let host = self.own_host().await?;
-            let (_, roster) = Inquiry::open(config, &self.contact())
-                .await
-                .map_err(|why| self.failed(&why.0))?;
-            check_founders(config, &roster)?;
-            book.learn(&roster);
-            let mut search = Search::default();
-            if search.find_leader(&book).await.is_none() {
-                let why = search
-                    .upgrade_advice()
-                    .unwrap_or_else(|| "no leader answers".to_owned());
-                tracing::warn!("this node waits to join: {why}");
-            }
-            let roster = admin::list(&book, PATIENCE)
-                .await
-                .map_err(|why| self.failed(&why.to_string()))?;
-            let (mut node, listener) = self.open_port(config, &roster, id, host, listen)?;
-            // A member that cannot start would hold up all further changes.
-            config
-                .tls
-                .as_ref()
-                .map(|files| Identity::watch(files, Some(node.name())))
-                .transpose()?;
-            match roster
-                .member_at(&node)
-                .filter(|member| id.is_none_or(|id| id.0 == member.id))
-            {
-                Some(member) => node = member.node(),
-                None => {
-                    let newcomer = Newcomer {
-                        id,
-                        address: Some((node.host.clone(), node.port)),
-                        priority: self.priority,
-                    };
-                    let goals = admin::submit(&book, &Order::Add(vec![newcomer], self.goal), PATIENCE).await;
-                    node.id = goals.map_err(|why| self.failed(&why.to_string()))?[0].0;
-                    node.priority = self.priority.unwrap_or(node.priority);
+            let own = self.own_host().await?;
+            let roster = self.members(&book).await?;
+            let wish = self.wish(id, &roster, listen.filter(|ip| !ip.is_unspecified()).unwrap_or(own));
+            let found = survey::survey(config, &wish, &roster).await;
+            let place = placement::place(&wish, &roster, &found).map_err(|why| self.failed(&why.to_string()))?;
+            let (mut node, ports) = match place.clone() {
+                Place::Former(node) => (node.clone(), vec![node.port]),
+                Place::New(id) => {
+                    Store::of(config).check_replaced_members()?;
+                    let node = Member::at(id, wish.host, 0);
+                    let free = || self.free_ports(config, &roster, &node, &found);
+                    let ports = wish.port.map_or_else(free, |port| vec![port]);
+                    (node, ports)
                 }
+            };
+            let listener = open_port(config, &mut node, &ports, listen)?;
+            self.check_reached(config, &roster, &node, &listener).await?;
+            if matches!(place, Place::New(_)) {
+                node.priority = self.priority.unwrap_or(node.priority);
+                node.id = self.add(&book, &node, id).await?;
             }
             Ok::<_, String>((node, listener))
         })??;
         let id = node.id;
         let written = write_durably(&config.joined_file(id), &node.to_toml());
-        written.map_err(|why| format!("{why}. The cluster expects {id}: repeat the command with --id {}", id.0))?;
+        written.map_err(|why| format!("{why}. The cluster expects {id}: repeat the command"))?;
+        Files::REAL.remove(&config.unfinished_join_file())?;
         tracing::info!("this node has joined as {id}, at {}", node.address());
         Ok((node, listener))
     }
 
-    /// Chooses the address of the node, and listens there.
-    fn open_port(
+    /// Gives a member the address of `--advertise`, if that is another one. Then also returns its open port.
+    ///
+    /// This needs no leader, because all members may move at once. The leader commits the address when it has reached the node there.
+    pub(crate) fn relocate(
+        &self,
+        config: &Arc<ClusterConfig>,
+        node: Member,
+        listen: Option<IpAddr>,
+    ) -> Result<(Member, Option<TcpListener>), String> {
+        let (host, port) = self.advertise.clone().unwrap_or((node.host.clone(), None));
+        let port = port.unwrap_or(node.port);
+        let mut moved = Member {
+            host,
+            port,
+            ..node.clone()
+        };
+        if moved.address() == node.address() {
+            return Ok((node, None));
+        }
+        let refused = |why: &dyn std::fmt::Display| format!("{} cannot move: {why}", node.id);
+        placement::check_move(&moved, &AddressBook::open(config).members()).map_err(|why| refused(&why))?;
+        if runs(config, node.id) {
+            return Err(refused(&"it runs. Stop it first"));
+        }
+        let listener = open_port(config, &mut moved, &[port], listen)?;
+        certificate(config, &moved).map_err(|why| refused(&why))?;
+        write_durably(&config.joined_file(moved.id), &moved.to_toml())?;
+        tracing::info!("{} has moved from {} to {}", node.id, node.address(), moved.address());
+        Ok((moved, Some(listener)))
+    }
+
+    /// Returns the members that the leader knows, or without a leader, the latest that another node knows.
+    async fn members(&self, book: &AddressBook) -> Result<Roster, String> {
+        let roster = admin::ask_contact(book, &self.contact()).await;
+        check_founders(&book.config, &roster.map_err(|why| self.failed(&why))?)?;
+        let mut search = Search::default();
+        if let Some((_, roster)) = search.find_leader(book).await {
+            return Ok(roster);
+        }
+        let why = search
+            .upgrade_advice()
+            .unwrap_or_else(|| "no leader answers".to_owned());
+        tracing::warn!("this node waits to join: {why}");
+        let roster = admin::list(book, PATIENCE).await;
+        roster.map_err(|why| self.failed(&why.to_string()))
+    }
+
+    /// Returns what the options say about the node. Without `--advertise`, a member keeps its host, and a new node has `own`.
+    fn wish(&self, id: Option<NodeId>, roster: &Roster, own: IpAddr) -> Wish {
+        let member = id.and_then(|id| roster.member(id));
+        let host = member.map_or_else(|| own.to_string(), |member| member.host.clone());
+        let (host, port) = self.advertise.clone().unwrap_or((host, None));
+        Wish { id, host, port }
+    }
+
+    /// Returns the ports that a new node can try, in order.
+    fn free_ports(
         &self,
         config: &ClusterConfig,
         roster: &Roster,
-        id: Option<NodeId>,
-        own: IpAddr,
-        listen: Option<IpAddr>,
-    ) -> Result<(Member, TcpListener), String> {
-        let (host, port) = match (self.advertise.clone(), id.and_then(|id| roster.member(id))) {
-            (Some((host, port)), member) => (host, port.or(member.map(|member| member.port))),
-            (None, Some(member)) => (member.host.clone(), Some(member.port)),
-            (None, None) => (
-                listen
-                    .filter(|listen| !listen.is_unspecified())
-                    .unwrap_or(own)
-                    .to_string(),
-                None,
-            ),
-        };
-        let mut node = Member::at(NodeId::NOBODY, host, 0);
-        if listen.is_none() && !node.is_local() {
-            return Err(format!(
-                "the other nodes must reach this one at {}: add --listen 0.0.0.0",
-                node.host
-            ));
-        }
-        let listen = listen.unwrap_or(node.loopback());
-        config.check_listen(listen)?;
+        node: &Member,
+        found: &placement::Findings,
+    ) -> Vec<u16> {
+        let joined = config.joined().into_iter().filter_map(|id| config.node(id).ok());
+        let members = roster.members.iter().map(RosterMember::node);
+        // A node that is down keeps its port.
+        let others = members.chain(config.nodes.clone()).chain(joined).filter(|other| {
+            found.neighbours.contains(&other.id) || other.name() == node.name() || (other.is_local() && node.is_local())
+        });
+        let taken: Vec<u16> = others.map(|other| other.port).collect();
         // On the machine of the contact, the ports after its own are the likeliest to be meant for this cluster.
         let first = if node.is_local() { self.contact.1 } else { DEFAULT_PORT };
-        let former: Vec<Member> = config
-            .joined()
-            .into_iter()
-            .filter_map(|id| config.node(id).ok())
-            .collect();
-        for next in port.map_or(first..=u16::MAX, |port| port..=port) {
-            node.port = next;
-            // A node that is down keeps its port.
-            let mut others = roster
-                .members
-                .iter()
-                .map(|member| member.node())
-                .chain(config.nodes.iter().chain(&former).cloned());
-            let is_same = |other: Member| {
-                other.port == next && (other.name() == node.name() || (other.is_local() && node.is_local()))
-            };
-            if port.is_none() && others.any(is_same) {
-                continue;
+        // The request of an interrupted join can still take effect. With the same address, both give one member.
+        let earlier = found.unfinished.as_ref().map(|node| node.port);
+        let ports = earlier.into_iter().chain(first..=u16::MAX);
+        ports.filter(|port| !taken.contains(port)).collect()
+    }
+
+    /// Checks that the cluster can connect to the node. A member that it cannot reach would hold up all further changes.
+    async fn check_reached(
+        &self,
+        config: &ClusterConfig,
+        roster: &Roster,
+        node: &Member,
+        listener: &TcpListener,
+    ) -> Result<(), String> {
+        let tls = certificate(config, node).map_err(|why| self.failed(&why))?;
+        let call = Call::to(node)?;
+        let asked = async {
+            let leader = roster.member(NodeId(roster.answered_by)).map(RosterMember::node);
+            let mut failure = String::new();
+            for caller in leader.into_iter().chain([self.contact()]) {
+                let called = async { Inquiry::open(config, &caller).await?.0.call_back(&call).await };
+                match called.await {
+                    Ok(None) => return Ok(()),
+                    Ok(Some(why)) => {
+                        return Err(format!(
+                            "the node at {} does not reach this one at {}: {why}. Check --advertise, --listen and the firewall",
+                            caller.address(),
+                            node.address()
+                        ));
+                    }
+                    Err(why) => failure = why.0,
+                }
             }
-            match TcpListener::bind((listen, next)) {
-                Ok(listener) => return Ok((node, listener)),
-                Err(error) if port.is_none() && error.kind() == ErrorKind::AddrInUse => {}
-                Err(error) => return Err(format!("this node cannot listen on port {next} of {listen}: {error}")),
+            Err(failure)
+        };
+        let checked = tokio::select! {
+            checked = asked => checked,
+            Err(error) = call.confirm_at(listener, tls.as_ref()) => Err(format!("its port has failed: {error}")),
+        };
+        checked.map_err(|why| self.failed(&why))
+    }
+
+    /// Asks the leader to add the node, with the number `id` or a free one. Returns its number.
+    async fn add(&self, book: &AddressBook, node: &Member, id: Option<NodeId>) -> Result<NodeId, String> {
+        let note = book.config.unfinished_join_file();
+        write_durably(&note, &node.to_toml())?;
+        let newcomer = Newcomer {
+            id,
+            address: Some((node.host.clone(), node.port)),
+            priority: self.priority,
+        };
+        match admin::submit(book, &Order::Add(vec![newcomer], self.goal), PATIENCE).await {
+            Ok(goals) => Ok(goals[0].0),
+            Err(OrderError::Unknown(why)) => Err(self.failed(&format!("{why}. Repeat the command to finish the join"))),
+            Err(why) => {
+                Files::REAL.remove(&note)?;
+                Err(self.failed(&why.to_string()))
             }
         }
-        Err(format!("{listen} has no free port"))
     }
 
     /// Waits until the contact accepts a connection. Returns the address from which this machine reaches it.
@@ -222,6 +261,38 @@ impl Join {
             self.contact().address()
         )
     }
+}
+
+/// Listens on the first of these ports that is free, and gives it to the node.
+fn open_port(
+    config: &ClusterConfig,
+    node: &mut Member,
+    ports: &[u16],
+    listen: Option<IpAddr>,
+) -> Result<TcpListener, String> {
+    if listen.is_none() && !node.is_local() {
+        return Err(format!(
+            "the other nodes must reach this one at {}: add --listen 0.0.0.0",
+            node.host
+        ));
+    }
+    let listen = listen.unwrap_or(node.loopback());
+    config.check_listen(listen)?;
+    for port in ports {
+        node.port = *port;
+        match TcpListener::bind((listen, *port)) {
+            Ok(listener) => return Ok(listener),
+            Err(error) if ports.len() > 1 && error.kind() == ErrorKind::AddrInUse => {}
+            Err(error) => return Err(format!("this node cannot listen on port {port} of {listen}: {error}")),
+        }
+    }
+    Err(format!("{listen} has no free port"))
+}
+
+/// Returns the certificate of the node if the cluster uses TLS. Checks that the others will accept it.
+fn certificate(config: &ClusterConfig, node: &Member) -> Result<Option<Arc<Identity>>, String> {
+    let files = config.tls.as_ref();
+    files.map(|files| Identity::accepted(files, node.name())).transpose()
 }
 
 /// Waits until no other process chooses a node of this folder. Returns the lock, which must live until the folder of the node is locked.

@@ -128,17 +128,17 @@ pub(crate) fn broken(error: &tungstenite::Error) -> Refusal {
     Refusal(error.to_string())
 }
 
-/// Connects to a node at the first of these addresses that works. Returns the error of the first address if none does.
+/// Connects to a node at the first of these addresses that works, and also returns this address. Returns the error of the first if none works.
 pub(crate) async fn connect_to_any(
     config: &ClusterConfig,
     addresses: &[Member],
     role: ConnectionRole,
     me: Option<Introduction>,
-) -> Result<(Socket, Greeting), Refusal> {
+) -> Result<(Socket, Greeting, Member), Refusal> {
     let mut first = None;
     for node in addresses {
         match connect_and_greet(config, node, role, me.clone()).await {
-            Ok(connected) => return Ok(connected),
+            Ok((socket, greeting)) => return Ok((socket, greeting, node.clone())),
             Err(why) => first = first.or(Some(why)),
         }
     }
@@ -200,11 +200,12 @@ async fn send_frames(
     while !frames.is_closed() && (directory.is_member(peer) || used.elapsed() < IDLE_MAX) {
         let addresses = directory.addresses(peer);
         let ended = match connect_to_any(config, &addresses, role, Some(directory.introduction())).await {
-            Ok((socket, greeting)) => {
+            Ok((socket, greeting, at)) => {
                 tracing::debug!(peer = peer.0, "connected to {peer}");
                 pause = PAUSE_MIN;
                 directory.unreachable.set(peer, None);
                 directory.set_version(peer, &greeting);
+                directory.set_reached(peer, Some(at));
                 match deliver(socket, &directory, &addresses[0], &greeting, &mut frames, &counters).await {
                     Some(why) => why,
                     None => break,
@@ -212,6 +213,7 @@ async fn send_frames(
             }
             Err(why) => why,
         };
+        directory.set_reached(peer, None);
         if directory.unreachable.set(peer, Some(&ended.0)) {
             tracing::info!(peer = peer.0, "no connection to {peer}: {ended}");
         }
@@ -222,6 +224,7 @@ async fn send_frames(
         }
         drop_waiting(&mut frames, &counters);
     }
+    directory.set_reached(peer, None);
     directory.unreachable.set(peer, None);
 }
 

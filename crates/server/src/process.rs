@@ -6,6 +6,7 @@
 
 mod admission;
 mod members;
+mod moves;
 mod prepare;
 mod refusal;
 mod standing;
@@ -147,6 +148,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
     });
     stop.0.get_or_init(|| Arc::clone(&context));
     standing::watch(Arc::clone(&context.directory))?;
+    moves::watch(Arc::clone(&context))?;
     let access = Access {
         token: config.http_token.clone(),
         is_public: !address.ip().is_loopback(),

@@ -104,13 +104,6 @@ impl Roster {
         self.members.iter().find(|member| member.id == id.0)
     }
 
-    /// Returns the member with this host and port.
-    pub(crate) fn member_at(&self, node: &Member) -> Option<&RosterMember> {
-        self.members
-            .iter()
-            .find(|member| member.node().address() == node.address())
-    }
-
     /// Returns the numbers for new members. Those of former members come last, because such a node may still run.
     pub(crate) fn free_ids(&self) -> impl Iterator<Item = NodeId> {
         let all = (self.highest_id.saturating_add(1)..=MEMBERS_MAX as u8).chain(1..=self.highest_id);

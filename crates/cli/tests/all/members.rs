@@ -34,6 +34,21 @@ impl Node {
         }
     }
 
+    pub(crate) fn pid(&self) -> u32 {
+        self.child.id()
+    }
+
+    /// Waits until the process ends with exit code 2, and checks its reason.
+    #[track_caller]
+    pub(crate) fn refuses(mut self, why: &str) {
+        let log = || fs::read_to_string(self.log.path()).unwrap();
+        let status = eventually(WITHIN, why, || {
+            assert!(!log().contains("has recovered"), "it runs");
+            self.child.try_wait().unwrap()
+        });
+        assert!(status.code() == Some(2) && log().contains(why), "{status}: {why}");
+    }
+
     pub(crate) fn says(&self, text: &str) {
         eventually(WITHIN, text, || {
             fs::read_to_string(self.log.path())
@@ -116,7 +131,7 @@ impl Servers {
     }
 
     /// Writes the secret to a file of its own.
-    fn secret_file(&self) -> PathBuf {
+    pub(crate) fn secret_file(&self) -> PathBuf {
         let text = fs::read_to_string(self.file()).unwrap();
         let secret = text.lines().find_map(|line| line.strip_prefix("secret = ")).unwrap();
         fs::write(self.folder().join("secret"), secret.trim_matches('"')).unwrap();

@@ -7,9 +7,9 @@ use raft_core::{MEMBERS_MAX, NodeId, PRIORITY_MAX, Standing};
 use server::admin::{self, Newcomer, Order, OrderError};
 use server::roster::{Part, Roster, RosterMember};
 
-use super::Session;
+use super::{Session, how_to_find};
 use crate::exit::Exit;
-use crate::{out, servers};
+use crate::{cluster_file, out};
 
 const EXAMPLES: &str = "A voter counts in elections and commits. A learner only receives the log.
 The cluster answers clients during every change.
@@ -108,7 +108,7 @@ fn newcomer(text: &str) -> Result<Newcomer, String> {
     };
     Ok(Newcomer {
         id: id.map(number).transpose()?,
-        address: address.map(servers::address).transpose()?,
+        address: address.map(cluster_file::address).transpose()?,
         priority: None,
     })
 }
@@ -225,6 +225,9 @@ impl Members {
             Ok((roster, false)) => Err((unfinished(&roster, self.action.as_ref()), Exit::Unknown)),
             Err(error @ OrderError::Refused(_)) => Err((error.to_string(), Exit::Violation)),
             Err(error @ OrderError::Unknown(_)) => Err((error.to_string(), Exit::Unknown)),
+            Err(error @ OrderError::Unavailable(_)) => {
+                Err((format!("{error}{}", how_to_find(&session.client)), Exit::Refused))
+            }
             Err(error) => Err((error.to_string(), Exit::Refused)),
         }
     }

@@ -6,12 +6,14 @@ use std::time::Duration;
 use cluster::codec;
 use cluster::host::{Reply, Request, RequestId};
 use futures_util::StreamExt;
+use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use raft_core::NodeId;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::address_book::AddressBook;
+use crate::call_back::{ASK_CALL, Call};
 use crate::config::{ClusterConfig, Member};
 use crate::handshake::{ConnectionRole, Refusal};
 use crate::peers::{self, Socket};
@@ -20,6 +22,10 @@ use crate::to_client::{PROBE, ToClient};
 
 /// The time that a node has to answer, unless its timers are slower.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
+
+/// The first pause between two questions to a contact. Each further one is twice as long, up to [`CONTACT_PAUSE_MAX`].
+const CONTACT_PAUSE_MIN: Duration = Duration::from_millis(100);
+const CONTACT_PAUSE_MAX: Duration = Duration::from_secs(5);
 
 /// The obstacle of a node that knows no changes of the members.
 pub(super) const EARLIER_VERSION: &str = "it runs an earlier version; upgrade it first";
@@ -48,6 +54,21 @@ impl Inquiry {
         peers::send(&mut self.socket, Message::text(ASK_SETTINGS)).await?;
         self.receive(|message| Some(message.to_text().ok()?.strip_prefix(ASK_SETTINGS)?.to_owned()))
             .await
+    }
+
+    /// Asks the node for a call. Returns why the call has failed. An earlier version makes none, which counts as no failure.
+    pub(crate) async fn call_back(&mut self, call: &Call) -> Result<Option<String>, Refusal> {
+        // A node answers in order, and every version answers the second question.
+        let questions = [Message::text(call.request()), Message::text(ASK_SETTINGS)];
+        peers::send_all(&mut self.socket, questions).await?;
+        self.receive(|message| {
+            let text = message.to_text().ok()?;
+            let why = text
+                .strip_prefix(ASK_CALL)
+                .or(text.starts_with(ASK_SETTINGS).then_some(""))?;
+            Some((!why.is_empty()).then(|| why.to_owned()))
+        })
+        .await
     }
 
     /// Sends a request, and returns the reply.
@@ -124,6 +145,10 @@ impl Search {
     /// Asks all known nodes once, and all nodes that they name. Returns the connection to the leader with its members.
     pub(crate) async fn find_leader(&mut self, book: &AddressBook) -> Option<(Inquiry, Roster)> {
         let (mut asked, mut open) = (BTreeSet::new(), FuturesUnordered::new());
+        let mut contacts = FuturesUnordered::new();
+        for contact in book.contacts() {
+            contacts.push(async move { ask_contact(book, &contact).await });
+        }
         loop {
             for id in book.ids() {
                 for node in book.addresses(id) {
@@ -132,7 +157,13 @@ impl Search {
                     }
                 }
             }
-            match open.next().await? {
+            let answer = tokio::select! {
+                Some(answer) = open.next() => answer,
+                // The book now has the nodes that the contact names.
+                Some(_) = contacts.next() => continue,
+                else => return None,
+            };
+            match answer {
                 (id, Ok((leader, roster))) => {
                     book.learn(&roster);
                     self.obstacles.remove(&id);
@@ -145,6 +176,29 @@ impl Search {
             }
         }
     }
+}
+
+/// Asks the node at an address for the members, and enters them in the book. Returns them, or why the node has not answered.
+pub(crate) async fn ask_contact(book: &AddressBook, contact: &Member) -> Result<Roster, String> {
+    let answer = Inquiry::open(&book.config, contact).await;
+    let answer = answer.map(|(_, roster)| roster).map_err(|why| why.0);
+    book.hear(contact, answer.as_ref().map_err(String::as_str));
+    answer
+}
+
+/// Asks the contacts of the book again and again, because the members can move. Never returns.
+pub(crate) async fn follow_contacts(book: &AddressBook) {
+    let follow = |contact: Member| async move {
+        let mut pause = CONTACT_PAUSE_MIN;
+        loop {
+            // The book has the failure.
+            let _ = ask_contact(book, &contact).await;
+            sleep(pause).await;
+            pause = CONTACT_PAUSE_MAX.min(2 * pause);
+        }
+    };
+    let _: Vec<()> = join_all(book.contacts().into_iter().map(follow)).await;
+    std::future::pending().await
 }
 
 /// Returns the members that a node knows, and the connection if it is the leader.

@@ -6,6 +6,7 @@ use cluster::host::AdminRequest;
 use raft_core::{Change, NodeId, PRIORITY_DEFAULT, Refusal, Standing};
 
 use crate::config::{ClusterConfig, Member};
+use crate::placement;
 use crate::roster::{LoggedAddress, Roster, RosterMember, numbers};
 
 /// A change of the members or of the leader.
@@ -105,6 +106,7 @@ fn numbered(newcomers: &[Newcomer], config: &ClusterConfig, roster: &Roster) -> 
         let mut node = match (newcomer.id, newcomer.address.clone()) {
             (id, Some((host, port))) => {
                 let node = Member::at(NodeId::NOBODY, host, port);
+                placement::check_host(&node).map_err(|why| OrderError::Invalid(why.to_string()))?;
                 let mut known = members.iter().chain(nodes.iter()).chain(&config.nodes);
                 let known = known
                     .find(|other| other.address() == node.address())

@@ -12,6 +12,7 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::address_book::AddressBook;
+use crate::admin;
 use crate::config::Member;
 use crate::handshake::{self, Greeting, Refusal};
 use crate::peers::{self, KeepAlive, Socket};
@@ -47,14 +48,18 @@ pub(super) async fn connect_to_all(
     handle: impl Fn(NetworkEvent) -> bool + Clone + Send + Sync + 'static,
 ) {
     let (mut known, mut changes) = (BTreeSet::new(), book.changes());
+    let mut contacts = std::pin::pin!(admin::follow_contacts(&book));
     loop {
         for node in book.ids().into_iter().filter(|node| known.insert(*node)) {
             let (queue, requests) = mpsc::channel(REQUESTS_MAX);
             handle(NetworkEvent::Found(node, queue));
             tokio::spawn(keep_connected(book.clone(), node, requests, handle.clone()));
         }
-        // The book itself keeps this channel open.
-        let _ = changes.changed().await;
+        tokio::select! {
+            // The book itself keeps this channel open.
+            _ = changes.changed() => {}
+            () = &mut contacts => {}
+        }
     }
 }
 
@@ -70,7 +75,7 @@ async fn keep_connected(
         let addresses = book.addresses(node);
         let ended = match peers::connect_to_any(&book.config, &addresses, handshake::ConnectionRole::Client, None).await
         {
-            Ok((socket, greeting)) => {
+            Ok((socket, greeting, _)) => {
                 // Requests from before are too old: the clients send them again.
                 while requests.try_recv().is_ok() {}
                 match exchange_messages(socket, &book, &addresses[0], &greeting, &mut requests, &handle).await {

@@ -1,4 +1,4 @@
-//! The files `joined/node-N.toml`. Each has the number and the address of a node that has joined, which `cluster.toml` does not list.
+//! The files `joined/node-N.toml`. Each has the number and the address of a node that has joined or moved. It counts before `cluster.toml`.
 //!
 //! They are outside the folders of the nodes, so a node whose folder was deleted still knows who it is.
 
@@ -18,6 +18,11 @@ impl ClusterConfig {
     /// Returns the path of the file of a node that has joined.
     pub(crate) fn joined_file(&self, id: NodeId) -> PathBuf {
         self.joined_folder().join(format!("node-{}.toml", id.0))
+    }
+
+    /// Returns the path of the file with the address for which a join asks the leader. It exists until the node has its own file.
+    pub(crate) fn unfinished_join_file(&self) -> PathBuf {
+        self.joined_folder().join("unfinished.toml")
     }
 
     /// Returns the nodes that have joined with this folder, in rising order.

@@ -36,12 +36,15 @@ pub(super) struct Prepared {
 /// Reads `cluster.toml`, joins the cluster if the options ask for it, and opens the folder and the port.
 pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     if let Some(join) = options.join.as_ref().filter(|_| !options.config.exists()) {
-        join.fetch_config(&options.config)?;
+        join.write_config(&options.config)?;
     }
     let mut config = ClusterConfig::read(&options.config).map_err(|error| error.to_string())?;
     if let Some(data) = &options.data {
         config.folder.clone_from(data);
     }
+    config
+        .contacts
+        .extend(options.join.iter().map(|join| join.contact.clone()));
     let config = Arc::new(config);
     let chooses = options.join.is_some() || (options.id.is_none() && !config.joined().is_empty());
     let _choice = chooses.then(|| join::lock(&config)).transpose()?;
@@ -112,7 +115,7 @@ fn has_no_history(config: &ClusterConfig, id: NodeId) -> bool {
     })
 }
 
-/// Returns the node to run. A node that has just joined has its port open already.
+/// Returns the node to run. A node that has just joined or moved has its port open already.
 fn identify(config: &Arc<ClusterConfig>, options: &Options) -> Result<(Member, Option<TcpListener>), String> {
     let has_run = |id| config.joined_file(id).exists() || (config.member(id).is_ok() && config.folder_of(id).exists());
     let known = match options.id {
@@ -126,7 +129,8 @@ fn identify(config: &Arc<ClusterConfig>, options: &Options) -> Result<(Member, O
         None => join::earlier_node(config, options.join.as_ref())?,
     };
     match (known, &options.join) {
-        (Some(node), _) => Ok((node, None)),
+        (Some(node), Some(join)) => join.relocate(config, node, options.listen),
+        (Some(node), None) => Ok((node, None)),
         (None, Some(join)) => join
             .enter(config, options.id, options.listen)
             .map(|(node, port)| (node, Some(port))),

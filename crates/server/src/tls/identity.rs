@@ -47,11 +47,7 @@ impl Identity {
     /// # Errors
     /// A file has no certificate or no key, or the two do not fit. The error names the file.
     pub(crate) fn watch(files: &TlsFiles, host: Option<&str>) -> Result<Arc<Identity>, String> {
-        let identity = Arc::new(Identity {
-            files: files.clone(),
-            host: host.map(server_name).transpose()?,
-            current: Mutex::new(Arc::new(Certificate::read(files)?)),
-        });
+        let identity = Identity::read(files, host)?;
         let watched = Arc::clone(&identity);
         os::spawn("certificates", move || {
             let mut logged: BTreeMap<String, Instant> = BTreeMap::new();
@@ -68,6 +64,26 @@ impl Identity {
             }
         })?;
         Ok(identity)
+    }
+
+    /// Reads the certificate of a node once, and checks it as its peers will.
+    ///
+    /// # Errors
+    /// As [`Identity::watch`]. Or the certificate is not valid now, is for another host, or is from an unknown authority.
+    pub(crate) fn accepted(files: &TlsFiles, host: &str) -> Result<Arc<Identity>, String> {
+        let identity = Identity::read(files, Some(host))?;
+        for checked in identity.checks(&identity.current()) {
+            checked.map_err(|error| format!("{}: {}", files.certificate.display(), explain(&error)))?;
+        }
+        Ok(identity)
+    }
+
+    fn read(files: &TlsFiles, host: Option<&str>) -> Result<Arc<Identity>, String> {
+        Ok(Arc::new(Identity {
+            files: files.clone(),
+            host: host.map(server_name).transpose()?,
+            current: Mutex::new(Arc::new(Certificate::read(files)?)),
+        }))
     }
 
     /// Returns the server's side of TLS for a new connection.

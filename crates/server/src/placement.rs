@@ -1,0 +1,320 @@
+//! Decides which place a node gets when it joins: that of a member, a new one, or none. It has no I/O, and [`crate::join`] collects the facts.
+//!
+//! A node takes the place of a member only if a person has named it, by its number or its port, or if the folder shows that the same join has made
+//! it. The data of any other member may still exist, and two disks for one node could break the promises of both.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::net::IpAddr;
+
+use raft_core::NodeId;
+
+use crate::config::Member;
+use crate::roster::{Part, Roster, RosterMember};
+
+/// What the command line says about a node that joins.
+#[derive(Clone, Debug)]
+pub(crate) struct Wish {
+    pub(crate) id: Option<NodeId>,
+    pub(crate) host: String,
+    pub(crate) port: Option<u16>,
+}
+
+/// What the node has found out about its machine and its folder.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Findings {
+    /// The members whose host is that of the wish, under any name.
+    pub(crate) neighbours: BTreeSet<NodeId>,
+    /// The members that are known to be on other machines.
+    pub(crate) remote: BTreeSet<NodeId>,
+    /// Of the neighbours and the wished member, those whose address accepts connections.
+    pub(crate) listening: BTreeSet<NodeId>,
+    /// The nodes that have joined with this folder.
+    pub(crate) joined: BTreeSet<NodeId>,
+    /// The nodes that have data in this folder.
+    pub(crate) stored: BTreeSet<NodeId>,
+    /// The address for which a join with this folder has asked, before it was interrupted.
+    pub(crate) unfinished: Option<Member>,
+}
+
+/// The place of a node that joins.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Place {
+    /// It is this member, at this address. The members stay the same.
+    Former(Member),
+    /// The leader must add it. It gets this number, unless another node is faster.
+    New(NodeId),
+}
+
+/// Why a node must not join. Its text says what helps.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Objection {
+    /// This address stands for many machines, or for none.
+    NoHost(String),
+    /// The host is a loopback address, and this member is on another machine.
+    OnlyLocal(Member),
+    /// This other member has the address.
+    Taken(Member),
+    /// The node would be this member, which runs.
+    Runs(Member),
+    /// This member of the same host does not run. The node may be that member without its folder.
+    MayBeFormer(Member),
+    /// The folder has data under a number that the new node can get.
+    Leftover(NodeId),
+    /// All numbers are in use.
+    NoNumber,
+}
+
+/// Returns the place of a node that joins the cluster with these members.
+pub(crate) fn place(wish: &Wish, roster: &Roster, found: &Findings) -> Result<Place, Objection> {
+    let named = wish.id.and_then(|id| roster.member(id));
+    let port = wish.port.or(named.map(|member| member.port));
+    let wished = Member::at(NodeId::NOBODY, wish.host.clone(), port.unwrap_or(0));
+    let is_in = |set: &BTreeSet<NodeId>, member: &RosterMember| set.contains(&NodeId(member.id));
+    let neighbours = || roster.members.iter().filter(|member| is_in(&found.neighbours, member));
+    check_host(&wished)?;
+    let owner = neighbours().find(|member| Some(member.port) == port);
+    if let Some(owner) = owner.filter(|owner| wish.id.is_some_and(|id| id.0 != owner.id)) {
+        return Err(Objection::Taken(owner.node()));
+    }
+    if let Some(remote) = roster.members.iter().find(|member| is_in(&found.remote, member))
+        && wished.is_local()
+        && owner.is_none()
+    {
+        return Err(Objection::OnlyLocal(remote.node()));
+    }
+    if let Some(member) = named.or(owner) {
+        // Each sign alone can be outdated, or come from a proxy.
+        if member.problem.is_none() && is_in(&found.listening, member) {
+            return Err(Objection::Runs(member.node()));
+        }
+        let mut node = member.node();
+        if named.is_some() {
+            (node.host, node.port) = (wished.host, wished.port);
+        }
+        return Ok(Place::Former(node));
+    }
+    if wish.id.is_none() && port.is_none() {
+        // No `--join` has made a founder.
+        let absent = neighbours().filter(|member| {
+            !is_in(&found.listening, member)
+                && !is_in(&found.joined, member)
+                && !roster.founders.contains(&NodeId(member.id))
+        });
+        let absent: Vec<&RosterMember> = absent.collect();
+        if let Some(member) = absent.iter().find(|member| is_unfinished(member, found)) {
+            return Ok(Place::Former(member.node()));
+        }
+        if let Some(member) = absent.first() {
+            return Err(Objection::MayBeFormer(member.node()));
+        }
+    }
+    let id = wish.id.or(roster.free_ids().next()).ok_or(Objection::NoNumber)?;
+    // If other nodes join at the same time, this one gets a later number.
+    let may_get = |other: NodeId| other == id || (wish.id.is_none() && other > id && other.0 > roster.highest_id);
+    match found.stored.iter().find(|other| may_get(**other)) {
+        Some(leftover) => Err(Objection::Leftover(*leftover)),
+        None => Ok(Place::New(id)),
+    }
+}
+
+/// Reports whether the interrupted join has made this member. That member has never run, so it has no entry and is no voter.
+fn is_unfinished(member: &RosterMember, found: &Findings) -> bool {
+    let address = found.unfinished.as_ref().map(Member::address);
+    address == Some(member.node().address())
+        && member.standing == Part::Learner
+        && member.match_index.is_none_or(|index| index == 0)
+}
+
+/// Checks that the host of a node can be one machine.
+pub(crate) fn check_host(node: &Member) -> Result<(), Objection> {
+    let is_no_host = |ip: IpAddr| ip.is_unspecified() || ip.is_multicast() || ip == IpAddr::from([255; 4]);
+    if node
+        .name()
+        .parse()
+        .is_ok_and(|ip: IpAddr| is_no_host(ip.to_canonical()))
+    {
+        return Err(Objection::NoHost(node.host.clone()));
+    }
+    Ok(())
+}
+
+/// Checks that a member can move to a new address, as far as the last known members show.
+pub(crate) fn check_move(moved: &Member, members: &[Member]) -> Result<(), Objection> {
+    check_host(moved)?;
+    let mut others = members.iter().filter(|other| other.id != moved.id);
+    match others.find(|other| other.address().eq_ignore_ascii_case(&moved.address())) {
+        Some(other) => Err(Objection::Taken(other.clone())),
+        None => Ok(()),
+    }
+}
+
+impl fmt::Display for Objection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Objection::NoHost(host) => write!(
+                f,
+                "{host} is not the address of one machine. Name the host at which the others reach the node"
+            ),
+            Objection::OnlyLocal(other) => write!(
+                f,
+                "{} at {} cannot reach a loopback address of this machine. Add --advertise HOST and --listen 0.0.0.0",
+                other.id,
+                other.address()
+            ),
+            Objection::Taken(other) => write!(
+                f,
+                "{} has the address {}. Name another one with --advertise HOST:PORT",
+                other.id,
+                other.address()
+            ),
+            Objection::Runs(member) => write!(
+                f,
+                "{} runs at {}. To replace it, stop it first. A further node needs another number and another address",
+                member.id,
+                member.address()
+            ),
+            Objection::MayBeFormer(member) => write!(
+                f,
+                "{id} at {} is a member on the same host, and does not run. If its folder is lost, add --id {} to take its place. \
+                 For a further node, start {id} first, or name a free port with --advertise {}:PORT",
+                member.address(),
+                member.id.0,
+                member.host,
+                id = member.id,
+            ),
+            Objection::Leftover(id) => write!(
+                f,
+                "the folder node-{} is left from an earlier node, and a new member must start without data. Move it away",
+                id.0
+            ),
+            Objection::NoNumber => f.write_str("all numbers are in use. Remove a member first"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FOUR: NodeId = NodeId(4);
+
+    fn at(id: u8, host: &str, port: u16) -> Member {
+        Member::at(NodeId(id), host.to_owned(), port)
+    }
+
+    /// Node 1 has founded the cluster and runs. Node 4 has joined, and is down.
+    fn roster(standing: Part, match_index: u64) -> Roster {
+        let member = |id, host: &str, standing, problem: Option<&str>| RosterMember {
+            id,
+            host: host.to_owned(),
+            port: 7101,
+            priority: raft_core::PRIORITY_DEFAULT,
+            standing,
+            goal: Part::Voter,
+            match_index: Some(match_index),
+            problem: problem.map(str::to_owned),
+        };
+        Roster {
+            answered_by: 1,
+            leader: Some(1),
+            term: 1,
+            last_index: 9,
+            configuration_index: 9,
+            is_changing: false,
+            founders: vec![NodeId(1)],
+            highest_id: 4,
+            members: vec![
+                member(1, "one", Part::Voter, None),
+                member(4, "four", standing, Some("down")),
+            ],
+        }
+    }
+
+    fn wish(id: Option<u8>, host: &str, port: Option<u16>) -> Wish {
+        let (id, host) = (id.map(NodeId), host.to_owned());
+        Wish { id, host, port }
+    }
+
+    fn beside(id: u8) -> Findings {
+        Findings {
+            neighbours: [NodeId(id)].into(),
+            listening: [NodeId(1)].into(),
+            ..Findings::default()
+        }
+    }
+
+    #[test]
+    fn only_a_named_member_is_replaced() {
+        let (roster, four) = (roster(Part::Voter, 9), at(4, "four", 7101));
+        let (former, new) = (Ok(Place::Former(four.clone())), Ok(Place::New(NodeId(5))));
+        let one = at(1, "one", 7101);
+        for (wish, neighbour, expected) in [
+            (wish(None, "four", None), 4, Err(Objection::MayBeFormer(four.clone()))),
+            (wish(Some(4), "four", None), 4, former.clone()),
+            (wish(None, "10.0.0.4", Some(7101)), 4, former),
+            (wish(Some(4), "new", None), 0, Ok(Place::Former(at(4, "new", 7101)))),
+            (wish(None, "four", Some(7102)), 4, new.clone()),
+            (wish(None, "one", None), 1, new),
+            (wish(Some(7), "four", None), 4, Ok(Place::New(NodeId(7)))),
+            (wish(Some(7), "four", Some(7101)), 4, Err(Objection::Taken(four))),
+            (wish(Some(4), "one", None), 1, Err(Objection::Taken(one.clone()))),
+            (wish(None, "one", Some(7101)), 1, Err(Objection::Runs(one.clone()))),
+            (wish(Some(1), "new", None), 0, Err(Objection::Runs(one))),
+        ] {
+            assert_eq!(place(&wish, &roster, &beside(neighbour)), expected, "{wish:?}");
+        }
+    }
+
+    /// Another node can have got the address for which the interrupted join has asked.
+    #[test]
+    fn an_interrupted_join_takes_only_a_member_that_has_never_run() {
+        let four = at(4, "four", 7101);
+        let found = |port| Findings {
+            unfinished: Some(at(4, "four", port)),
+            ..beside(4)
+        };
+        let decide = |roster, port| place(&wish(None, "four", None), &roster, &found(port));
+        assert_eq!(decide(roster(Part::Learner, 0), 7101), Ok(Place::Former(four.clone())));
+        for (roster, port) in [
+            (roster(Part::Learner, 0), 7102),
+            (roster(Part::Learner, 3), 7101),
+            (roster(Part::Voter, 0), 7101),
+        ] {
+            assert_eq!(decide(roster, port), Err(Objection::MayBeFormer(four.clone())));
+        }
+    }
+
+    #[test]
+    fn the_host_must_be_one_that_all_members_can_reach() {
+        let roster = roster(Part::Voter, 9);
+        let found = Findings {
+            remote: [FOUR].into(),
+            ..Findings::default()
+        };
+        let decide = |host| place(&wish(None, host, None), &roster, &found);
+        for host in ["0.0.0.0", "[::]", "::ffff:0.0.0.0", "224.0.0.1", "255.255.255.255"] {
+            assert_eq!(decide(host), Err(Objection::NoHost(host.to_owned())));
+        }
+        for host in ["127.0.0.1", "localhost", "::1"] {
+            assert_eq!(decide(host), Err(Objection::OnlyLocal(at(4, "four", 7101))));
+        }
+        assert_eq!(decide("five"), Ok(Place::New(NodeId(5))));
+    }
+
+    #[test]
+    fn only_data_under_a_number_that_the_node_can_get_is_in_its_way() {
+        let decide = |id, stored| {
+            let found = Findings {
+                stored: [NodeId(stored)].into(),
+                ..Findings::default()
+            };
+            place(&wish(id, "five", None), &roster(Part::Voter, 9), &found)
+        };
+        assert_eq!(decide(None, 3), Ok(Place::New(NodeId(5))));
+        assert_eq!(decide(Some(5), 6), Ok(Place::New(NodeId(5))));
+        for (id, stored) in [(None, 5), (None, 6), (Some(3), 3)] {
+            assert_eq!(decide(id, stored), Err(Objection::Leftover(NodeId(stored))));
+        }
+    }
+}

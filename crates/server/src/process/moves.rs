@@ -1,0 +1,82 @@
+//! Follows members that move. The leader commits their new addresses, and every node asks its peers for members that it cannot reach.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use cluster::host::{AdminRequest, Reply, Request};
+use futures_util::future::join_all;
+use raft_core::{Change, NodeId};
+use tokio::time::{sleep, timeout};
+
+use crate::admin::{self, Inquiry};
+use crate::config::Member;
+use crate::connections::{ConnectionContext, ask_node};
+use crate::directory::Directory;
+use crate::os;
+
+/// The interval between two checks.
+const INTERVAL: Duration = Duration::from_millis(250);
+/// The longest pause between two searches for the same members, and the time for a commit.
+const PAUSE_MAX: Duration = Duration::from_secs(5);
+/// The number of peers that one search asks. In a large cluster, more would be a load while any member is down.
+const ASKED_MAX: usize = 2;
+
+/// Starts the thread that follows the members.
+pub(super) fn watch(context: Arc<ConnectionContext>) -> Result<(), String> {
+    let network = os::network()?;
+    os::spawn("moves", move || {
+        let directory = &context.directory;
+        network.block_on(async {
+            tokio::join!(
+                commit_moves(&context),
+                search_missing(directory),
+                admin::follow_contacts(&directory.book)
+            )
+        });
+    })
+}
+
+async fn commit_moves(context: &ConnectionContext) {
+    loop {
+        sleep(INTERVAL).await;
+        let moved = context.directory.moved();
+        if moved.is_empty() {
+            continue;
+        }
+        // The leader adds the latest addresses to every change.
+        let request = Request::Admin(Box::new(AdminRequest::ChangeMembers(Change::default())));
+        if let Ok(Some(Reply::Admin(Ok(())))) = timeout(PAUSE_MAX, ask_node(context, request)).await {
+            for node in moved {
+                tracing::info!("the log now has the new address of {}: {}", node.id, node.address());
+            }
+        }
+    }
+}
+
+/// Asks the peers in turn while a member cannot be reached. The member may have moved, and told only one of them.
+async fn search_missing(directory: &Directory) {
+    let (mut searched, mut pause, mut due, mut turn) = (Vec::new(), INTERVAL, Instant::now(), 0);
+    loop {
+        sleep(INTERVAL).await;
+        let mut missing: Vec<NodeId> = directory.unreachable.all().into_keys().collect();
+        missing.retain(|id| directory.is_member(*id));
+        if missing != searched {
+            (searched, pause, due) = (missing, INTERVAL, Instant::now());
+        }
+        let peers = directory.reached();
+        if searched.is_empty() || peers.is_empty() || Instant::now() < due {
+            continue;
+        }
+        let asked = peers.iter().cycle().skip(turn % peers.len());
+        let asked = asked.take(ASKED_MAX.min(peers.len()));
+        join_all(asked.map(|peer| ask(directory, peer))).await;
+        (turn, due) = (turn + ASKED_MAX, Instant::now() + pause);
+        pause = PAUSE_MAX.min(2 * pause);
+    }
+}
+
+async fn ask(directory: &Directory, peer: &Member) {
+    if let Ok((_, roster)) = Inquiry::open(&directory.book.config, peer).await {
+        directory.book.learn(&roster);
+    }
+}
