@@ -37,6 +37,8 @@ const INSTANT_MAX: f64 = 1e9;
 ///   ftq cluster --open            starts five processes, and shows them
 ///   ftq client push 1 42          sends an operation to them
 ///   ftq configure one two three   prepares a cluster on three machines
+///   ftq node --join one           adds a node to the cluster on `one`
+///   ftq client members            lists the members, and can change them
 ///
 /// In the simulator, where a seed always gives the same run:
 ///   ftq sim --seed 7              simulates one run
@@ -75,11 +77,11 @@ pub(crate) enum Command {
     Open(open::Open),
     /// Starts all nodes of a cluster as processes of this machine, and the page for them
     Cluster(servers::Cluster),
-    /// Sends operations to a cluster: one, many from a pipe, or from a prompt
+    /// Sends operations to a cluster, or lists and changes its members
     Client(client::Client),
     /// Writes cluster.toml for nodes on several machines or in containers
     Configure(configure::Configure),
-    /// Runs one node of a cluster
+    /// Runs one node of a cluster, or joins a cluster with a new node
     Node(servers::Node),
     /// Serves the page for nodes that run elsewhere
     Page(servers::Page),
@@ -144,6 +146,18 @@ pub(crate) enum Command {
 /// Reports whether the arguments contain `--json`. Used before they are parsed, because an error must be JSON, too.
 pub(crate) fn wants_json(mut args: impl Iterator<Item = OsString>) -> bool {
     args.by_ref().take_while(|arg| arg != "--").any(|arg| arg == "--json")
+}
+
+/// Returns what helps a person who has guessed this word as a command.
+pub(crate) fn instead_of(word: &str) -> Option<&'static str> {
+    Some(match word {
+        "members" | "member" | "add" | "remove" | "leave" => {
+            "`ftq client members` lists the members, and `ftq client members --help` shows how to change them"
+        }
+        "join" => "`ftq node --join HOST` adds a node to the cluster on that host",
+        "status" => "`ftq client members` shows the leader and the state of each member. `ftq health` checks one node",
+        _ => return None,
+    })
 }
 
 const SIM_EXAMPLES: &str = "Examples:

@@ -275,8 +275,11 @@ fn to_text(args: &Fuzz, totals: &Totals, found: Option<&Found<'_>>, wall_seconds
         counted(totals.events, "event"),
     );
     text.push_str(&format!("{}\n{}\n", totals.service, totals.leader_time));
-    for (name, count) in counts(&totals.coverage) {
-        text.push_str(&format!("  {name:<20} {count:>10}\n"));
+    // The counts show what a clean result is worth. Above a violation, they would only hide it.
+    if found.is_none() {
+        for (name, count) in counts(&totals.coverage) {
+            text.push_str(&format!("  {name:<20} {count:>10}\n"));
+        }
     }
     match found {
         Some(found) => text.push_str(&format!(

@@ -109,6 +109,12 @@ pub fn run(build: &Build) -> ExitCode {
 
 /// Prints the help that was requested, or the error in the arguments. `clap` treats both as errors.
 fn print_help_or_error(message: &clap::Error, in_json: bool) -> ExitCode {
+    let word = env::args_os().nth(1).unwrap_or_default();
+    if message.kind() == ErrorKind::InvalidSubcommand
+        && let Some(advice) = word.to_str().and_then(args::instead_of)
+    {
+        return fail(&format!("there is no command `{}`. {advice}", word.display()), in_json);
+    }
     let text = message.to_string();
     let text = match message.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => help::wrap(&text),

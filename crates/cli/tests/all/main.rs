@@ -6,6 +6,7 @@ mod containers;
 mod ends;
 mod endurance;
 mod evaluate;
+mod hints;
 mod http;
 mod joining;
 mod kept;
