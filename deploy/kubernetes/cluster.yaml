@@ -5,6 +5,7 @@ metadata:
   name: ftqueue
 spec:
   serviceName: ftqueue
+  # Before you lower this number, remove the nodes with the highest numbers: see docs/containers.md.
   replicas: 5
   ordinals:
     start: 1
