@@ -213,11 +213,30 @@ fn a_call_whose_number_is_used_again_keeps_its_process() {
     let expected = "\
         {:index 0, :time 1000, :type :invoke, :process 0, :f :create_queue, :value [-1 nil]}\n\
         {:index 1, :time 2000, :type :invoke, :process 1, :f :create_queue, :value [2 nil]}\n\
-        {:index 2, :time 3000, :type :fail, :process 1, :f :create_queue, :value [2 nil], :error :label-out-of-range}\n\
+        {:index 2, :time 3000, :type :ok, :process 1, :f :create_queue, :value [2 nil], :error :label-out-of-range}\n\
         {:index 3, :time 4000, :type :invoke, :process 1, :f :create_queue, :value [3 nil]}\n\
         {:index 4, :time 5000, :type :info, :process 1, :f :create_queue, :value [3 nil], :error :timeout}\n\
         {:index 5, :time 6000, :type :invoke, :process 2, :f :create_queue, :value [4 nil]}\n";
     assert_eq!(history, expected);
+}
+
+/// Checkers drop the calls that end with `:fail`. They would miss a stale read that finds no queue.
+#[test]
+fn a_refusal_of_the_queues_is_an_answer() {
+    let create = Operation::Write(Write::CreateQueue { label: Label(7) });
+    let qid = ftqueue::QueueId(1);
+    for (error, end) in [
+        (QueueError::NoSuchQueue, ", :error :no-such-queue}"),
+        (QueueError::NoSuchLabel, ", :error :no-such-label}"),
+        (QueueError::LabelTaken { qid }, ", :error :label-taken}"),
+        (QueueError::Full, ", :error :full}"),
+        (QueueError::Empty, " nil]}"),
+    ] {
+        let events = [(1, invoked(0, 1, create.clone())), (2, returned(0, 1, Err(error)))];
+        let history = exported(Format::History, &events);
+        let last = history.lines().last().unwrap();
+        assert!(last.contains(":type :ok,") && last.ends_with(end), "{last}");
+    }
 }
 
 /// The slices of a thread, with their beginnings and ends.

@@ -161,7 +161,10 @@ fn clients_that_give_up_continue_as_other_processes() {
     let mut history = Processes::default();
     exported(Format::History).lines().for_each(|line| history.line(line));
     let kinds = &history.kinds;
-    assert!(kinds["ok"] > 300 && kinds["info"] > 0 && kinds["fail"] > 0, "{kinds:?}");
+    assert!(
+        kinds["ok"] > 300 && kinds["info"] > 0 && kinds["refused"] > 0,
+        "{kinds:?}"
+    );
 }
 
 #[test]

@@ -14,8 +14,8 @@ use crate::{CallNumber, RunEvent, RunEventKind};
 /// A value is a pair: the label or queue, and the pushed item or the answer. The answer is `nil` before the return, and
 /// for an empty queue.
 ///
-/// - `:ok`: the call was answered.
-/// - `:fail`: the call had no effect; `:error` has the reason.
+/// - `:ok`: the call was answered. If the queues refused it, `:error` has the reason. A refusal is no `:fail`: it shows
+///   the state of the queues, and checkers drop failed calls.
 /// - `:info`: the call may have been applied, or may still be. Its process is never used again, because a process does
 ///   one thing at a time. The client continues as a new process.
 #[derive(Debug)]
@@ -118,7 +118,7 @@ impl<W: Write> Exporter for ClientHistory<W> {
                 Ok(Answer::Item(item)) => self.ended(at, "ok", call, &item.to_string(), None),
                 Ok(Answer::Size(size)) => self.ended(at, "ok", call, &size.to_string(), None),
                 Err(QueueError::Empty) => self.ended(at, "ok", call, "nil", None),
-                Err(error) => self.ended(at, "fail", call, "nil", Some(keyword(error))),
+                Err(error) => self.ended(at, "ok", call, "nil", Some(keyword(error))),
             },
             RunEventKind::GaveUp { call, .. } => self.ended(at, "info", call, "nil", Some("timeout")),
             _ => Ok(()),

@@ -12,6 +12,7 @@ use super::{Counts, Reader};
 /// - A process invokes an operation and then completes it, one at a time.
 /// - A process that ends with `:info` does not appear again.
 /// - A completion names the invocation's function and, except for the answer, its value.
+/// - No call ends with `:fail`, which a checker would drop. A refusal is `:ok` with an `:error`, and counts as `refused`.
 #[derive(Default)]
 pub(crate) struct Processes {
     expression: Option<Regex>,
@@ -26,7 +27,7 @@ impl Reader for Processes {
     fn line(&mut self, line: &str) {
         let expression = self.expression.get_or_insert_with(|| {
             let pattern = concat!(
-                r"^\{:index (?P<index>[0-9]+), :time (?P<time>[0-9]+), :type :(?P<type>invoke|ok|fail|info), :process (?P<process>[0-9]+), ",
+                r"^\{:index (?P<index>[0-9]+), :time (?P<time>[0-9]+), :type :(?P<type>invoke|ok|info), :process (?P<process>[0-9]+), ",
                 r":f :(?P<f>create_queue|get_qid|push|pop|top|qsize), :value \[(?P<of>-?[0-9]+) (?P<told>-?[0-9]+|nil)\]",
                 r"(?:, :error :(?P<error>[a-z-]+))?\}$"
             );
@@ -42,11 +43,9 @@ impl Reader for Processes {
         let (f, of, told) = (found["f"].to_owned(), found["of"].to_owned(), found["told"].to_owned());
         assert!(!self.gone.contains(&process), "{line}");
         let doing = self.doing.entry(process.clone()).or_default();
-        assert_eq!(
-            found.name("error").is_some(),
-            kind == "fail" || kind == "info",
-            "{line}"
-        );
+        let has_error = found.name("error").is_some();
+        let kind = if kind == "ok" && has_error { "refused" } else { kind };
+        assert_eq!(has_error, kind == "refused" || kind == "info", "{line}");
         match (kind, doing.take()) {
             ("invoke", None) => {
                 assert_eq!(f == "push", told != "nil", "what is not answered yet is nil: {line}");
@@ -60,7 +59,7 @@ impl Reader for Processes {
                     "{line}"
                 );
             }
-            ("fail" | "info", Some(asked)) => {
+            ("refused" | "info", Some(asked)) => {
                 assert_eq!((f, of, told), asked, "{line}");
                 if kind == "info" {
                     self.gone.insert(process);
