@@ -84,6 +84,8 @@ fn with_changes(seed: u64, lost_disk: EmptyDisk) -> Outcome {
 #[test]
 fn seeds_show_that_nodes_without_data_must_not_guess() {
     let is_violated = |seed: &u64| with_changes(*seed, EmptyDisk::WipedGuessing).violation.is_some();
-    let seed = (0..2_000).find(is_violated).expect("a guess is wrong");
+    // Starting at a seed that is known to show it saves time.
+    let mut seeds = (1_173..2_000).chain(0..1_173);
+    let seed = seeds.find(is_violated).expect("a guess is wrong");
     assert_eq!(with_changes(seed, EmptyDisk::Wiped).violation, None);
 }
