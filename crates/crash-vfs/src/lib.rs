@@ -5,13 +5,17 @@
 //! block that was not flushed is there or not, in any order. So is each change of a name whose folder was not flushed (`man 2 fsync`).
 //!
 //! A killed process loses nothing that it has written, because the system still has it. Only a power failure does.
+//!
+//! [`Disk::fail_next`] causes an I/O error. Like Linux, the disk then keeps the data of a failed flush in its cache, and never writes it.
 
+mod shared;
 mod tree;
 mod vfs;
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
+use shared::Shared;
 use tree::{Change, Tree};
 pub use vfs::register;
 
@@ -54,6 +58,11 @@ pub enum Step {
         /// The file name.
         file: String,
     },
+    /// A flush failed. No later flush makes the bytes durable that were written since the last one.
+    FailedFlush {
+        /// The file name.
+        file: String,
+    },
     /// A file was deleted, or a folder with everything in it.
     Delete {
         /// The file name.
@@ -62,6 +71,15 @@ pub enum Step {
     /// The program acknowledged something that depends on the steps before, such as a vote. It is marked with
     /// [`Disk::promise`].
     Promise(u64),
+}
+
+/// An operation of SQLite that can fail with an I/O error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Operation {
+    /// A write to a file.
+    Write,
+    /// A flush of a file.
+    Flush,
 }
 
 /// A disk with its history. Clones share the same disk.
@@ -76,6 +94,11 @@ struct State {
     /// The number of steps from which on the disk is full.
     full_from: Option<usize>,
     is_over_quota: bool,
+    /// The operation that fails next, and its file.
+    failure: Option<(Operation, String)>,
+    /// What the connections to each open file share.
+    shared: BTreeMap<String, Weak<Mutex<Shared>>>,
+    checkpoints: usize,
 }
 
 impl Disk {
@@ -113,6 +136,40 @@ impl Disk {
     /// Reports whether writes fail because of a quota.
     fn is_over_quota(&self) -> bool {
         self.state().is_over_quota
+    }
+
+    /// Lets the next such operation of SQLite on this file fail, in any thread.
+    pub fn fail_next(&self, operation: Operation, file: &str) {
+        self.state().failure = Some((operation, file.to_owned()));
+    }
+
+    /// Reports whether the failure of [`Disk::fail_next`] is still to come.
+    pub fn will_fail(&self) -> bool {
+        self.state().failure.is_some()
+    }
+
+    /// Reports whether this operation fails.
+    fn fails(&self, operation: Operation, file: &str) -> bool {
+        let is_due = |(next, of): &mut (Operation, String)| *next == operation && of == file;
+        self.state().failure.take_if(is_due).is_some()
+    }
+
+    /// Returns the number of checkpoints that have ended, also with an error.
+    pub fn checkpoints(&self) -> usize {
+        self.state().checkpoints
+    }
+
+    /// Releases the locks and the shared memory of all connections, as the end of their process does. They must never be used again.
+    pub fn end_process(&self) {
+        self.state().shared.clear();
+    }
+
+    /// Returns what the connections to a file share.
+    fn shared(&self, file: &str) -> Arc<Mutex<Shared>> {
+        let mut state = self.state();
+        let shared = state.shared.get(file).and_then(Weak::upgrade).unwrap_or_default();
+        state.shared.insert(file.to_owned(), Arc::downgrade(&shared));
+        shared
     }
 
     /// Creates a file or folder if it is missing. Returns false if the disk has no space, or the folder above is missing.
@@ -189,11 +246,17 @@ impl Disk {
     /// Returns a disk as it may be found after a power failure at the end of `steps`. For each block and each name that was changed and not
     /// flushed, `survives` decides whether the change is there.
     pub fn after_crash(steps: &[Step], mut survives: impl FnMut() -> bool) -> Disk {
-        let (mut cached, mut changes, mut last_flushes) = (Tree::default(), Vec::new(), BTreeMap::new());
+        let (mut cached, mut changes, mut last_flushes) = (Tree::default(), Vec::<Change<'_>>::new(), BTreeMap::new());
+        let mut forgotten = BTreeSet::new();
         for step in steps {
             let Some(change) = cached.change_of(step) else { continue };
             if let Change::Flush(inode) = change {
                 last_flushes.insert(inode, changes.len());
+            }
+            if let Change::Forget(inode) = change {
+                let is_its_write = |place: &usize| matches!(changes[*place], Change::Write(of, ..) if of == inode);
+                let since = last_flushes.get(&inode).copied().unwrap_or(0);
+                forgotten.extend((since..changes.len()).filter(is_its_write));
             }
             cached.apply(change);
             changes.push(change);
@@ -201,7 +264,9 @@ impl Disk {
         let mut files = cached.emptied();
         for (place, change) in changes.into_iter().enumerate() {
             match change {
-                _ if last_flushes.get(&change.inode()) >= Some(&place) => files.apply(change),
+                _ if last_flushes.get(&change.inode()) >= Some(&place) && !forgotten.contains(&place) => {
+                    files.apply(change)
+                }
                 Change::Write(inode, mut at, mut bytes) => {
                     while !bytes.is_empty() {
                         let (block, rest) = bytes.split_at(bytes.len().min(BLOCK_BYTES - at % BLOCK_BYTES));

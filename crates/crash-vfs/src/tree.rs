@@ -23,6 +23,8 @@ pub(crate) enum Change<'a> {
     Write(Inode, usize, &'a [u8]),
     Truncate(Inode, usize),
     Flush(Inode),
+    /// A flush has failed.
+    Forget(Inode),
     /// The inode gets this name, and loses its old one.
     Link(Name<'a>, Inode),
     Unlink(Name<'a>),
@@ -32,7 +34,9 @@ impl Change<'_> {
     /// Returns the inode whose flush makes this change durable.
     pub(crate) fn inode(self) -> Inode {
         match self {
-            Change::Write(inode, ..) | Change::Truncate(inode, _) | Change::Flush(inode) => inode,
+            Change::Write(inode, ..) | Change::Truncate(inode, _) | Change::Flush(inode) | Change::Forget(inode) => {
+                inode
+            }
             Change::Link((folder, _), _) | Change::Unlink((folder, _)) => folder,
         }
     }
@@ -67,6 +71,7 @@ impl Tree {
             Step::Write { file, at, bytes } => Change::Write(self.find(file)?, *at, bytes),
             Step::Truncate { file, length } => Change::Truncate(self.find(file)?, *length),
             Step::Flush { file } => Change::Flush(self.find(file)?),
+            Step::FailedFlush { file } => Change::Forget(self.find(file)?),
             Step::Create { file } => Change::Link(self.name(file)?, self.data.len()),
             Step::Rename { from, to } => Change::Link(self.name(to)?, self.find(from)?),
             Step::Delete { file } => Change::Unlink(self.find(file).and(self.name(file))?),
@@ -82,7 +87,7 @@ impl Tree {
                 there[at..end].copy_from_slice(bytes);
             }
             Change::Truncate(inode, length) => self.data[inode].resize(length, 0),
-            Change::Flush(_) => {}
+            Change::Flush(_) | Change::Forget(_) => {}
             Change::Link((folder, name), inode) => {
                 self.data.resize(self.data.len().max(inode + 1), Vec::new());
                 self.names.retain(|_, named| *named != inode);

@@ -1,16 +1,23 @@
-//! A file system for SQLite on a [`Disk`]. It has no locks, so only one connection at a time may use a file.
+//! A file system for SQLite on a [`Disk`]. Connections in several threads can use a database in WAL mode.
 
 use std::ffi::{CStr, CString, c_char, c_int, c_void};
 use std::mem::size_of;
 use std::ptr::null_mut;
 use std::slice;
+use std::sync::atomic::{Ordering, fence};
+use std::time::Duration;
 
 use rusqlite::ffi;
 
-use crate::{Disk, tree};
+use crate::shared::{Hold, Share, unless_busy};
+use crate::{Disk, Operation, Step, tree};
 
 /// The number of the error EDQUOT.
 const QUOTA_EXCEEDED: c_int = if cfg!(target_os = "linux") { 122 } else { 69 };
+/// The number of the error EIO.
+const IO_ERROR: c_int = 5;
+/// The lock in the shared memory that a checkpoint holds (`WAL_CKPT_LOCK` in `sqlite3.c`).
+const CHECKPOINT_LOCK: c_int = 1;
 
 unsafe extern "C" {
     /// Returns the address of this thread's last error of the system.
@@ -25,6 +32,8 @@ struct File {
     base: ffi::sqlite3_file,
     /// The disk and the file name. `open` allocates them, and `close` frees them.
     of: *mut (Disk, String),
+    /// The locks and the shared memory of the connection, allocated and freed in the same way.
+    share: *mut Share,
     /// Whether the next flush includes the folder. SQLite's own file system does this once for a journal (`UNIXFILE_DIRSYNC` in `sqlite3.c`).
     flushes_folder: bool,
 }
@@ -32,7 +41,7 @@ struct File {
 /// Registers a disk with SQLite under this name, until the process ends.
 pub fn register(name: &str, disk: &Disk) {
     let methods = ffi::sqlite3_io_methods {
-        iVersion: 1,
+        iVersion: 2,
         xClose: Some(close),
         xRead: Some(read),
         xWrite: Some(write),
@@ -45,10 +54,10 @@ pub fn register(name: &str, disk: &Disk) {
         xFileControl: Some(control),
         xSectorSize: Some(sector_size),
         xDeviceCharacteristics: Some(characteristics),
-        xShmMap: None,
-        xShmLock: None,
-        xShmBarrier: None,
-        xShmUnmap: None,
+        xShmMap: Some(map_memory),
+        xShmLock: Some(lock_memory),
+        xShmBarrier: Some(barrier),
+        xShmUnmap: Some(unmap_memory),
         xFetch: None,
         xUnfetch: None,
     };
@@ -101,6 +110,15 @@ unsafe fn of<'a>(file: *mut ffi::sqlite3_file) -> &'a (Disk, String) {
     unsafe { &*(*file.cast::<File>()).of }
 }
 
+/// Returns the locks and the shared memory of an open file.
+///
+/// # Safety
+/// As [`of`]. SQLite uses a file from one thread at a time.
+unsafe fn share<'a>(file: *mut ffi::sqlite3_file) -> &'a mut Share {
+    // SAFETY: `open` stored it there.
+    unsafe { &mut *(*file.cast::<File>()).share }
+}
+
 /// # Safety
 /// `name` is null or ends with a zero byte.
 unsafe fn text(name: *const c_char) -> String {
@@ -128,6 +146,7 @@ unsafe extern "C" fn open(
         }
         file.cast::<File>().write(File {
             base: ffi::sqlite3_file { pMethods: methods },
+            share: Box::into_raw(Box::new(Share::new(disk.shared(&name)))),
             of: Box::into_raw(Box::new((disk.clone(), name))),
             flushes_folder: flags & (ffi::SQLITE_OPEN_MAIN_JOURNAL | ffi::SQLITE_OPEN_WAL) != 0,
         });
@@ -139,8 +158,12 @@ unsafe extern "C" fn open(
 }
 
 unsafe extern "C" fn close(file: *mut ffi::sqlite3_file) -> c_int {
-    // SAFETY: `open` allocated it, and SQLite closes a file once.
-    drop(unsafe { Box::from_raw((*file.cast::<File>()).of) });
+    // SAFETY: `open` allocated both, and SQLite closes a file once.
+    unsafe {
+        share(file).lock_file(Hold::None);
+        drop(Box::from_raw((*file.cast::<File>()).share));
+        drop(Box::from_raw((*file.cast::<File>()).of));
+    }
     ffi::SQLITE_OK
 }
 
@@ -159,7 +182,11 @@ unsafe extern "C" fn read(file: *mut ffi::sqlite3_file, into: *mut c_void, count
 unsafe extern "C" fn write(file: *mut ffi::sqlite3_file, bytes: *const c_void, count: c_int, at: i64) -> c_int {
     // SAFETY: SQLite passes `count` bytes.
     let (bytes, (disk, name)) = unsafe { (slice::from_raw_parts(bytes.cast::<u8>(), count as usize), of(file)) };
-    if disk.write(name, at as usize, bytes) {
+    if disk.fails(Operation::Write, name) {
+        // SAFETY: the address is valid for the whole life of this thread.
+        unsafe { *errno() = IO_ERROR };
+        ffi::SQLITE_IOERR_WRITE
+    } else if disk.write(name, at as usize, bytes) {
         ffi::SQLITE_OK
     } else if disk.is_over_quota() {
         // As SQLite's own file system does it: `unixWrite` returns SQLITE_FULL only for ENOSPC.
@@ -181,6 +208,10 @@ unsafe extern "C" fn truncate(file: *mut ffi::sqlite3_file, length: i64) -> c_in
 unsafe extern "C" fn sync(file: *mut ffi::sqlite3_file, _: c_int) -> c_int {
     // SAFETY: the file is open.
     let (disk, name) = unsafe { of(file) };
+    if disk.fails(Operation::Flush, name) {
+        disk.record(Step::FailedFlush { file: name.clone() });
+        return ffi::SQLITE_IOERR_FSYNC;
+    }
     disk.flush(name);
     // SAFETY: the file is open, and SQLite uses it from one thread at a time.
     if std::mem::take(unsafe { &mut (*file.cast::<File>()).flushes_folder }) {
@@ -198,7 +229,50 @@ unsafe extern "C" fn file_size(file: *mut ffi::sqlite3_file, out: *mut i64) -> c
     ffi::SQLITE_OK
 }
 
-unsafe extern "C" fn lock(_: *mut ffi::sqlite3_file, _: c_int) -> c_int {
+unsafe extern "C" fn lock(file: *mut ffi::sqlite3_file, level: c_int) -> c_int {
+    // The levels in between matter only for several writers with a rollback journal.
+    let hold = match level {
+        ffi::SQLITE_LOCK_NONE => Hold::None,
+        ffi::SQLITE_LOCK_EXCLUSIVE => Hold::Exclusive,
+        _ => Hold::Shared,
+    };
+    // SAFETY: the file is open.
+    unless_busy(unsafe { share(file) }.lock_file(hold))
+}
+
+unsafe extern "C" fn map_memory(
+    file: *mut ffi::sqlite3_file,
+    region: c_int,
+    bytes: c_int,
+    creates: c_int,
+    out: *mut *mut c_void,
+) -> c_int {
+    // SAFETY: the file is open, and SQLite provides memory for `out`.
+    unsafe { *out = share(file).map(region as usize, bytes as usize, creates != 0) };
+    ffi::SQLITE_OK
+}
+
+unsafe extern "C" fn lock_memory(file: *mut ffi::sqlite3_file, first: c_int, count: c_int, flags: c_int) -> c_int {
+    let hold = match (flags & ffi::SQLITE_SHM_LOCK, flags & ffi::SQLITE_SHM_EXCLUSIVE) {
+        (0, _) => Hold::None,
+        (_, 0) => Hold::Shared,
+        _ => Hold::Exclusive,
+    };
+    // SAFETY: the file is open.
+    let (share, (disk, _)) = unsafe { (share(file), of(file)) };
+    let is_locked = share.lock_memory(first as usize..(first + count) as usize, hold);
+    if (first, count, hold) == (CHECKPOINT_LOCK, 1, Hold::None) {
+        disk.state().checkpoints += 1;
+    }
+    unless_busy(is_locked)
+}
+
+unsafe extern "C" fn barrier(_: *mut ffi::sqlite3_file) {
+    fence(Ordering::SeqCst);
+}
+
+/// The memory is freed when the last connection closes the file.
+unsafe extern "C" fn unmap_memory(_: *mut ffi::sqlite3_file, _: c_int) -> c_int {
     ffi::SQLITE_OK
 }
 
@@ -259,6 +333,7 @@ unsafe extern "C" fn randomness(_: *mut ffi::sqlite3_vfs, count: c_int, out: *mu
 }
 
 unsafe extern "C" fn sleep(_: *mut ffi::sqlite3_vfs, us: c_int) -> c_int {
+    std::thread::sleep(Duration::from_micros(us as u64));
     us
 }
 

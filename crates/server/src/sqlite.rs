@@ -23,6 +23,7 @@ use cluster::node::OpenDisk;
 use cluster::storage::{Storage, StorageReadError};
 use cluster::wal;
 use raft_core::LogIndex;
+use rusqlite::config::DbConfig;
 use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior, ffi};
 
 use self::checkpoints::Checkpoints;
@@ -67,10 +68,12 @@ pub struct SqliteStorage {
     /// The length of the records with these changes, in bytes.
     record_bytes: usize,
     out_of_space: Option<String>,
+    /// The first error of the disk. The system reports it only once, and may have dropped what it could not write, so all later flushes fail.
+    failure: Option<DiskError>,
 }
 
 struct Database {
-    /// Dropped before `connection`, because only the last connection moves the whole log into the database when it closes.
+    /// Dropped before `connection`, which must be the last connection to move the whole log into the database when it closes.
     checkpoints: Checkpoints,
     connection: Connection,
     /// Whether no other program can open the database. See [`connect_node`].
@@ -114,6 +117,7 @@ impl SqliteStorage {
             changes: Vec::new(),
             record_bytes: 0,
             out_of_space: None,
+            failure: None,
         }
     }
 
@@ -176,6 +180,9 @@ impl SqliteStorage {
     }
 
     fn try_to_flush(&mut self) -> Result<(), SqliteError> {
+        if let Some(failure) = &self.failure {
+            return Err(failure.clone().into());
+        }
         let Some(database) = &mut self.database else {
             return Err(SqliteError::Damaged(
                 "the database must be read before it is written".to_owned(),
@@ -194,9 +201,9 @@ impl SqliteStorage {
             database.is_unsure = false;
         }
         self.promised.write(database.tables.flushes())?;
-        database.checkpoint_if_due(std::mem::take(&mut self.record_bytes), &self.location);
+        database.checkpoint_if_due(std::mem::take(&mut self.record_bytes), &self.location)?;
         if database.tables.flushes().is_multiple_of(FLUSHES_PER_CHECK) {
-            database.limit_log(&self.location);
+            database.limit_log(&self.location)?;
         }
         Ok(())
     }
@@ -219,12 +226,27 @@ impl SqliteStorage {
     }
 }
 
+impl Drop for SqliteStorage {
+    /// Lets SQLite move the write-ahead log into the database and delete it, unless the disk has failed: the log may then have the only durable
+    /// copy of pages that SQLite takes for moved. The next start moves all of them again.
+    fn drop(&mut self) {
+        if let (Some(database), None) = (&mut self.database, &self.failure)
+            && database.checkpoints.wait().is_ok()
+        {
+            // If this fails, the log stays, too.
+            let _ = database
+                .connection
+                .set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, false);
+        }
+    }
+}
+
 impl Database {
-    fn checkpoint_if_due(&mut self, record_bytes: usize, location: &DatabaseLocation) {
-        let is_shared = !self.is_exclusive && location.vfs.is_none();
+    fn checkpoint_if_due(&mut self, record_bytes: usize, location: &DatabaseLocation) -> Result<(), DiskError> {
+        let is_shared = !self.is_exclusive;
         self.checkpoints.after_flush(record_bytes, &self.connection, || {
             is_shared.then(|| connect(location, OpenFlags::SQLITE_OPEN_READ_WRITE).ok())?
-        });
+        })
     }
 
     /// Writes everything to the disk that may exist only in the cache of the system.
@@ -250,22 +272,21 @@ impl Database {
 
     /// Moves all pages from the write-ahead log to the database file, flushes it and empties the log. Returns false if another program still reads the
     /// log.
-    fn empty_log(&mut self) -> Result<bool, rusqlite::Error> {
-        self.checkpoints.wait();
+    fn empty_log(&mut self) -> Result<bool, SqliteError> {
+        self.checkpoints.wait()?;
         let checkpoint = "PRAGMA wal_checkpoint(TRUNCATE)";
         let is_busy: bool = self.connection.query_row(checkpoint, [], |row| row.get(0))?;
         Ok(!is_busy)
     }
 
     /// Empties the write-ahead log if it is too long. Prints a warning if another program prevents this.
-    fn limit_log(&mut self, location: &DatabaseLocation) {
+    fn limit_log(&mut self, location: &DatabaseLocation) -> Result<(), DiskError> {
         let log = location.log();
         let bytes = fs::metadata(&log).map_or(0, |log| log.len());
         if bytes < LONG_LOG_BYTES {
-            return;
+            return Ok(());
         }
-        // If this fails, everything is still in the log, and the next check tries again.
-        if self.empty_log().unwrap_or_default() {
+        if can_wait(self.empty_log())? {
             self.warn_at = LONG_LOG_BYTES;
         } else if bytes >= self.warn_at {
             self.warn_at = 2 * bytes;
@@ -275,6 +296,7 @@ impl Database {
                 log.display()
             );
         }
+        Ok(())
     }
 }
 
@@ -332,7 +354,7 @@ fn connect_node(location: &DatabaseLocation) -> Result<(Connection, bool), rusql
     }
 }
 
-/// Opens a database.
+/// Opens a database. Closing the connection leaves the write-ahead log as it is: SQLite would delete it even if it is damaged or the disk has failed.
 fn connect(location: &DatabaseLocation, flags: OpenFlags) -> Result<Connection, rusqlite::Error> {
     let flags = flags | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = match &location.vfs {
@@ -340,11 +362,16 @@ fn connect(location: &DatabaseLocation, flags: OpenFlags) -> Result<Connection, 
         None => Connection::open_with_flags(location.name_for_sqlite(), flags)?,
     };
     connection.busy_timeout(BUSY)?;
-    if location.vfs.is_some() {
-        // Only the default file system shares memory between processes.
-        connection.pragma_update(None, "locking_mode", "EXCLUSIVE")?;
-    }
+    connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true)?;
     Ok(connection)
+}
+
+/// Converts the result of work that can be repeated later. A full disk and a lock of another program give the default value; all other errors count.
+fn can_wait<T: Default>(result: Result<T, impl Into<SqliteError>>) -> Result<T, DiskError> {
+    match result.map_err(|error| DiskError::from(Into::<SqliteError>::into(error))) {
+        Err(DiskError::NoRoom { .. }) => Ok(T::default()),
+        result => result,
+    }
 }
 
 /// Returns the names of a database's files, in the order in which they must be deleted. SQLite would use a remaining `-wal` file for the next database.
@@ -394,7 +421,7 @@ impl Storage for SqliteStorage {
         self.out_of_space = match self.try_to_flush().map_err(DiskError::from) {
             Ok(()) => None,
             Err(DiskError::NoRoom { why }) => Some(why),
-            Err(error) => return Err(error),
+            Err(error) => return Err(self.failure.insert(error).clone()),
         };
         if self.out_of_space.is_none() {
             self.end_exclusion()?;
@@ -407,9 +434,9 @@ impl Storage for SqliteStorage {
     }
 
     fn applied(&mut self, last: LogIndex) {
-        if let (Some(database), None) = (&mut self.database, &self.out_of_space) {
-            // Only people read this. If it fails, the next change tries again.
-            let _ = database.tables.set_applied(&database.connection, last);
+        if let (Some(database), None, None) = (&mut self.database, &self.out_of_space, &self.failure) {
+            // Only people read this, but it is written to the same log as the entries. The next flush reports an error.
+            self.failure = can_wait(database.tables.set_applied(&database.connection, last)).err();
         }
     }
 }

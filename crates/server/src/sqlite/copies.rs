@@ -54,7 +54,7 @@ pub(crate) fn copy(
 /// Writes the copy, and returns the number of its last flush.
 fn write_copy(from: &DatabaseLocation, to: &DatabaseLocation, has_log: bool) -> Result<u64, SqliteError> {
     let connection = connect(from, OpenFlags::SQLITE_OPEN_READ_WRITE)?;
-    // Otherwise SQLite deletes a damaged log when it closes the database, and with it the proof that flushes are missing.
+    // A damaged log must stay, as the proof that flushes are missing. The empty one that this connection creates must not.
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, has_log)?;
     // A node that starts locks its database for a moment.
     connection.busy_timeout(Duration::from_secs(5))?;

@@ -16,7 +16,7 @@ use crate::storages::{KINDS, config_in};
 
 const NODE: NodeId = IDENTITY.node;
 
-fn config(folder: &str, storage: StorageKind) -> ClusterConfig {
+pub(crate) fn config(folder: &str, storage: StorageKind) -> ClusterConfig {
     ClusterConfig {
         storage,
         ..config_in(Path::new(folder))
@@ -24,7 +24,11 @@ fn config(folder: &str, storage: StorageKind) -> ClusterConfig {
 }
 
 /// Lets the node write and kills it, so that a part of a database is only in its write-ahead log. Returns everything that it has stored.
-fn run_node(store: Store<'_>) -> State {
+pub(crate) fn run_node(disk: &FaultyDisk, config: &ClusterConfig) -> State {
+    let store = Store {
+        files: Files(disk),
+        config,
+    };
     let folder = store.config.folder_of(NODE);
     store.files.make_private(&folder).unwrap();
     store.files.0.lock(&folder.join("lock")).unwrap();
@@ -34,11 +38,12 @@ fn run_node(store: Store<'_>) -> State {
         assert!(node.flush());
     }
     std::mem::forget(node.storage);
+    disk.0.end_process();
     node.state
 }
 
 /// Runs `work` on a disk. Calls `check` with everything that a fault can leave on the disk, and with whether the work has reported success.
-fn at_every_step(
+pub(crate) fn at_every_step(
     disk: &FaultyDisk,
     config: &ClusterConfig,
     work: impl Fn(Store<'_>) -> bool,
@@ -76,10 +81,7 @@ fn at_every_step(
 fn a_conversion_loses_nothing() {
     for [from, to] in [KINDS, [KINDS[1], KINDS[0]]] {
         let (disk, config) = (FaultyDisk::new(format!("convert-{from}")), config("/data", from));
-        let expected = run_node(Store {
-            files: Files(&disk),
-            config: &config,
-        });
+        let expected = run_node(&disk, &config);
         at_every_step(
             &disk,
             &config,
@@ -113,10 +115,7 @@ fn a_backup_is_complete_or_missing() {
             config("/copies/monday", kind),
             config("/data", kind),
         );
-        let expected = run_node(Store {
-            files: Files(&disk),
-            config: &config,
-        });
+        let expected = run_node(&disk, &config);
         let backup = |store: Store<'_>| store.backup(NODE, &copies.folder).is_ok();
         at_every_step(&disk, &config, backup, |store, is_done| {
             if store.files.0.length(&copies.folder_of(NODE)).is_none() {
@@ -141,7 +140,7 @@ fn a_restore_mixes_no_two_times() {
             },
             Path::new("/copies"),
         );
-        let mut restored = run_node(store);
+        let mut restored = run_node(&disk, &config);
         store.backup(NODE, copies).unwrap();
         let elsewhere = self::config("/elsewhere", kind);
         let elsewhere = Store {
@@ -153,7 +152,7 @@ fn a_restore_mixes_no_two_times() {
         (restored.hard_state.term, restored.hard_state.voted_for) = (term, None);
         restored.log.iter_mut().for_each(|entry| entry.term = term);
         restored.snapshot.as_mut().unwrap().last_included_term = term;
-        let old = run_node(store);
+        let old = run_node(&disk, &config);
         let nodes = [NodeId(1), NODE];
         let restore = |store: Store<'_>| store.restore(&nodes, copies, Some(epoch)).is_ok();
         at_every_step(&disk, &config, restore, |store, is_done| {

@@ -1,5 +1,6 @@
 //! Tests of the storages that server processes use.
 
+mod checkpoints;
 mod faulty_disk;
 mod interrupted;
 mod node;

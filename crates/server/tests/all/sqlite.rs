@@ -13,6 +13,7 @@ use server::files::Files;
 use server::sqlite::FILE;
 use server::store::{ReadError, Store};
 
+use crate::checkpoints::{FLUSHES, wait_for};
 use crate::faulty_disk::FaultyDisk;
 use crate::node::{Change, IDENTITY, State, TestNode};
 use crate::storages::{SmallDisk, config_in};
@@ -20,7 +21,7 @@ use crate::storages::{SmallDisk, config_in};
 const PROMISED: &str = "promised";
 
 /// Returns the storage on a disk. `vfs` is the name under which SQLite knows the disk.
-fn storage(vfs: &str, disk: &Disk) -> Box<dyn Storage> {
+pub(crate) fn storage(vfs: &str, disk: &Disk) -> Box<dyn Storage> {
     let (disk, folder) = (FaultyDisk(disk.clone(), vfs.to_owned()), Path::new("/cluster/node-2"));
     Files(&disk).make_private(folder).unwrap();
     Files(&disk).storage_in(folder, StorageKind::Sqlite).unwrap()
@@ -44,6 +45,9 @@ fn written_with(vfs: &str, flushes: usize, change: fn(&mut ChaCha8Rng) -> Change
         assert!(node.flush());
         states.push(node.state.clone());
         disk.promise(number as u64);
+        if number == FLUSHES {
+            wait_for(|| disk.checkpoints() > 0);
+        }
         node.storage.applied(raft_core::LogIndex(number as u64));
     }
     (disk.steps(), states)
@@ -87,7 +91,7 @@ fn a_power_failure_at_any_step_loses_nothing_that_was_acknowledged() {
     assert!(tried > 1_000, "{tried} crashes");
 }
 
-/// The 256th flush moves the log into the database, and flushes `promised`. The next one overwrites the log.
+/// The 256th flush lets the thread move the log into the database, and flushes `promised`. The next one overwrites the log.
 #[test]
 fn a_power_failure_around_a_checkpoint_loses_nothing() {
     let (steps, states) = written_with("checkpointed", 259, |_| Change::Vote);
