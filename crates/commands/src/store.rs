@@ -1,6 +1,9 @@
-//! `ftq store`: inspects, checks, copies and converts the data of nodes.
+//! `ftq store`: inspects, checks, copies, recovers and converts the data of nodes.
 
-use std::path::{Path, PathBuf};
+mod recover;
+mod restore;
+
+use std::path::PathBuf;
 
 use clap::Subcommand;
 use cluster::Replica;
@@ -17,6 +20,7 @@ const EXAMPLES: &str = "Examples:
   ftq store show --id 1 --entries 5
   ftq store backup --to monday
   ftq store restore --from monday
+  ftq store recover --dry-run          if no leader can be elected any more
   ftq store convert --to log           then set storage = \"log\" in cluster.toml
 
 Stop the nodes first. Only `backup` also works with running nodes.";
@@ -54,7 +58,7 @@ enum StoreCommand {
     /// Copies the data of each node into a new folder
     ///
     /// The nodes can run meanwhile. `ftq store show --data DIR` reads the copy. To go back to the copy,
-    /// use `ftq store restore`.
+    /// use `ftq store restore`. The command fails if it finds only nodes that were removed or still catch up.
     Backup {
         #[command(flatten)]
         selection: NodeSelection,
@@ -83,6 +87,16 @@ enum StoreCommand {
         #[arg(long, value_name = "N")]
         epoch: Option<u64>,
     },
+    /// Founds a new history from the best data that is left, if no leader can be elected any more
+    ///
+    /// Use it when a majority of the nodes has lost or damaged data. It shows what each copy has and what may
+    /// be lost, and asks before it changes anything. It takes the latest log, and merges the intact records of
+    /// damaged log files. All nodes of cluster.toml get this log in a new epoch, and are the only members
+    /// afterwards. The replaced data is kept. If the command is interrupted, run it again.
+    ///
+    /// As long as a majority has its data, you do not need this command: the other nodes rejoin by themselves.
+    #[command(after_help = recover::EXAMPLES)]
+    Recover(recover::Recover),
 }
 
 #[derive(Debug, clap::Args)]
@@ -114,52 +128,6 @@ impl NodeSelection {
         }
         Ok((config, nodes))
     }
-}
-
-/// Restores the data of all nodes, or of one if no other has data on this machine or it joins a named epoch. Returns the text for the person.
-fn restore(config: &ClusterConfig, id: Option<u8>, from: &Path, epoch: Option<u64>) -> Result<String, String> {
-    let mut nodes = config.members();
-    if let Some(id) = id {
-        let id = config.member(NodeId(id)).map_err(|error| error.to_string())?.id;
-        if let Some(other) = nodes
-            .iter()
-            .find(|node| **node != id && epoch.is_none() && config.folder_of(**node).exists())
-        {
-            return Err(format!(
-                "{other} has data on this machine, too. A single node must not go back in time: omit --id to restore all nodes"
-            ));
-        }
-        nodes = vec![id];
-    }
-    let restored = store::Store::of(config).restore(&nodes, from, epoch)?;
-    let mut text = format!(
-        "restored {} from the copy of {}, up to entry {}, in epoch {}\n",
-        out::counted(nodes.len() as u64, "node"),
-        restored.copy_of,
-        restored.last_index.0,
-        restored.epoch
-    );
-    if id.is_some() && epoch.is_none() && config.nodes.len() > 1 {
-        text += &format!(
-            "Restore each other node from the same copies, with --epoch {}\n",
-            restored.epoch
-        );
-    }
-    for node in &restored.left_out {
-        text += &format!("{} at {} is no longer a member\n", node.id, node.address());
-    }
-    if !restored.left_out.is_empty() {
-        text += "With their data, these nodes can continue the old cluster. Stop each, delete its node-N, joined and members.json, and run \
-                 `ftq node --join` again. Delete the members.json of clients and front ends, too\n";
-    }
-    let members = restored.members;
-    if 2 * restored.copies <= members {
-        text += &format!(
-            "Only {} of {members} nodes were copied, so operations that were acknowledged shortly before the backup can be missing\n",
-            restored.copies
-        );
-    }
-    Ok(text)
 }
 
 /// Runs the command.
@@ -228,6 +196,8 @@ pub(crate) fn store(args: &Store) -> Result<Exit, String> {
             if !failures.is_empty() {
                 return Err(failures.join("; "));
             }
+            let store = store::Store::of(&config);
+            store.check_current(to, store.present_members()?.as_deref())?;
         }
         StoreCommand::Restore {
             config,
@@ -236,8 +206,9 @@ pub(crate) fn store(args: &Store) -> Result<Exit, String> {
             from,
             epoch,
         } => {
-            out::print(&restore(&data.config(config)?, *id, from, *epoch)?)?;
+            out::print(&restore::restore(&data.config(config)?, *id, from, *epoch)?)?;
         }
+        StoreCommand::Recover(args) => return recover::recover(args),
     }
     Ok(Exit::Clean)
 }

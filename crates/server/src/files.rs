@@ -22,6 +22,15 @@ pub(crate) const LOG_FILES: [&str; 2] = ["first.wal", "second.wal"];
 /// The name of a file in the folder of a node while `ftq store restore` replaces the data of the cluster.
 pub(crate) const RESTORING: &str = "restoring";
 
+/// The name of a folder beside those of the nodes while `ftq store recover` replaces their data. It has the log that the command chose.
+pub(crate) const RECOVERING: &str = "recovering";
+
+/// The name of a file in the folder of a node that has once set damaged data aside. Such a node is never new.
+const HAD_DATA: &str = "had-data";
+
+/// The name of the folder to which a node moves its damaged data, until all of it is there.
+const SETTING_ASIDE: &str = "setting-aside";
+
 /// The name of a file in a copy whose node may have acknowledged more since. No node starts from such a copy.
 pub(crate) const COPY: &str = "copy";
 
@@ -29,11 +38,15 @@ pub(crate) const COPY: &str = "copy";
 pub(crate) const LOCK: &str = "lock";
 
 /// The folder of a node. No other process can open it before this value is dropped.
-pub(crate) struct NodeFolder {
+pub struct NodeFolder {
     /// The storage of everything that the node must find after a crash.
-    pub(crate) disk: Box<dyn Storage>,
+    pub disk: Box<dyn Storage>,
     /// The lock. The system releases it when the process ends, also after a crash.
-    pub(crate) lock: Lock,
+    pub lock: Lock,
+    /// Whether the node has once set damaged data aside.
+    pub had_data: bool,
+    /// Whether it has stored nothing since.
+    pub is_cleared: bool,
 }
 
 /// The folders of nodes in a file system. Each error is a text for a person.
@@ -48,8 +61,9 @@ impl Files<'_> {
     ///
     /// # Errors
     /// Another process runs the node, the node must not start from this data, or the system refuses.
-    pub(crate) fn open(self, folder: &Path, id: NodeId, storage: StorageKind) -> Result<NodeFolder, String> {
+    pub fn open(self, folder: &Path, id: NodeId, storage: StorageKind) -> Result<NodeFolder, String> {
         let lock = self.lock(folder, id)?;
+        self.finish_setting_aside(folder)?;
         self.check_restored(folder, id)?;
         if self.exists(&folder.join(COPY)) {
             return Err(format!(
@@ -62,15 +76,88 @@ impl Files<'_> {
                  cluster and run `ftq store convert --to {storage}` with the same --config"
             ));
         }
-        let disk = self.storage_in(folder, storage)?;
-        Ok(NodeFolder { disk, lock })
+        let had_data = self.exists(&folder.join(HAD_DATA));
+        Ok(NodeFolder {
+            lock,
+            had_data,
+            is_cleared: had_data && self.kinds_in(folder).is_empty(),
+            disk: self.storage_in(folder, storage)?,
+        })
     }
 
-    /// Checks that no restore was interrupted in this folder.
+    /// Moves the damaged data of a node to a new folder `damaged-N` in its folder, and returns that. The caller must have locked the folder.
+    ///
+    /// After a crash, [`Files::open`] finds either all of the data or none: a part of it could look like the intact data of an earlier time.
+    ///
+    /// # Errors
+    /// The system refuses.
+    pub fn set_aside(self, folder: &Path) -> Result<PathBuf, String> {
+        self.create(&folder.join(HAD_DATA))?;
+        self.flush(folder)?;
+        self.move_aside(folder, SETTING_ASIDE, "damaged")
+    }
+
+    /// Reports whether [`Files::set_aside`] was interrupted in this folder.
+    pub(crate) fn is_setting_aside(self, folder: &Path) -> bool {
+        self.exists(&folder.join(SETTING_ASIDE))
+    }
+
+    /// Finishes [`Files::set_aside`], if it was interrupted. The caller must have locked the folder.
+    pub(crate) fn finish_setting_aside(self, folder: &Path) -> Result<(), String> {
+        if self.is_setting_aside(folder) {
+            self.set_aside(folder)?;
+        }
+        Ok(())
+    }
+
+    /// Moves the data of a node through the folder `passage` to the next free folder `kind-N`, or finishes this. Returns that folder.
+    pub(crate) fn move_aside(self, folder: &Path, passage: &str, kind: &str) -> Result<PathBuf, String> {
+        let old = folder.join(passage);
+        self.make_private(&old)?;
+        self.move_data(folder, &old)?;
+        let place = folder.join(format!("{kind}-{}", self.moved_aside(folder, kind).len() + 1));
+        if self.kinds_in(&old).is_empty() {
+            self.remove(&old)?;
+        } else {
+            self.rename(&old, &place)?;
+        }
+        self.flush(folder)?;
+        Ok(place)
+    }
+
+    /// Returns the folders `kind-1`, `kind-2` and so on in the folder of a node, up to the first that is missing.
+    pub(crate) fn moved_aside(self, folder: &Path, kind: &str) -> Vec<PathBuf> {
+        let places = (1..).map(|number: u32| folder.join(format!("{kind}-{number}")));
+        places.take_while(|place| self.exists(place)).collect()
+    }
+
+    /// Moves the data of a node from one folder to another.
+    pub(crate) fn move_data(self, from: &Path, to: &Path) -> Result<(), String> {
+        let names = [StorageKind::Sqlite, StorageKind::Log].into_iter().flat_map(names_of);
+        for name in names.chain([COPY.to_owned()]) {
+            if self.exists(&from.join(&name)) {
+                self.rename(&from.join(&name), &to.join(name))?;
+                self.flush(to)?;
+            }
+        }
+        self.flush(from)
+    }
+
+    /// Checks that nothing was interrupted that replaces the data in this folder.
     pub(crate) fn check_restored(self, folder: &Path, id: NodeId) -> Result<(), String> {
+        if self.exists(&folder.with_file_name(RECOVERING)) {
+            return Err(format!(
+                "the data of {id} is not recovered completely, because `ftq store recover` was interrupted: run it again"
+            ));
+        }
         if self.exists(&folder.join(RESTORING)) {
             return Err(format!(
-                "the data of {id} is not restored completely, because `ftq store restore` was interrupted: run it again"
+                "the data of {id} is not restored completely, because `ftq store recover` or `ftq store restore` was interrupted: run it again"
+            ));
+        }
+        if self.is_setting_aside(folder) {
+            return Err(format!(
+                "{id} has no data: it was ended while it moved damaged data aside. Start it again"
             ));
         }
         Ok(())
@@ -200,6 +287,14 @@ impl Files<'_> {
     /// Flushes a file, or the names in a folder.
     pub(crate) fn flush(self, path: &Path) -> Result<(), String> {
         self.0.flush(path).map_err(failed(path))
+    }
+}
+
+/// Returns the names of the files of a storage, in the order in which they are moved or deleted.
+pub(crate) fn names_of(kind: StorageKind) -> Vec<String> {
+    match kind {
+        StorageKind::Sqlite => sqlite::files().to_vec(),
+        _ => LOG_FILES.map(str::to_owned).to_vec(),
     }
 }
 

@@ -9,6 +9,7 @@ mod members;
 mod moves;
 mod prepare;
 mod refusal;
+mod repair;
 mod standing;
 mod stop;
 
@@ -36,7 +37,7 @@ use netem::LinkSettings;
 use raft_core::{EmptyDisk, Instant, LogIndex, NodeId, Role, Rules};
 
 use self::admission::Witness;
-use self::prepare::{Prepared, prepare};
+use self::prepare::Prepared;
 use self::refusal::refusal;
 pub use self::stop::PlannedStop;
 use crate::activity::Activity;
@@ -123,7 +124,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         listener,
         empty_disk,
         other_members,
-    } = prepare(options)?;
+    } = repair::prepare_and_repair(options)?;
     let config = Arc::clone(&book.config);
     let (inbox, arrivals) = mpsc::sync_channel(ARRIVALS_MAX);
     let stream = match options.supervised {
@@ -307,6 +308,7 @@ fn start_node(
     let id = boot.id;
     let durability = match config.storage {
         StorageKind::Memory => Durability::Memory,
+        _ if folder.is_cleared => Durability::Cleared,
         StorageKind::Sqlite | StorageKind::Log => Durability::Kept,
     };
     let stream = Rc::clone(&platform.stream);

@@ -21,8 +21,8 @@ use cluster::disk::{DiskError, RawFile, Refusal};
 use cluster::host::Remedy;
 use cluster::node::OpenDisk;
 use cluster::storage::{Storage, StorageReadError};
-use cluster::wal;
-use raft_core::LogIndex;
+use cluster::wal::{self, Identity};
+use raft_core::{LogIndex, Term};
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior, ffi};
 
@@ -364,6 +364,11 @@ fn connect(location: &DatabaseLocation, flags: OpenFlags) -> Result<Connection, 
     connection.busy_timeout(BUSY)?;
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true)?;
     Ok(connection)
+}
+
+/// Returns the owner of a damaged database, and its term if it has entries. Returns `None` if the row of the node is damaged, too.
+pub(crate) fn owner(location: &DatabaseLocation) -> Option<(Identity, Option<Term>)> {
+    Tables::owner(&connect(location, OpenFlags::SQLITE_OPEN_READ_WRITE).ok()?)
 }
 
 /// Converts the result of work that can be repeated later. A full disk and a lock of another program give the default value; all other errors count.

@@ -1,11 +1,16 @@
-//! Reads, checks, copies, restores and converts the data of nodes, for `ftq store`.
+//! Reads, checks, copies, restores, recovers and converts the data of nodes, for `ftq store`.
 //!
 //! New data is written to a folder of its own and read back. Only then does it get its name, and only then is old data removed.
 
 mod backup;
 mod convert;
+mod damage;
 mod members;
+mod merge;
+mod recover;
+mod remains;
 mod restore;
+mod running;
 
 use std::path::Path;
 
@@ -19,9 +24,11 @@ use raft_core::{Configuration, Entry, HardState, LogIndex, NodeId, Snapshot, Ter
 
 use crate::config::{ClusterConfig, StorageKind};
 use crate::epochs::epoch_of;
-use crate::files::{COPY, Files, LOCK, LOG_FILES, SYSTEM};
+use crate::files::{COPY, Files, LOCK, SYSTEM};
 use crate::sqlite;
 
+pub(crate) use damage::Damage;
+pub use recover::{Condition, Finding, Plan, Source, Summary, Survey};
 pub use restore::Restored;
 
 /// The data of a cluster's nodes on this machine. The nodes must not run, except during [`Store::backup`].
@@ -83,19 +90,41 @@ impl StoredState {
         (term.unwrap_or_default(), index)
     }
 
-    /// Reports whether both can belong to the same cluster in the same epoch.
-    fn is_of_cluster_of(&self, other: &StoredState) -> bool {
-        let sets = [self, other].map(|state| state.identity.member_set);
-        let [ours, theirs] = [self, other].map(StoredState::last_entry);
-        self.identity.members == other.identity.members
-            && (sets[0] == sets[1] || sets.contains(&MemberSet::UNKNOWN))
-            && (epoch_of(ours.0) == epoch_of(theirs.0) || ours.1.min(theirs.1) == LogIndex::ZERO)
+    /// Reports whether the node had lost its data, and has not caught up yet.
+    fn is_catching_up(&self) -> bool {
+        self.hard_state.voted_for == Some(NodeId::NOBODY)
+    }
+
+    fn history(&self) -> History {
+        let (term, index) = self.last_entry();
+        History {
+            identity: Some(self.identity),
+            epoch: (index > LogIndex::ZERO).then_some(epoch_of(term)),
+        }
     }
 
     /// Returns a value that grows while the node runs: the term, whether it voted, and the last entry.
     fn progress(&self) -> (Term, bool, (Term, LogIndex)) {
         let HardState { term, voted_for } = self.hard_state;
         (term, voted_for.is_some(), self.last_entry())
+    }
+}
+
+/// The cluster and the epoch that data belongs to, as far as the data shows them.
+#[derive(Clone, Copy)]
+struct History {
+    identity: Option<Identity>,
+    epoch: Option<u64>,
+}
+
+impl History {
+    /// Reports whether both can be the same cluster in the same epoch.
+    fn matches(self, other: History) -> bool {
+        let has_same_founders = self.identity.zip(other.identity).is_none_or(|(ours, theirs)| {
+            let sets = [ours.member_set, theirs.member_set];
+            ours.members == theirs.members && (sets[0] == sets[1] || sets.contains(&MemberSet::UNKNOWN))
+        });
+        has_same_founders && self.epoch.zip(other.epoch).is_none_or(|(ours, theirs)| ours == theirs)
     }
 }
 
@@ -290,30 +319,5 @@ impl<'a> Store<'a> {
             true => Ok(()),
             false => Err("the new files do not contain what was written to them".to_owned()),
         }
-    }
-
-    /// Moves the data of a node from one folder to another.
-    fn move_data(self, from: &Path, to: &Path) -> Result<(), String> {
-        for name in [
-            names_of(StorageKind::Sqlite),
-            names_of(StorageKind::Log),
-            vec![COPY.to_owned()],
-        ]
-        .concat()
-        {
-            if self.files.exists(&from.join(&name)) {
-                self.files.rename(&from.join(&name), &to.join(name))?;
-                self.files.flush(to)?;
-            }
-        }
-        self.files.flush(from)
-    }
-}
-
-/// Returns the names of the files of a storage, in the order in which they are moved or deleted.
-fn names_of(kind: StorageKind) -> Vec<String> {
-    match kind {
-        StorageKind::Sqlite => sqlite::files().to_vec(),
-        _ => LOG_FILES.map(str::to_owned).to_vec(),
     }
 }

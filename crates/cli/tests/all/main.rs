@@ -19,6 +19,7 @@ mod moving;
 mod namespaces;
 mod perfetto;
 mod ready;
+mod recover;
 mod released;
 mod servers;
 mod shell;

@@ -542,11 +542,12 @@ fn a_node_that_joined_before_a_restore_warns_and_stays_in_its_epoch() {
     servers.ask("create_queue 7");
     let address = servers.change("remove 1").members[0].node().address();
     let copies = servers.folder().join("copies").display().to_string();
-    assert_eq!(servers.store(&["backup", "--to", &copies]).0, 0);
+    // Only the removed founder is copied.
+    assert_eq!(servers.store(&["backup", "--to", &copies]).0, 2);
     servers.ask("push 1 42");
     drop(second);
     servers.kill_all();
-    let (_, printed) = servers.store(&["restore", "--from", &copies]);
+    let (_, printed) = servers.store(&["recover", "--yes", "--from", &copies]);
     assert!(
         printed.contains(&format!("Node 2 at {address} is no longer")),
         "{printed}"

@@ -105,6 +105,7 @@ fn help_fits_a_small_terminal() {
         "store",
         "store show",
         "store backup",
+        "store recover",
         "controller",
         "sim",
         "fuzz",

@@ -12,9 +12,9 @@ pub(super) fn refusal(id: NodeId, why: &str, remedy: Remedy, folder: &Path) -> S
         return refuses;
     }
     format!(
-        "{refuses}. It may have acknowledged data that it cannot read, and could now help to elect a leader that lacks this data. If the data \
-         belongs to another version of FTQueue or to an earlier cluster.toml, use that one. Only if the data is damaged: make sure that the \
-         other nodes have a leader, then delete {} and start this node. It votes again when the leader has sent it everything",
+        "{refuses}. It may have acknowledged data that it cannot read, and could now help to elect a leader that lacks this data. Start it \
+         again when the other nodes have a leader: it then moves damaged data aside and rejoins. If they cannot elect one, stop all nodes \
+         and run `ftq store recover`. If they have one and this node still refuses, move {} away and start the node",
         folder.display()
     )
 }
@@ -25,10 +25,10 @@ mod tests {
 
     /// A node whose data is intact but has another version must not lose it.
     #[test]
-    fn only_a_node_with_unusable_data_is_told_to_delete_it() {
+    fn only_a_node_with_unusable_data_is_told_to_give_it_up() {
         let message = |remedy| refusal(NodeId(2), "why", remedy, Path::new("/there/node-2"));
         assert_eq!(message(Remedy::Restart), "Node 2 refuses to start: why");
         let unusable = message(Remedy::Wipe);
-        assert!(unusable.contains("Only if the data is damaged") && unusable.contains("delete /there/node-2"));
+        assert!(unusable.contains("`ftq store recover`") && unusable.contains("move /there/node-2 away"));
     }
 }

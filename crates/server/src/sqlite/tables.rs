@@ -134,6 +134,19 @@ impl Tables {
         Ok(version_of(connection)? != 0)
     }
 
+    /// Returns the owner, and the term if the log has entries. Reads only the rows that name them.
+    pub(super) fn owner(connection: &Connection) -> Option<(Identity, Option<Term>)> {
+        let tables = Tables::read_node(connection).ok()?;
+        let identity = Identity {
+            member_set: read_members(connection).unwrap_or(MemberSet::UNKNOWN),
+            ..tables.identity?
+        };
+        Some((
+            identity,
+            (tables.last > LogIndex::ZERO).then_some(tables.hard_state.term),
+        ))
+    }
+
     fn read_node(connection: &Connection) -> Result<Tables, SqliteError> {
         let columns = "SELECT id, members, epoch, current_term, voted_for, last_index, flushes, checksum FROM node";
         let mut rows = connection.prepare(columns)?;
@@ -203,6 +216,13 @@ impl Tables {
             let bytes = row.get_ref(2)?.as_blob().map_err(rusqlite::Error::from)?;
             let entry: Option<Entry<Command>> = codec::decode(bytes).ok();
             let is_sound = index == expected && row.get::<_, u32>(3)? == entry_checksum(index, term, bytes);
+            if is_sound && entry.is_none() {
+                let why = format!(
+                    "entry {} is intact but cannot be decoded. Start the version of FTQueue that wrote it",
+                    index.0
+                );
+                return Err(SqliteError::OtherVersion(why));
+            }
             let entry = entry.filter(|entry| is_sound && entry.term == term);
             log.push(entry.ok_or_else(|| damaged(&format!("entry {}", expected.0)))?);
         }

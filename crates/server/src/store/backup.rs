@@ -45,6 +45,33 @@ impl Store<'_> {
         }))
     }
 
+    /// Checks that a backup has the copy of a member that had caught up. `members` are the present ones, if they are known: a node that was
+    /// down at its removal does not have it in its log.
+    ///
+    /// # Errors
+    /// No copy can have the latest acknowledged operations. The error has the reason for each.
+    pub fn check_current(self, backup: &Path, members: Option<&[NodeId]>) -> Result<(), String> {
+        let mut reasons = Vec::new();
+        for (node, folder) in self.node_folders_in(backup) {
+            let is_named = members.is_none_or(|members| members.contains(&node));
+            let is_logged = |copy: &StoredState| copy.configuration().is_none_or(|(_, it)| it.member(node).is_some());
+            reasons.push(match self.read_folder(&folder, node, Owner::AnyMembers) {
+                Ok(copy) if copy.is_catching_up() => format!("{node} has not caught up yet"),
+                Ok(copy) if is_named && is_logged(&copy) => return Ok(()),
+                Ok(copy) => format!(
+                    "{node} was removed, and its log ends with entry {}",
+                    copy.last_entry().1.0
+                ),
+                Err(why) => why.into(),
+            });
+        }
+        Err(format!(
+            "the backup in {} lacks the latest operations: {}. Run `ftq store backup` on the machine of a member that is ready",
+            backup.display(),
+            reasons.join("; ")
+        ))
+    }
+
     /// Reports whether a node has a database, but lacks the file that says how much it has acknowledged. Its copy may then be incomplete.
     pub fn lacks_promised(self, node: NodeId) -> bool {
         let file = |name| self.config.folder_of(node).join(name);

@@ -4,8 +4,9 @@ use std::path::Path;
 
 use raft_core::NodeId;
 
-use super::{Owner, ReadError, Store, names_of};
+use super::{Owner, ReadError, Store};
 use crate::config::StorageKind;
+use crate::files::names_of;
 
 impl Store<'_> {
     /// Moves the data of a node to another kind of storage. Returns false if there was nothing to move.
@@ -42,7 +43,7 @@ impl Store<'_> {
             let (state, new) = (old?, folder.join("unfinished"));
             self.remove(&folder, to)?;
             self.fill_new(&new, || self.write_and_read_back(&new, &state, to))?;
-            self.move_data(&new, &folder)?;
+            self.files.move_data(&new, &folder)?;
             self.files.remove(&new)?;
         }
         // An earlier conversion may have been killed before the new names were durable.

@@ -1,7 +1,7 @@
 //! Replaces the data of a cluster by a backup, in a new epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use cluster::codec;
 use cluster::wal::MemberSet;
@@ -10,22 +10,26 @@ use raft_core::{HardState, LogIndex, NodeId, Payload, Snapshot, Term};
 use super::{Owner, ReadError, Store, StoredState};
 use crate::config::{Member, StorageKind};
 use crate::epochs::{self, epoch_of, first_term};
-use crate::files::RESTORING;
+use crate::files::{RECOVERING, RESTORING};
 use crate::roster::LoggedAddress;
 use crate::{address_book, os};
 
 /// The folders for the new data and for the old data of a node, until each is complete.
 const NEW: &str = "restored";
 const OLD: &str = "replacing";
+/// The start of the names of the folders with old data.
+const REPLACED: &str = "replaced";
+/// The name of the folder [`RECOVERING`] while it is written or deleted.
+pub(super) const UNFINISHED_RECOVERY: &str = "unfinished-recovery";
 
-/// The result of [`Store::restore`].
+/// The result of [`Store::restore`] and [`Store::recover`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restored {
     /// The node whose copy was used.
     pub copy_of: NodeId,
     /// The last entry of its log.
     pub last_index: LogIndex,
-    /// The number of voters that were copied.
+    /// The number of voters that were copied completely.
     pub copies: usize,
     /// The number of voters that the cluster had then.
     pub members: usize,
@@ -48,18 +52,59 @@ impl Store<'_> {
     /// On further machines, `epoch` must be the one that the first machine has drawn.
     ///
     /// # Errors
-    /// A node runs, a copy is damaged, there is none, the epoch does not fit, or the system refuses.
+    /// A node runs, a copy is damaged, there is none of a member, the epoch does not fit, or the system refuses.
     pub fn restore(self, nodes: &[NodeId], from: &Path, epoch: Option<u64>) -> Result<Restored, String> {
         if self.config.storage == StorageKind::Memory {
             return Err("nodes with storage = \"memory\" start without data".to_owned());
         }
-        let (mut state, copies) = self.latest_copy(from)?;
+        let (state, copies) = self.latest_copy(from)?;
+        if let Some((index, members)) = state.configuration()
+            && copies.iter().all(|(node, _)| members.member(*node).is_none())
+        {
+            return Err(format!(
+                "{} has no copy of a member, so it lacks what was acknowledged after entry {}, when the members became: {members}. Add the \
+                 copy of a member. If none is left, use `ftq store recover --from DIR`",
+                from.display(),
+                index.0
+            ));
+        }
+        let complete = copies.iter().filter(|(_, is_complete)| *is_complete);
+        let complete: Vec<NodeId> = complete.map(|(node, _)| *node).collect();
+        self.found(nodes, state, &complete, epoch)
+    }
+
+    /// Gives these nodes a log in a new epoch: steps 2 to 5 of [`Store::restore`]. `copies` are the nodes with a complete copy.
+    pub(super) fn found(
+        self,
+        nodes: &[NodeId],
+        state: StoredState,
+        copies: &[NodeId],
+        epoch: Option<u64>,
+    ) -> Result<Restored, String> {
+        let replaced = self.replace(nodes, state, copies, epoch);
+        // Also after an error, if it has changed no data: the nodes may then start again.
+        let ended = self.end_recovery();
+        replaced.and_then(|restored| ended.map(|()| restored))
+    }
+
+    fn replace(
+        self,
+        nodes: &[NodeId],
+        mut state: StoredState,
+        copies: &[NodeId],
+        epoch: Option<u64>,
+    ) -> Result<Restored, String> {
         let with_folder = |node: &NodeId| (*node, self.config.folder_of(*node));
         let folders: Vec<_> = nodes.iter().map(with_folder).collect();
-        let former: Vec<_> = self.former_members().iter().map(with_folder).collect();
+        let (mut former, with_data) = (self.node_folders_in(&self.config.folder), self.former_members());
+        // An interrupted restore may have moved the data of a former member only half the way.
+        former.retain(|(node, folder)| {
+            with_data.contains(node) || (self.config.member(*node).is_err() && self.files.exists(&folder.join(OLD)))
+        });
         let (mut locks, mut terms) = (Vec::new(), BTreeSet::from([state.hard_state.term]));
         for (node, folder) in folders.iter().chain(&former) {
             locks.push(self.files.lock(folder, *node)?);
+            self.files.finish_setting_aside(folder)?;
             if self.files.exists(&folder.join(OLD)) {
                 self.move_aside(folder)?;
             }
@@ -110,11 +155,12 @@ impl Store<'_> {
         for outdated in [self.config.joined_folder(), self.config.folder.join(address_book::FILE)] {
             if self.files.exists(&outdated) {
                 self.files.remove(&outdated)?;
+                self.files.flush(&self.config.folder)?;
             }
         }
         for (_, folder) in &folders {
             self.move_aside(folder)?;
-            self.move_data(&folder.join(NEW), folder)?;
+            self.files.move_data(&folder.join(NEW), folder)?;
             self.files.remove(&folder.join(NEW))?;
         }
         for (_, folder) in &folders {
@@ -125,7 +171,7 @@ impl Store<'_> {
     }
 
     /// Returns the members of a copy and of `members.json` that are no founders and have no data here.
-    fn left_out(self, copy: &StoredState) -> Vec<Member> {
+    pub(super) fn left_out(self, copy: &StoredState) -> Vec<Member> {
         let logged = copy
             .configuration()
             .into_iter()
@@ -138,24 +184,24 @@ impl Store<'_> {
         known.into_values().collect()
     }
 
-    /// Returns the copy with the latest log, and the nodes that have a copy.
-    fn latest_copy(self, from: &Path) -> Result<(StoredState, Vec<NodeId>), String> {
+    /// Returns the copy with the latest log, and the nodes that have a copy, each with whether it had caught up.
+    fn latest_copy(self, from: &Path) -> Result<(StoredState, Vec<(NodeId, bool)>), String> {
         let (mut latest, mut copies) = (None::<StoredState>, Vec::new());
         for (node, folder) in self.node_folders_in(from) {
             let copy = self
                 .read_folder(&folder, node, Owner::AnyMembers)
                 .map_err(|why| match why {
                     ReadError::Damaged(why) => format!(
-                        "{}: {why}. Move this folder away to restore from the other copies",
+                        "{}: {why}. Move this folder away to restore from the other copies, or use `ftq store recover --from DIR`",
                         folder.display()
                     ),
                     ReadError::Unavailable(why) => format!("{}: {why}", folder.display()),
                 })?;
-            copies.push(node);
+            copies.push((node, !copy.is_catching_up()));
             // Data of the first release names only the number of its members, and no node can have joined it.
             let is_surplus =
                 copy.identity.member_set == MemberSet::UNKNOWN && copies.len() > usize::from(copy.identity.members);
-            let is_foreign = |other: &&StoredState| !other.is_of_cluster_of(&copy) || is_surplus;
+            let is_foreign = |other: &&StoredState| !other.history().matches(copy.history()) || is_surplus;
             if let Some(other) = latest.as_ref().filter(is_foreign) {
                 return Err(format!(
                     "the copies of {} and {node} belong to different clusters or epochs: move the wrong one out of {}",
@@ -177,7 +223,7 @@ impl Store<'_> {
     /// Returns the terms of the data of a node. Data that was replaced counts, too: a restore may have been interrupted.
     fn terms_in(self, folder: &Path, node: NodeId) -> Result<Vec<Term>, String> {
         let mut terms = Vec::new();
-        let replaced = replaced_in(folder).take_while(|old| self.files.exists(old));
+        let replaced = self.files.moved_aside(folder, REPLACED).into_iter();
         for data in replaced.chain([folder.to_owned()]) {
             for kind in self.files.kinds_in(&data) {
                 match self.read_from(&data, kind, node, Owner::AnyMembers) {
@@ -192,14 +238,22 @@ impl Store<'_> {
 
     /// Moves the data of a node to the next folder `replaced-N`, or finishes this.
     fn move_aside(self, folder: &Path) -> Result<(), String> {
-        let old = folder.join(OLD);
-        self.files.make_private(&old)?;
-        self.move_data(folder, &old)?;
-        match replaced_in(folder).find(|place| !self.files.exists(place)) {
-            Some(replaced) if !self.files.kinds_in(&old).is_empty() => self.files.rename(&old, &replaced)?,
-            _ => self.files.remove(&old)?,
+        self.files.move_aside(folder, OLD, REPLACED).map(drop)
+    }
+
+    /// Deletes the log that a recovery has saved, unless the data of a node is half replaced.
+    fn end_recovery(self) -> Result<(), String> {
+        let folder = &self.config.folder;
+        let (saved, unfinished) = (folder.join(RECOVERING), folder.join(UNFINISHED_RECOVERY));
+        let mut nodes = self.node_folders_in(folder).into_iter();
+        if !self.files.exists(&saved) || nodes.any(|(_, node)| self.files.exists(&node.join(RESTORING))) {
+            return Ok(());
         }
-        self.files.flush(folder)
+        // A crash must not leave a part of the log under its name.
+        self.files.remove(&unfinished)?;
+        self.files.rename(&saved, &unfinished)?;
+        self.files.flush(folder)?;
+        self.files.remove(&unfinished)
     }
 }
 
@@ -227,9 +281,4 @@ fn choose_epoch(wanted: Option<u64>, copy: &StoredState, terms: &BTreeSet<Term>)
             }
         },
     }
-}
-
-/// Returns the places for replaced data in the folder of a node.
-fn replaced_in(folder: &Path) -> impl Iterator<Item = PathBuf> {
-    (1..).map(|number: u32| folder.join(format!("replaced-{number}")))
 }

@@ -4,5 +4,6 @@ mod checkpoints;
 mod faulty_disk;
 mod interrupted;
 mod node;
+mod recover;
 mod sqlite;
 mod storages;

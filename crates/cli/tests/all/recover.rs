@@ -1,0 +1,278 @@
+//! Tests that a cluster of real processes goes on after lost and damaged data, and that a backup of a removed node is no success.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use ftqueue::Answer;
+use raft_core::NodeId;
+use server::config::StorageKind;
+
+use crate::members::Node;
+use crate::servers::{PATIENCE, Servers, WITHIN, eventually};
+
+const ITEMS: [i64; 3] = [0x1111_1111, 0x2222_2222, 0x3333_3333];
+
+fn ask(servers: &Servers, operation: &str) -> Answer {
+    let done = servers.client().submit(operation.parse().unwrap(), PATIENCE);
+    done.result.unwrap()
+}
+
+fn push_items(servers: &Servers) {
+    ask(servers, "create_queue 7");
+    for item in ITEMS {
+        ask(servers, &format!("push 1 {item}"));
+    }
+}
+
+fn assert_has_items(servers: &Servers) {
+    assert_eq!(ask(servers, "qsize 1"), Answer::Size(3));
+    assert_eq!(ITEMS.map(|_| ask(servers, "pop 1")), ITEMS.map(Answer::Item));
+}
+
+/// Returns three stopped nodes, each with all items and a later entry.
+fn stopped(storage: StorageKind) -> Servers {
+    let mut servers = Servers::with(3, storage).start_all();
+    push_items(&servers);
+    ask(&servers, "create_queue 8");
+    (1..=3).for_each(|node| servers.wait_until_ready(node));
+    eventually(WITHIN, "all have stored every entry", || {
+        (stored(&servers).matches("create_queue 8").count() == 3).then_some(())
+    });
+    servers.kill_all();
+    servers
+}
+
+/// Returns what the running nodes have on their disks.
+fn stored(servers: &Servers) -> String {
+    let copies = tempfile::tempdir().unwrap();
+    let copies = copies.path().to_str().unwrap();
+    servers.store(&["backup", "--to", copies]);
+    servers.store(&["show", "--data", copies]).1
+}
+
+/// Flips a bit in the entry of an item. Returns the damaged file.
+fn damage(servers: &Servers, node: u8, item: i64) -> PathBuf {
+    let folder = servers.config.folder_of(NodeId(node));
+    let file = match servers.config.storage {
+        StorageKind::Log => folder.join("first.wal"),
+        _ => {
+            // This moves the write-ahead log into the database.
+            assert_eq!(servers.store(&["check", "--id", &node.to_string()]).0, 0);
+            folder.join("node.db")
+        }
+    };
+    let (mut bytes, encoded) = (fs::read(&file).unwrap(), cluster::codec::encode(&item).split_off(1));
+    let places: Vec<usize> = (0..bytes.len())
+        .filter(|at| bytes[*at..].starts_with(&encoded))
+        .collect();
+    assert!(!places.is_empty());
+    places.into_iter().for_each(|at| bytes[at + 1] ^= 1);
+    fs::write(&file, bytes).unwrap();
+    file
+}
+
+fn assert_says((code, printed): &(i32, String), expected: i32, texts: &[&str]) {
+    let has_all = texts.iter().all(|text| printed.contains(text));
+    assert!(*code == expected && has_all, "{code}: {printed}");
+}
+
+/// Starts a node that refuses. Returns all that it prints.
+fn refusal(servers: &mut Servers, node: u8) -> String {
+    servers.supervisor.start(NodeId(node)).unwrap();
+    eventually(WITHIN, "it refuses", || servers.supervisor.take_ended().pop());
+    fs::read_to_string(servers.folder().join(format!("debug/node-{node}.err"))).unwrap()
+}
+
+fn copy_folder(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for file in fs::read_dir(from).unwrap().map(Result::unwrap) {
+        fs::copy(file.path(), to.join(file.file_name())).unwrap();
+    }
+}
+
+#[test]
+fn logs_that_are_all_damaged_are_merged() {
+    let mut servers = stopped(StorageKind::Log);
+    let files = [1, 2, 3].map(|node| damage(&servers, node, ITEMS[usize::from(node) - 1]));
+    let read = || files.each_ref().map(|file| fs::read(file).unwrap());
+    let damaged = read();
+    let printed = refusal(&mut servers, 1);
+    assert!(
+        printed.contains("no leader") && printed.contains("`ftq store recover`"),
+        "{printed}"
+    );
+    let plan = ["Node 3: damaged", "the intact records of all copies"];
+    assert_says(&servers.store(&["recover", "--dry-run"]), 0, &plan);
+    assert_says(&servers.store(&["recover"]), 2, &["add --yes"]);
+    assert_eq!(read(), damaged);
+    assert_says(&servers.store(&["recover", "--yes"]), 0, &["recovered 3 nodes"]);
+    let kept = files
+        .each_ref()
+        .map(|file| fs::read(file.with_file_name("replaced-1/first.wal")).unwrap());
+    assert_eq!(kept, damaged);
+    let servers = servers.start_all();
+    assert_has_items(&servers);
+    assert_says(&servers.store(&["recover", "--yes"]), 2, &["already runs"]);
+}
+
+#[test]
+fn the_only_intact_database_is_recovered_on_several_machines() {
+    let servers = stopped(StorageKind::Sqlite);
+    damage(&servers, 1, ITEMS[0]);
+    fs::remove_dir_all(servers.config.folder_of(NodeId(3))).unwrap();
+    let copies = servers.folder().join("copies");
+    let machines = [1, 2, 3].map(|node| servers.folder().join(format!("machine-{node}")));
+    for (name, machine) in ["node-1", "node-2"].into_iter().zip(&machines) {
+        copy_folder(&servers.folder().join(name), &copies.join(name));
+        copy_folder(&servers.folder().join(name), &machine.join(name));
+    }
+    let [copies, first, second, third] =
+        [&copies, &machines[0], &machines[1], &machines[2]].map(|it| it.to_str().unwrap());
+    let recover = |data, id, more: &[&str]| {
+        servers.store(
+            &[
+                &["recover", "--yes", "--from", copies, "--data", data, "--id", id][..],
+                more,
+            ]
+            .concat(),
+        )
+    };
+    let start = |data, id| Node::start(&servers.file(), &["--id", id, "--data", data]);
+    let forgotten = start(second, "2");
+    forgotten.says("Node 2 runs");
+    assert_says(&recover(first, "1", &[]), 2, &["Node 2 still runs"]);
+    drop(forgotten);
+    assert_says(&recover(copies, "1", &[]), 2, &["omit --from"]);
+    let printed = recover(first, "1", &[]);
+    let plan = [
+        "Node 1: damaged; none of it",
+        "the copy of Node 2",
+        "copy: Node 1, Node 3\n",
+        "may be lost",
+    ];
+    assert_says(&printed, 0, &plan);
+    let epoch = printed.1.split_once("with --epoch ").unwrap().1.trim();
+    for (data, id) in [(second, "2"), (third, "3")] {
+        assert_says(&recover(data, id, &["--epoch", epoch]), 0, &["recovered 1 node"]);
+    }
+    let _nodes = [start(first, "1"), start(third, "3")];
+    assert_has_items(&servers);
+}
+
+/// The founder was removed, so its data and its backups lack the items. It was down then, so only the others know of its removal.
+#[test]
+fn only_the_data_of_a_joined_node_is_current() {
+    let mut servers = Servers::started(1);
+    let contact = servers.config.nodes[0].address();
+    let joined = [2, 3].map(|count| {
+        let node = Node::start(&servers.file(), &["--join", &contact]);
+        eventually(WITHIN, "it votes", || {
+            let roster = servers.change("");
+            let votes = roster
+                .members
+                .iter()
+                .all(|member| member.standing == server::roster::Part::Voter);
+            (roster.members.len() == count && votes && !roster.is_changing).then_some(())
+        });
+        servers.wait_until_ready(count as u8);
+        node
+    });
+    servers.kill_all();
+    servers.change("remove 1");
+    push_items(&servers);
+    let backup = |name: &str, more: &[&str]| {
+        let to = servers.folder().join(name);
+        servers.store(&[&["backup", "--to", to.to_str().unwrap()][..], more].concat())
+    };
+    assert_says(&backup("all", &[]), 0, &[]);
+    assert_says(&backup("asked", &["--id", "1"]), 2, &["Node 1 was removed"]);
+    drop(joined);
+    assert_says(&backup("stopped", &["--id", "1"]), 2, &["Node 1 was removed"]);
+    for node in [1, 3] {
+        fs::remove_dir_all(servers.config.folder_of(NodeId(node))).unwrap();
+    }
+    // The copy of the founder would undo what Node 2 has.
+    let frozen = servers.folder().join("stopped");
+    let from_frozen = ["recover", "--yes", "--from", frozen.to_str().unwrap()];
+    assert_says(&servers.store(&from_frozen), 2, &["has a later log"]);
+    let plan = ["Node 2: intact", "voters 2", "Nothing is lost", "Node 3 at"];
+    assert_says(&servers.store(&["recover", "--yes"]), 0, &plan);
+    assert_has_items(&servers.start_all());
+}
+
+#[test]
+fn the_backup_of_a_node_that_knows_of_its_removal_fails_and_is_not_restored() {
+    let mut servers = Servers::started(1);
+    let data = servers.folder().join("second").display().to_string();
+    let second = Node::start(
+        &servers.file(),
+        &["--join", &servers.config.nodes[0].address(), "--data", &data],
+    );
+    eventually(WITHIN, "it votes", || {
+        let roster = servers.change("");
+        (roster.members.len() == 2 && !roster.is_changing).then_some(())
+    });
+    servers.make_leader(1);
+    servers.change("remove 1");
+    push_items(&servers);
+    drop(second);
+    servers.kill_all();
+    fs::remove_file(servers.folder().join("members.json")).unwrap();
+    let copies = servers.folder().join("copies").display().to_string();
+    assert_says(&servers.store(&["backup", "--to", &copies]), 2, &["Node 1 was removed"]);
+    assert_says(
+        &servers.store(&["restore", "--from", &copies]),
+        2,
+        &["no copy of a member"],
+    );
+}
+
+/// The damaged node starts with `--new`, which must not make it vote without its data.
+#[test]
+fn a_damaged_node_sets_its_data_aside_and_rejoins() {
+    for storage in [StorageKind::Sqlite, StorageKind::Log] {
+        let mut servers = stopped(storage);
+        let file = damage(&servers, 2, ITEMS[1]);
+        let damaged = fs::read(&file).unwrap();
+        fs::remove_dir_all(servers.folder().join("state")).unwrap();
+        for node in [1, 3] {
+            servers.supervisor.start(NodeId(node)).unwrap();
+        }
+        servers.leader_within(WITHIN);
+        let second = Node::start(&servers.file(), &["--id", "2", "--new"]);
+        second.says("has moved its damaged data");
+        servers.wait_until_ready(2);
+        second.says("May vote again");
+        let kept = file.with_file_name("damaged-1").join(file.file_name().unwrap());
+        assert_eq!(fs::read(kept).unwrap(), damaged);
+        servers.supervisor.kill(NodeId(1));
+        assert_has_items(&servers);
+    }
+}
+
+#[test]
+fn damaged_data_of_another_epoch_or_cluster_stays() {
+    for storage in [StorageKind::Sqlite, StorageKind::Log] {
+        let mut servers = stopped(storage);
+        let file = damage(&servers, 3, ITEMS[1]);
+        let (third, aside) = (servers.config.folder_of(NodeId(3)), servers.folder().join("aside"));
+        let damaged = fs::read(&file).unwrap();
+        fs::rename(&third, &aside).unwrap();
+        assert_says(&servers.store(&["recover", "--yes"]), 0, &["you need no recovery"]);
+        fs::remove_dir_all(&third).unwrap();
+        fs::rename(&aside, &third).unwrap();
+        for node in [1, 2] {
+            servers.supervisor.start(NodeId(node)).unwrap();
+        }
+        servers.leader_within(WITHIN);
+        let printed = refusal(&mut servers, 3);
+        assert!(printed.contains("its data belongs to epoch 0"), "{printed}");
+        // The same data in the place of another node.
+        servers.supervisor.kill(NodeId(2));
+        fs::remove_dir_all(servers.config.folder_of(NodeId(2))).unwrap();
+        copy_folder(&third, &servers.config.folder_of(NodeId(2)));
+        let printed = refusal(&mut servers, 2);
+        assert!(!printed.contains("looks for a leader"), "{printed}");
+        assert_eq!(fs::read(&file).unwrap(), damaged);
+    }
+}

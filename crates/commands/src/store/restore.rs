@@ -1,0 +1,69 @@
+//! `ftq store restore`, and the steps that `ftq store recover` shares with it.
+
+use std::path::Path;
+
+use raft_core::NodeId;
+use server::config::ClusterConfig;
+use server::store::{Restored, Store};
+
+use crate::out;
+
+/// Returns the nodes whose data is replaced: all, or one if no other has data on this machine or it joins a named epoch.
+pub(super) fn targets(config: &ClusterConfig, id: Option<u8>, epoch: Option<u64>) -> Result<Vec<NodeId>, String> {
+    let nodes = config.members();
+    let Some(id) = id else { return Ok(nodes) };
+    let id = config.member(NodeId(id)).map_err(|error| error.to_string())?.id;
+    let is_here = |node: &&NodeId| **node != id && epoch.is_none() && config.folder_of(**node).exists();
+    match nodes.iter().find(is_here) {
+        Some(other) => Err(format!(
+            "{other} has data on this machine, too. A single node must not go back in time: omit --id to include all nodes"
+        )),
+        None => Ok(vec![id]),
+    }
+}
+
+/// Restores the data of nodes. Returns the text for the person.
+pub(super) fn restore(
+    config: &ClusterConfig,
+    id: Option<u8>,
+    from: &Path,
+    epoch: Option<u64>,
+) -> Result<String, String> {
+    let nodes = targets(config, id, epoch)?;
+    let restored = Store::of(config).restore(&nodes, from, epoch)?;
+    let mut text = format!(
+        "restored {} from the copy of {}, up to entry {}, in epoch {}\n",
+        out::counted(nodes.len() as u64, "node"),
+        restored.copy_of,
+        restored.last_index.0,
+        restored.epoch
+    );
+    if id.is_some() && epoch.is_none() && config.nodes.len() > 1 {
+        text += &format!(
+            "Restore each other node from the same copies, with --epoch {}\n",
+            restored.epoch
+        );
+    }
+    text += &next_steps(&restored);
+    let members = restored.members;
+    if 2 * restored.copies <= members {
+        text += &format!(
+            "Only {} of {members} nodes were copied, so operations that were acknowledged shortly before the backup can be missing\n",
+            restored.copies
+        );
+    }
+    Ok(text)
+}
+
+/// Returns what a person must do about the former members on other machines.
+pub(super) fn next_steps(restored: &Restored) -> String {
+    let mut text = String::new();
+    for node in &restored.left_out {
+        text += &format!("{} at {} is no longer a member\n", node.id, node.address());
+    }
+    if !restored.left_out.is_empty() {
+        text += "With their data, these nodes can continue the old cluster. Stop each, delete its node-N, joined and members.json, and run \
+                 `ftq node --join` again. Delete the members.json of clients and front ends, too\n";
+    }
+    text
+}

@@ -1,0 +1,74 @@
+//! Tells damaged data from data that belongs to another version, cluster or epoch, and reads what is left of it.
+
+use std::path::Path;
+
+use cluster::host::Remedy;
+use cluster::storage::StorageReadError;
+use cluster::wal;
+use raft_core::{NodeId, Term};
+
+use super::remains::{Piece, pieces_of};
+use super::{History, Store};
+use crate::config::StorageKind;
+use crate::epochs::epoch_of;
+use crate::sqlite;
+
+/// The damage of a node's own data.
+pub(crate) struct Damage {
+    /// What is damaged, for a person.
+    pub(crate) why: String,
+    /// The epoch of the data, if an intact part shows it.
+    pub(crate) epoch: Option<u64>,
+}
+
+impl Store<'_> {
+    /// Returns the damage in what the storage of a node has read. Returns `None` if the data is intact, if the disk failed, or if a part
+    /// of the data belongs to another version, node or cluster. The caller must have locked the folder.
+    pub(crate) fn damage_in(self, node: NodeId, read: &Result<[Vec<u8>; 2], StorageReadError>) -> Option<Damage> {
+        let (storage, identity) = (self.config.storage, self.identity(node));
+        let why = match read {
+            Err(StorageReadError::Refused(why, Remedy::Wipe)) => why.clone(),
+            Ok([first, second]) if storage == StorageKind::Log => {
+                let damage = wal::recover(identity, [first, second]).err()?;
+                // The damage of one file can hide the version or the owner of the other.
+                let alone = [first, second].map(|file| wal::recover(identity, [file, &[]]).err());
+                let mut flaws = alone.iter().flatten().chain([&damage]);
+                flaws.all(|it| it.what.is_damage()).then(|| damage.to_string())?
+            }
+            _ => return None,
+        };
+        let (history, _) = self.remains_in(&self.config.folder_of(node), storage).ok()?;
+        let ours = History {
+            identity: Some(identity),
+            epoch: None,
+        };
+        let is_ours = history.matches(ours) && history.identity.is_none_or(|owner| owner.node == node);
+        is_ours.then_some(Damage {
+            why,
+            epoch: history.epoch,
+        })
+    }
+
+    /// Returns the history that damaged data belongs to, and the pieces of each log file in use. A database has no pieces.
+    pub(super) fn remains_in(self, folder: &Path, storage: StorageKind) -> Result<(History, Vec<Vec<Piece>>), String> {
+        let history = |identity, term: Option<Term>| History {
+            identity,
+            epoch: term.map(epoch_of),
+        };
+        if storage == StorageKind::Sqlite {
+            let database = self.files.database_in(folder);
+            // SQLite would delete the write-ahead log of an empty database.
+            let owner = self.files.has_bytes(&database.path).then(|| sqlite::owner(&database));
+            let (identity, term) = owner.flatten().unzip();
+            return Ok((history(identity, term.flatten()), Vec::new()));
+        }
+        let files = self.files.read_logs(folder)?;
+        let identities = files.iter().filter_map(|file| wal::identity_in(file));
+        let identity = identities.max_by_key(|identity| identity.member_set.0);
+        let pieces = files.iter().filter(|file| !file.is_empty()).map(|file| pieces_of(file));
+        let pieces = pieces.collect::<Result<Vec<_>, _>>();
+        let pieces = pieces.map_err(|flaw| format!("another version wrote a record of the log: {flaw}"))?;
+        let term = pieces.iter().flatten().find_map(Piece::entry_term);
+        Ok((history(identity, term), pieces))
+    }
+}
