@@ -44,3 +44,22 @@ fn a_wiped_node_does_not_believe_removed_nodes() {
     assert_eq!(servers.ask("qsize 1"), Answer::Size(3));
     servers.wait_until_ready(1);
 }
+
+#[test]
+fn a_wiped_majority_waits_until_the_cluster_is_recovered() {
+    let mut servers = Servers::started(3);
+    servers.ask("create_queue 7");
+    servers.ask("push 1 42");
+    servers.wait_for_all();
+    servers.kill_all();
+    for id in [1, 2] {
+        fs::remove_dir_all(servers.config.folder_of(NodeId(id))).unwrap();
+    }
+    let nodes = ["3", "1", "2"].map(|id| Node::start(&servers.file(), &["--id", id]));
+    nodes[1].says("ftq store recover");
+    assert!((1..=3).all(|id| servers.state(id).is_none_or(|state| state.leader.is_none())));
+    drop(nodes);
+    let (code, printed) = servers.store(&["recover", "--yes"]);
+    assert!(code == 0 && printed.contains("the copy of Node 3"), "{printed}");
+    assert_eq!(servers.start_all().ask("pop 1"), Answer::Item(42));
+}
