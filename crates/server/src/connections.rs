@@ -26,7 +26,7 @@ use crate::activity;
 use crate::api;
 use crate::call_back::{self, ASK_CALL};
 use crate::client_connections::{ClientConnection, ClientConnections};
-use crate::config::ClusterConfig;
+use crate::config::{ClusterConfig, StorageKind};
 use crate::directory::Directory;
 use crate::handshake::{self, ConnectionRole, Greeting, Refusal, ServerHandshake};
 use crate::keyed_requests::KeyedRequests;
@@ -138,6 +138,10 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
     let is_rejoining = status.as_ref().is_some_and(|status| status.is_rejoining);
     let is_outside = status.is_some_and(|status| status.configuration.standing(context.me) == Standing::Outside);
     let why = match reply.ok().flatten() {
+        Some(Reply::NotLeader { leader: None }) if is_rejoining && context.config.storage != StorageKind::Memory => {
+            "this node knows no leader, and does not vote yet because it started without data. If the voters with data are no majority, stop all \
+             nodes and run `ftq store recover`"
+        }
         Some(Reply::NotLeader { leader: None }) if is_rejoining => {
             "this node knows no leader, and does not vote yet because it started without data"
         }

@@ -82,9 +82,9 @@ fn compare(ours: u64, theirs: u64) -> Result<(), String> {
         return Ok(());
     }
     Err(format!(
-        "in epoch {theirs}, and this node is in epoch {ours}, because they were not restored together. Restore all nodes of cluster.toml from \
-         the same backup, with the --epoch that `ftq store restore` printed for the first of them. Stop each node that joined before the \
-         restore, delete its node-N, joined and members.json, and run `ftq node --join` again"
+        "in epoch {theirs}, and this node is in epoch {ours}, because they were not restored or recovered together. Run `ftq store restore` or \
+         `ftq store recover` for all nodes of cluster.toml with the same copies, and the --epoch that it printed for the first of them. Stop \
+         each node that joined before that, delete its node-N, joined and members.json, and run `ftq node --join` again"
     ))
 }
 

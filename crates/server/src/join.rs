@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use raft_core::{NodeId, Standing};
 use tokio::net::TcpStream;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 pub use self::settings::{SECRET_VARIABLE, fetch_config};
 use crate::address_book::AddressBook;
@@ -32,6 +32,8 @@ use crate::roster::{Roster, RosterMember, numbers};
 use crate::store::Store;
 use crate::tls::Identity;
 
+/// The time for which a node that moves waits for its contact. That node may be moving, too.
+const MOVE_CONTACT_MAX: Duration = Duration::from_secs(2);
 /// The time in which a leader must accept the node.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// The time in which the named node must open its port. It may be starting, too.
@@ -130,6 +132,13 @@ impl Join {
         }
         let listener = open_port(config, &mut moved, &[port], listen)?;
         certificate(config, &moved).map_err(|why| refused(&why))?;
+        let (book, contact) = (AddressBook::open(config), self.contact());
+        os::block_on(async {
+            match timeout(MOVE_CONTACT_MAX, admin::ask_contact(&book, &contact)).await {
+                Ok(Ok(roster)) => self.check_reached(config, &roster, &moved, &listener).await,
+                _ => Ok(()),
+            }
+        })??;
         write_durably(&config.joined_file(moved.id), &moved.to_toml())?;
         tracing::info!("{} has moved from {} to {}", node.id, node.address(), moved.address());
         Ok((moved, Some(listener)))
@@ -143,9 +152,10 @@ impl Join {
         if let Some((_, roster)) = search.find_leader(book).await {
             return Ok(roster);
         }
-        let why = search
-            .upgrade_advice()
-            .unwrap_or_else(|| "no leader answers".to_owned());
+        let why = search.upgrade_advice().unwrap_or_else(|| {
+            "no leader answers. If the voters with data are no majority, stop all nodes and run `ftq store recover`"
+                .to_owned()
+        });
         tracing::warn!("this node waits to join: {why}");
         let roster = admin::list(book, PATIENCE).await;
         roster.map_err(|why| self.failed(&why.to_string()))
@@ -241,7 +251,7 @@ impl Join {
     async fn own_host(&self) -> Result<IpAddr, String> {
         let (contact, until) = (self.contact(), Instant::now() + CONTACT_MAX);
         loop {
-            let connected = tokio::time::timeout(CONTACT_MAX, TcpStream::connect((contact.name(), contact.port))).await;
+            let connected = timeout(CONTACT_MAX, TcpStream::connect((contact.name(), contact.port))).await;
             let connected = connected.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()));
             match connected.and_then(|stream| Ok((stream.local_addr()?.ip(), stream.peer_addr()?.ip()))) {
                 Ok((own, theirs)) => return Ok(if theirs.is_loopback() { theirs } else { own }),

@@ -157,3 +157,17 @@ fn a_client_finds_the_cluster_through_any_member_when_no_founder_is_left() {
         assert_eq!(roster.members.len(), 2);
     }
 }
+
+#[test]
+fn a_member_does_not_move_to_an_address_at_which_nobody_reaches_it() {
+    let (servers, new) = (Servers::new(1), new_addresses());
+    let [_first, second, _third] = servers.grown();
+    drop(second);
+    let contact = servers.config.nodes[0].address();
+    let listen = &Servers::new(1).config.nodes[0].host.clone();
+    let file = servers.path("2/joined/node-2.toml");
+    let before = fs::read_to_string(&file).unwrap();
+    let moved = servers.run(2, &["--join", &contact, "--advertise", &new[1], "--listen", listen]);
+    moved.says("does not reach this one");
+    assert_eq!(fs::read_to_string(&file).unwrap(), before);
+}

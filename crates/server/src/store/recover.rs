@@ -123,10 +123,7 @@ impl Store<'_> {
             ));
         }
         if all.is_empty() {
-            return Err(format!(
-                "{} has no folder of a node: name the folder that contains node-1 and the others with --from",
-                from.display()
-            ));
+            return Err(format!("{} has no folder of a node, so {NO_DATA}", from.display()));
         }
         let (copies, plan) = self.assess(all, from);
         Ok(Survey {
