@@ -229,9 +229,7 @@ impl ClusterConfig {
     /// The file cannot be read, or has an impossible value. The error names the place, and says what would be right.
     pub fn read(path: &Path) -> Result<ClusterConfig, ConfigError> {
         let text = os::read_short(path).map_err(ConfigError)?;
-        // The parent of a bare file name is empty, and no system opens a folder of that name.
-        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-        let folder = folder.unwrap_or(Path::new("."));
+        let folder = os::folder_of(path);
         ClusterConfig::parse(&text, folder).map_err(|error| ConfigError(format!("{}, {error}", path.display())))
     }
 

@@ -349,15 +349,9 @@ pub(crate) fn check_founders(config: &ClusterConfig, roster: &Roster) -> Result<
     ))
 }
 
-fn folder_of(file: &Path) -> &Path {
-    file.parent()
-        .filter(|folder| *folder != Path::new(""))
-        .unwrap_or(Path::new("."))
-}
-
 /// Writes a file that only its owner can read. After a crash, it is complete or missing.
 fn write_durably(file: &Path, text: &str) -> Result<(), String> {
-    Files::REAL.make_private(folder_of(file))?;
+    Files::REAL.make_private(os::folder_of(file))?;
     let new = file.with_extension(format!("new-{}", std::process::id()));
     let write = || -> io::Result<()> {
         let mut output = OpenOptions::new()
@@ -372,5 +366,5 @@ fn write_durably(file: &Path, text: &str) -> Result<(), String> {
     };
     let written = write().inspect_err(|_| drop(fs::remove_file(&new)));
     written.map_err(|error| format!("{}: {error}", file.display()))?;
-    Files::REAL.flush(folder_of(file))
+    Files::REAL.flush(os::folder_of(file))
 }

@@ -37,7 +37,7 @@ pub(super) async fn fetch(
         ),
     };
     let secret = format!("secret = {}\n", quoted(&secret_in(&text)));
-    let folder = file.parent().unwrap_or(Path::new("."));
+    let folder = os::folder_of(file);
     let parse = |text: &str| ClusterConfig::parse(text, folder).map_err(|error| error.to_string());
     let advice =
         "Copy the line `secret = \"…\"` from the cluster.toml of a member into a file, and name it with --secret-file";
