@@ -148,7 +148,7 @@ pub(crate) fn wants_json(mut args: impl Iterator<Item = OsString>) -> bool {
     args.by_ref().take_while(|arg| arg != "--").any(|arg| arg == "--json")
 }
 
-/// Returns what helps a person who has guessed this word as a command.
+/// Returns a hint that names the right command, for a word that is no command.
 pub(crate) fn instead_of(word: &str) -> Option<&'static str> {
     Some(match word {
         "members" | "member" | "add" | "remove" | "leave" => {

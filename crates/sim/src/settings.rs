@@ -315,7 +315,7 @@ pub struct Settings {
     /// When the fault `rejoin` wipes a disk.
     #[serde(skip)]
     pub wipes: Wipes,
-    /// What a node is told about its disk after this fault, and before it joins.
+    /// The [`EmptyDisk`] with which wiped nodes and spare nodes boot.
     #[serde(skip)]
     pub lost_disk: EmptyDisk,
     /// Whether nodes notice the crash of a peer by its closed connection, as servers do.

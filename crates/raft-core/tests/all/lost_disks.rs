@@ -14,7 +14,7 @@ use crate::support::world::World;
 
 type Checked<T = ()> = Result<T, Violation>;
 
-/// Returns a cluster whose nodes are down. Wiped nodes and further nodes are told `lost` about their disks, as on servers.
+/// Returns a cluster whose nodes are down. Wiped and spare nodes boot with `lost` as their `EmptyDisk`, as on servers.
 fn cluster(founders: u8, spares: u8, lost: EmptyDisk) -> World {
     let mut world = World::new(founders, Rules::default(), 1);
     (world.options, world.disks_at_once, world.wiped_disk) = (Options::default(), true, lost);

@@ -60,7 +60,7 @@ impl Witness {
     }
 }
 
-/// Returns what the node is told about an empty disk. `found` is what the process knew before it looked for a witness.
+/// Returns the [`EmptyDisk`] for the boot. `found` is its value before the search for a witness.
 pub(super) fn meaning_of_empty_disk(found: EmptyDisk, has_witness: bool, storage: StorageKind) -> EmptyDisk {
     let known = match found {
         EmptyDisk::Unknown if has_witness => EmptyDisk::Wiped,

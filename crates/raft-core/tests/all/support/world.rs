@@ -128,7 +128,7 @@ pub struct World {
     pub checker: Checker,
     pub rules: Rules,
     pub options: Options,
-    /// What a node that was new is told after its disk was wiped.
+    /// The `EmptyDisk` that replaces `New` when a disk is wiped.
     pub wiped_disk: EmptyDisk,
     pub compact_after: u64,
     pub timing: Timing,
