@@ -17,6 +17,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
+use crate::history::Mark;
 use crate::host::{MessageId, PROTOCOL_VERSION};
 
 /// The longest message that is decoded, in bytes. The longest that a node sends describes full queues and a long log.
@@ -24,6 +25,9 @@ pub const MESSAGE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// The longest frame that a node accepts from another, in bytes. It is well above the longest append that a leader sends.
 pub const FRAME_BYTES_MAX: usize = 1024 * 1024;
+
+/// The first byte of a frame that has the [`Mark`] of its sender before the [`Envelope`].
+const MARKED: u8 = 0x80 | PROTOCOL_VERSION;
 
 /// The memory that a new message starts with, in bytes. It is enough for an append of one or two entries.
 pub(crate) const USUAL_BYTES: usize = 128;
@@ -95,6 +99,22 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
 /// # Errors
 /// See [`DecodeError`].
 pub fn decode_envelope(bytes: &[u8]) -> Result<Envelope, DecodeError> {
+    decode_unmarked(split_mark(bytes).1)
+}
+
+/// Returns the mark of a frame, if it has one, and the rest of the frame.
+#[inline]
+pub(crate) fn split_mark(bytes: &[u8]) -> (Option<Mark>, &[u8]) {
+    if bytes.first() == Some(&MARKED)
+        && let Ok((mark, rest)) = decode_start(MARKED, FRAME_BYTES_MAX, bytes)
+    {
+        return (Some(mark), rest);
+    }
+    (None, bytes)
+}
+
+/// Decodes what follows the mark of a frame.
+pub(crate) fn decode_unmarked(bytes: &[u8]) -> Result<Envelope, DecodeError> {
     if direct::IS_USED
         && bytes.len() <= FRAME_BYTES_MAX
         && let Some(envelope) = direct::decode_envelope(bytes)
@@ -105,7 +125,10 @@ pub fn decode_envelope(bytes: &[u8]) -> Result<Envelope, DecodeError> {
 }
 
 /// Encodes a frame for another node, and appends it to `bytes`.
-pub(crate) fn append_envelope(envelope: &Envelope, bytes: &mut Vec<u8>) {
+pub(crate) fn append_envelope(mark: Option<Mark>, envelope: &Envelope, bytes: &mut Vec<u8>) {
+    if let Some(mark) = mark {
+        append_as(MARKED, &mark, bytes);
+    }
     if direct::IS_USED {
         direct::append_envelope(envelope, bytes);
     } else {
@@ -115,7 +138,7 @@ pub(crate) fn append_envelope(envelope: &Envelope, bytes: &mut Vec<u8>) {
 
 /// Decodes only the id of the message in a frame. Returns `None` if the frame does not start with one.
 pub fn message_of(bytes: &[u8]) -> Option<MessageId> {
-    let (&version, body) = bytes.split_first()?;
+    let (&version, body) = split_mark(bytes).1.split_first()?;
     let (message, _) = postcard::take_from_bytes(body).ok()?;
     (version == PROTOCOL_VERSION).then_some(message)
 }
@@ -124,7 +147,7 @@ pub fn message_of(bytes: &[u8]) -> Option<MessageId> {
 pub fn term_of(bytes: &[u8]) -> Option<Term> {
     /// The fields of an [`Envelope`] before its message, the kind of the message, and its term.
     type Start = (MessageId, Epoch, Instant, Instant, u32, Term);
-    let ((.., term), _): (Start, _) = decode_start(PROTOCOL_VERSION, FRAME_BYTES_MAX, bytes).ok()?;
+    let ((.., term), _): (Start, _) = decode_start(PROTOCOL_VERSION, FRAME_BYTES_MAX, split_mark(bytes).1).ok()?;
     Some(term)
 }
 

@@ -7,6 +7,7 @@ use raft_core::{Duration, Instant, Message, NodeId};
 use serde::{Deserialize, Serialize};
 
 use crate::codec::Envelope;
+use crate::history::Mark;
 use crate::host::{Arriving, DropReason, MessageAction, MessageId, MessageSummary};
 
 /// The largest total size of messages in flight from one peer, in bytes. Further messages are dropped.
@@ -34,6 +35,9 @@ struct Waiting {
     message: MessageId,
     frame: Message<Command>,
     bytes: usize,
+    /// A node saves this after the rest, whose form is released.
+    #[serde(skip)]
+    mark: Option<Mark>,
 }
 
 /// A message that is due.
@@ -42,13 +46,14 @@ pub(crate) struct Due {
     pub(crate) message: MessageId,
     pub(crate) from: NodeId,
     pub(crate) frame: Message<Command>,
+    pub(crate) mark: Option<Mark>,
     /// Whether the link is cut. The message then does not arrive.
     pub(crate) cut: bool,
 }
 
 impl InboundQueue {
     /// Adds a message whose frame has this size in bytes.
-    pub(crate) fn push(&mut self, envelope: Envelope, bytes: usize) -> Result<(), DropReason> {
+    pub(crate) fn push(&mut self, mark: Option<Mark>, envelope: Envelope, bytes: usize) -> Result<(), DropReason> {
         let Envelope {
             message,
             epoch: _,
@@ -67,6 +72,7 @@ impl InboundQueue {
             message,
             frame,
             bytes,
+            mark,
         });
         Ok(())
     }
@@ -133,6 +139,19 @@ impl InboundQueue {
         waiting.chain(self.held.iter().map(move |held| describe(Instant::NEVER, held)))
     }
 
+    /// Returns the marks of all messages, in the order that [`InboundQueue::set_marks`] expects.
+    pub(crate) fn marks(&self) -> Vec<Option<Mark>> {
+        let all = self.waiting.iter().chain(&self.held);
+        all.map(|waiting| waiting.mark).collect()
+    }
+
+    /// Restores the marks of a queue that was saved.
+    pub(crate) fn set_marks(&mut self, marks: Vec<Option<Mark>>) {
+        for (waiting, mark) in self.waiting.iter_mut().chain(&mut self.held).zip(marks) {
+            waiting.mark = mark;
+        }
+    }
+
     /// Returns when the next message arrives.
     pub(crate) fn next(&self) -> Instant {
         self.waiting
@@ -143,7 +162,11 @@ impl InboundQueue {
     /// Removes and returns the next message if it is due.
     pub(crate) fn take_due(&mut self, now: Instant) -> Option<Due> {
         let Waiting {
-            message, frame, bytes, ..
+            message,
+            frame,
+            bytes,
+            mark,
+            ..
         } = self.waiting.pop_front_if(|waiting| waiting.deliver_at <= now)?;
         let from = message.from;
         if let Some(waiting_bytes) = self.waiting_bytes.get_mut(&from) {
@@ -153,6 +176,7 @@ impl InboundQueue {
             message,
             from,
             frame,
+            mark,
             cut: self.cut.contains(&from),
         })
     }

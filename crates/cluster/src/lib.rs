@@ -10,6 +10,7 @@
 //! | a node in real time | [`pump`], [`pending_flush`], [`clock`], [`batch`] |
 //! | the disk of a node | [`storage`], [`disk`], [`wal`] |
 //! | clients | [`client`], [`admin`], [`command_line`] |
+//! | clusters that must not mix | [`history`] |
 //! | bytes from outside | [`codec`], [`metered`] |
 //! | recording and rollback | [`record`], [`epoch_record`] |
 
@@ -24,6 +25,7 @@ pub mod command_line;
 pub mod disk;
 mod epoch;
 pub mod epoch_record;
+pub mod history;
 pub mod host;
 mod inbound_queue;
 mod links;

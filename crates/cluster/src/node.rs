@@ -5,8 +5,10 @@
 
 mod inputs;
 mod io;
+mod naming;
 mod outputs;
 mod queue_limit;
+mod saved;
 mod spare_frames;
 mod steps;
 
@@ -14,14 +16,13 @@ use std::collections::VecDeque;
 
 use ftqueue::{Command, FtQueue, Output};
 use netem::LinkSettings;
-use raft_core::{
-    Config, Duration, HardState, Input, Instant, LogIndex, NodeId, Options, PersistId, Raft, Revision, Rules, View,
-};
+use raft_core::{Config, Duration, HardState, Input, Instant, LogIndex, NodeId, Options, PersistId, Raft, Rules, View};
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
-use crate::codec::{self, DecodeError};
-use crate::host::{Arriving, Description, Fact, PROTOCOL_VERSION, QueuesSummary, Recorded, Recovery, Report, Status};
+use crate::codec;
+use crate::history::Naming;
+use crate::host::{Arriving, Description, Fact, QueuesSummary, Recorded, Recovery, Report, Status};
 use crate::inbound_queue::InboundQueue;
 use crate::links::Links;
 use crate::replica::Replica;
@@ -77,6 +78,12 @@ pub struct Node {
     /// See [`NodeInput::KeepQueueLimit`]. It is saved after the rest, whose form is released.
     #[serde(skip)]
     keeps_queue_limit: bool,
+    /// See [`NodeInput::NameHistory`]. It is saved after the rest, too.
+    #[serde(skip)]
+    naming: Option<Naming>,
+    /// The entry in which the node has last found the name of its history, before it applied the entry.
+    #[serde(skip)]
+    name_index: Option<LogIndex>,
     #[serde(skip)]
     report_builder: ReportBuilder,
     #[serde(skip)]
@@ -184,10 +191,13 @@ impl Node {
             paused: false,
             deferred: Vec::new(),
             keeps_queue_limit: false,
+            naming: None,
+            name_index: None,
             step_log: StepLog::default(),
             spare_frames: SpareFrames::default(),
             report_builder: ReportBuilder::after_boot(recovery.last_index),
         };
+        node.find_name();
         for (peer, settings) in link_settings {
             if !node.members.contains(&peer) {
                 node.set_link(peer, settings);
@@ -256,6 +266,7 @@ impl Node {
                 self.report_builder.mark_changed();
             }
             NodeInput::KeepQueueLimit(keeps) => self.keeps_queue_limit = keeps,
+            NodeInput::NameHistory(naming) => self.naming = naming,
             NodeInput::Disconnected(_) if self.paused => {}
             NodeInput::Disconnected(peer) => {
                 // The last messages of the peer come first.
@@ -276,6 +287,7 @@ impl Node {
     pub fn flush(&mut self, out: &mut NodeOutbox) {
         self.step_log.record_flush();
         if !self.paused {
+            self.name_history(out);
             self.raft.flush(&mut self.core_outbox);
             self.drain_core_outbox(out);
         }
@@ -378,38 +390,6 @@ impl Node {
         self.step_log.take_steps()
     }
 
-    /// Returns the node as bytes. [`Node::load`] restores it, and the restored node behaves exactly like this one.
-    pub fn save(&self) -> Vec<u8> {
-        let mut bytes = codec::encode(self);
-        codec::append_as(PROTOCOL_VERSION, &self.raft.revision(), &mut bytes);
-        codec::append_as(PROTOCOL_VERSION, &self.keeps_queue_limit, &mut bytes);
-        bytes
-    }
-
-    /// Restores a saved node. Its first report contains the complete state.
-    ///
-    /// # Errors
-    /// The bytes do not encode a possible state of a node. Forged bytes can pass this check, and the node can then violate Raft's
-    /// guarantees.
-    pub fn load(bytes: &[u8]) -> Result<Node, DecodeError> {
-        let (mut node, rest): (Node, _) = codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, bytes)?;
-        // The first revision did not save its name.
-        let (revision, rest) = if rest.is_empty() {
-            (Revision::First, rest)
-        } else {
-            codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, rest)?
-        };
-        node.raft.set_revision(revision);
-        // A version that did not save this could not raise the limit, so its recordings must not raise it either.
-        node.keeps_queue_limit = rest.is_empty() || codec::decode(rest)?;
-        node.writer.set_members(&node.members);
-        if node.is_sound() {
-            Ok(node)
-        } else {
-            Err(DecodeError::Unsound)
-        }
-    }
-
     /// Makes the next report contain the complete state, for an observer that is new.
     pub fn report_everything(&mut self) {
         self.report_builder = ReportBuilder::default();
@@ -418,12 +398,6 @@ impl Node {
     /// Returns the founders of the cluster, in rising order. [`Node::view`] has the present members.
     pub fn members(&self) -> &[NodeId] {
         &self.members
-    }
-
-    /// Reports whether the parts of the state fit each other.
-    fn is_sound(&self) -> bool {
-        let config = self.raft.config();
-        self.raft.is_sound() && self.id == config.id && self.members == config.members
     }
 
     /// Moves the node to a new disk. Returns the bytes of a complete log file.

@@ -27,6 +27,15 @@ pub struct SessionId {
     pub nonce: u64,
 }
 
+/// The name of a history. It tells apart two clusters whose logs look alike.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HistoryId {
+    /// The log index of the command that gave the name.
+    pub index: u64,
+    /// The random number of this command.
+    pub nonce: u64,
+}
+
 /// The number of a write in its session, from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Sequence(pub u64);
@@ -171,6 +180,11 @@ pub enum Command {
     /// Raises the limit of queues from [`crate::FIRST_QUEUES_MAX`] to [`crate::QUEUES_MAX`], for good. No client sends it: the leader adds it
     /// when it is needed.
     RaiseQueueLimit,
+    /// Gives the history of the cluster its name, unless it has one. No client sends it: a leader adds it.
+    NameHistory {
+        /// A random number. It becomes a part of the [`HistoryId`].
+        nonce: u64,
+    },
 }
 
 /// The machine's answer to a [`Command`].
@@ -194,4 +208,6 @@ pub enum Output {
     TooManyKeys,
     /// The limit of queues is [`crate::QUEUES_MAX`].
     QueueLimitRaised,
+    /// The history has a name.
+    HistoryNamed,
 }

@@ -3,6 +3,7 @@
 //! A machine can be serialized: this is the content of a snapshot. Deserialization refuses everything that no machine within the limits
 //! can contain, because snapshots also come from other nodes.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 
 use serde::de::Error;
@@ -11,8 +12,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::digest::{FifoHash, WordHash, hash_words};
 use crate::session::{Session, SessionKey, Sessions};
 use crate::{
-    Answer, Command, FIRST_QUEUES_MAX, ITEMS_MAX, KEYS_MAX, LABEL_MAX, LABEL_MIN, Label, Output, QUEUE_ITEMS_MAX,
-    QUEUES_MAX, QueueError, QueueId, Read, SESSIONS_MAX, Sequence, SessionId, Write,
+    Answer, Command, FIRST_QUEUES_MAX, HistoryId, ITEMS_MAX, KEYS_MAX, LABEL_MAX, LABEL_MIN, Label, Output,
+    QUEUE_ITEMS_MAX, QUEUES_MAX, QueueError, QueueId, Read, SESSIONS_MAX, Sequence, SessionId, Write,
 };
 
 /// All queues and all sessions.
@@ -24,6 +25,7 @@ pub struct FtQueue {
     queues: Queues,
     sessions: Sessions,
     limits: Limits,
+    history: Option<HistoryId>,
 }
 
 /// A read-only view of a queue.
@@ -80,6 +82,10 @@ impl FtQueue {
                 self.limits.queues_max = QUEUES_MAX;
                 Output::QueueLimitRaised
             }
+            &Command::NameHistory { nonce } => {
+                self.history.get_or_insert(HistoryId { index, nonce });
+                Output::HistoryNamed
+            }
         }
     }
 
@@ -132,6 +138,12 @@ impl FtQueue {
         self.limits.queues_max == QUEUES_MAX
     }
 
+    /// Returns the name that the first [`Command::NameHistory`] has given.
+    #[inline]
+    pub fn history(&self) -> Option<HistoryId> {
+        self.history
+    }
+
     /// Returns the number of items in all queues.
     pub fn item_count(&self) -> usize {
         self.queues.items
@@ -162,7 +174,9 @@ impl FtQueue {
     /// before; machines with different contents almost certainly have different ones.
     pub fn digest(&self) -> u64 {
         let count_and_limit = self.queues.all.len() as u64 | u64::from(self.is_queue_limit_raised()) << 63;
-        hash_words([count_and_limit, self.queues.digest, self.sessions.digest()])
+        let digest = hash_words([count_and_limit, self.queues.digest, self.sessions.digest()]);
+        self.history
+            .map_or(digest, |name| hash_words([digest, name.index, name.nonce]))
     }
 
     /// Returns the serialized form of the machine without its sessions, for runs without the rule `sessions_in_snapshot`.
@@ -332,10 +346,13 @@ impl Default for Limits {
 /// machines, which snapshots and run files have stored.
 static RAISED_LIMIT: (Label, VecDeque<i64>) = (Label(LABEL_MIN - 1), VecDeque::new());
 
+/// The label of a serialized queue whose two items are the name of the history. It stands before all others, for the same reason.
+const HISTORY_LABEL: Label = Label(LABEL_MIN - 2);
+
 /// The serialized form of a machine. It has only what cannot be derived.
 #[derive(Serialize)]
 struct SerializedMachine<'a> {
-    queues: Vec<(Label, &'a VecDeque<i64>)>,
+    queues: Vec<(Label, Cow<'a, VecDeque<i64>>)>,
     sessions: Vec<(SessionId, Session)>,
 }
 
@@ -358,6 +375,10 @@ impl<'de> Deserialize<'de> for FtQueue {
         let Unchecked { queues, sessions } = Unchecked::deserialize(deserializer)?;
         let mut machine = FtQueue::default();
         let mut queues = queues.into_iter().peekable();
+        if let Some((_, items)) = queues.next_if(|(label, items)| *label == HISTORY_LABEL && items.len() == 2) {
+            let (index, nonce) = (items[0] as u64, items[1] as u64);
+            machine.history = Some(HistoryId { index, nonce });
+        }
         if queues.next_if_eq(&RAISED_LIMIT).is_some() {
             machine.limits.queues_max = QUEUES_MAX;
         }
@@ -381,12 +402,18 @@ impl<'de> Deserialize<'de> for FtQueue {
 
 impl FtQueue {
     fn serialized(&self) -> SerializedMachine<'_> {
+        let name = self.history.map(|name| [name.index as i64, name.nonce as i64]);
+        let name = name.map(|items| (HISTORY_LABEL, Cow::Owned(items.into())));
         let mark = self
             .is_queue_limit_raised()
-            .then_some((RAISED_LIMIT.0, &RAISED_LIMIT.1));
-        let queues = self.queues.all.iter().map(|queue| (queue.label, &queue.items));
+            .then_some((RAISED_LIMIT.0, Cow::Borrowed(&RAISED_LIMIT.1)));
+        let queues = self
+            .queues
+            .all
+            .iter()
+            .map(|queue| (queue.label, Cow::Borrowed(&queue.items)));
         SerializedMachine {
-            queues: mark.into_iter().chain(queues).collect(),
+            queues: name.into_iter().chain(mark).chain(queues).collect(),
             sessions: self.sessions.iter().collect(),
         }
     }

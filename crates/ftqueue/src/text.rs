@@ -3,8 +3,8 @@
 use std::fmt;
 
 use crate::{
-    Answer, Command, FIRST_QUEUES_MAX, ITEMS_MAX, LABEL_MAX, LABEL_MIN, Label, Operation, Output, QUEUE_ITEMS_MAX,
-    QUEUES_MAX, QueueError, QueueId, Read, Sequence, SessionId, Write,
+    Answer, Command, FIRST_QUEUES_MAX, HistoryId, ITEMS_MAX, LABEL_MAX, LABEL_MIN, Label, Operation, Output,
+    QUEUE_ITEMS_MAX, QUEUES_MAX, QueueError, QueueId, Read, Sequence, SessionId, Write,
 };
 
 /// Shortens a text to this number of characters. A shortened text ends with `…`.
@@ -126,12 +126,19 @@ impl fmt::Display for QueueError {
 
 impl std::error::Error for QueueError {}
 
+impl fmt::Display for HistoryId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}", self.nonce)
+    }
+}
+
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Command::OpenSession { nonce } => write!(f, "open session (nonce {nonce})"),
             Command::OpenKeyedSession { nonce, key, .. } => write!(f, "open session (nonce {nonce}, key {key})"),
             Command::RaiseQueueLimit => write!(f, "allow {QUEUES_MAX} queues"),
+            Command::NameHistory { .. } => f.write_str("name the history"),
             Command::Write {
                 session,
                 sequence,
@@ -150,7 +157,7 @@ impl fmt::Display for Output {
             Output::SessionExpired => f.write_str("the session has expired"),
             Output::KeyReused => f.write_str("the key belongs to another write"),
             Output::TooManyKeys => f.write_str("there are too many keys"),
-            Output::QueueLimitRaised => f.write_str("ok"),
+            Output::QueueLimitRaised | Output::HistoryNamed => f.write_str("ok"),
             Output::OutOfSequence { next } => write!(f, "out of sequence: the next write is {next}"),
         }
     }

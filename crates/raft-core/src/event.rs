@@ -262,6 +262,8 @@ pub enum FollowReason {
     Voted,
     /// The node has lost its disk, and moved past all terms in which it may have voted.
     SkippedTerm,
+    /// The node has learned that it may have lost its disk.
+    Rejoins,
 }
 
 /// The reason why a node refused its vote.

@@ -53,6 +53,9 @@ pub enum Input<C> {
     /// The connection from this peer has closed. If that is the leader, the node soon asks for pre-votes, instead of waiting for its election
     /// timeout. A host need not report this, and a wrong report breaks no guarantee.
     Disconnected(NodeId),
+    /// The host has learned that the node may have lost data after all. The node votes again only after a leader has admitted it, unless its
+    /// [`crate::EmptyDisk`] says that it is new.
+    Rejoin,
 }
 
 /// The host's number for a request. The core returns it with each outcome, and never sends it to another node.

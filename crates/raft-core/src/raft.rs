@@ -300,6 +300,7 @@ impl<M: Machine> Raft<M> {
             Input::ChangeMembers { ticket, change } => self.change_members(ticket, &change, out),
             Input::TransferLeadership { ticket, to } => self.transfer_leadership(ticket, to, out),
             Input::Disconnected(peer) => self.disconnected(peer, out),
+            Input::Rejoin => self.rejoin_now(out),
         }
         self.settle(out);
     }

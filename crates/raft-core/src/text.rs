@@ -436,6 +436,7 @@ impl Display for FollowReason {
             FollowReason::Removed => f.write_str("it is not a voter of the new configuration"),
             FollowReason::Voted => f.write_str("it votes for another node"),
             FollowReason::SkippedTerm => f.write_str("it may have voted in all earlier terms"),
+            FollowReason::Rejoins => f.write_str("it may have lost its disk"),
         }
     }
 }

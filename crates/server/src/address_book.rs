@@ -8,12 +8,14 @@ use std::fs;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use cluster::history::{Choice, History};
 use raft_core::{NodeId, Term};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use crate::config::{ClusterConfig, Member, StorageKind};
-use crate::epochs::{Epochs, epoch_of};
+use crate::epochs::epoch_of;
+use crate::histories::Histories;
 use crate::os;
 use crate::roster::{Roster, RosterMember};
 use crate::whereabouts::distinct;
@@ -25,7 +27,7 @@ pub(crate) const FILE: &str = "members.json";
 #[derive(Clone)]
 pub struct AddressBook {
     pub(crate) config: Arc<ClusterConfig>,
-    pub(crate) epochs: Epochs,
+    pub(crate) histories: Histories,
     learned: watch::Sender<Learned>,
     hints: Arc<Mutex<Hints>>,
 }
@@ -49,6 +51,12 @@ pub(crate) struct Learned {
     /// The epoch of these members.
     #[serde(default)]
     epoch: u64,
+    /// The name of their history.
+    #[serde(default)]
+    history: Option<String>,
+    /// The histories that a restore or a recovery has ended.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    former: Vec<History>,
     #[serde(skip)]
     index: u64,
     #[serde(skip)]
@@ -58,10 +66,21 @@ pub(crate) struct Learned {
 impl AddressBook {
     /// Returns the nodes of `cluster.toml` and of `members.json`.
     pub fn open(config: &Arc<ClusterConfig>) -> AddressBook {
+        let learned = stored(config);
+        // The file of an earlier version may lack the epoch, too.
+        let is_named = learned.history.is_some() && !learned.members.is_empty();
+        let choice = Choice {
+            present: is_named.then(|| History {
+                epoch: learned.epoch,
+                name: learned.history.clone(),
+            }),
+            former: learned.former.clone(),
+            follows_founding: config.storage == StorageKind::Memory,
+        };
         AddressBook {
             config: Arc::clone(config),
-            epochs: Epochs::default(),
-            learned: watch::Sender::new(stored(config)),
+            histories: Histories::new(choice),
+            learned: watch::Sender::new(learned),
             hints: Arc::default(),
         }
     }
@@ -69,11 +88,11 @@ impl AddressBook {
     /// Checks that the node with this roster shares the history that the process knows.
     ///
     /// # Errors
-    /// It is in another epoch than the data of this process. Or it was removed, and its log has no change of the members.
+    /// It is in another history than this process. Or it was removed, and its log has no change of the members.
     pub(crate) fn check(&self, roster: &Roster) -> Result<(), String> {
         let (node, term) = (NodeId(roster.answered_by), Term(roster.term));
         if roster.has_entries() {
-            self.epochs.check(node, term)?;
+            self.histories.check(node, &roster.claim())?;
         }
         let known = self.learned.borrow();
         let is_removed = !known.members.is_empty() && known.members.iter().all(|member| member.id != node);
@@ -100,7 +119,8 @@ impl AddressBook {
         }
         self.learned.send_if_modified(|known| {
             let is_restored = epoch_of(Term(roster.term)) != epoch_of(Term(known.leader_term));
-            if roster.is_from_leader() && (roster.term >= known.leader_term || is_restored) {
+            let has_other_name = roster.history.is_some() && roster.history != known.history;
+            if roster.is_from_leader() && (roster.term >= known.leader_term || is_restored || has_other_name) {
                 known.leader_term = roster.term;
             } else if roster.configuration_index <= known.index {
                 return false;
@@ -119,10 +139,12 @@ impl AddressBook {
             }
             known.index = roster.configuration_index;
             let epoch = epoch_of(Term(roster.term));
-            let is_news = known.members != members || (known.epoch != epoch && !members.is_empty());
+            let is_news = known.members != members || ((known.epoch != epoch || has_other_name) && !members.is_empty());
+            known.history = roster.history.clone().or(known.history.take());
             known.epoch = epoch;
             if is_news {
                 (known.name, known.members) = (self.config.name.clone(), members);
+                known.former = self.histories.former();
                 self.store(known);
             }
             is_news

@@ -94,11 +94,11 @@ async fn health(State(context): State<Arc<ConnectionContext>>) -> String {
     }
 }
 
-/// Returns `ok`, and what an operator should look at. Of two epochs, a node cannot tell which is meant, so it stays ready.
+/// Returns `ok`, and what an operator should look at. Of two histories, a node cannot tell which is meant, so it stays ready.
 fn ok_with_warning(directory: &Directory) -> String {
     let warning = directory
         .why_waiting()
-        .or_else(|| obstacles::summary(directory.book.epochs.others()));
+        .or_else(|| obstacles::summary(directory.book.histories.others()));
     warning.map_or_else(|| "ok\n".to_owned(), |why| format!("ok, but {why}\n"))
 }
 
@@ -154,7 +154,7 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
         None if context.clients.is_leading() => "this node leads, but no majority has confirmed this in time",
         None => "this node is paused, or too busy to answer",
     };
-    let mut peers = context.directory.book.epochs.others();
+    let mut peers = context.directory.book.histories.others();
     peers.extend(context.directory.unreachable.all());
     Err(obstacles::explained(why, obstacles::summary(peers)))
 }

@@ -5,15 +5,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use cluster::history::History;
 use cluster::host::Status;
-use ftqueue::FIRST_QUEUES_MAX;
+use ftqueue::{FIRST_QUEUES_MAX, HistoryId};
 use raft_core::{Change, LogIndex, NodeId, Options, Refusal, Standing};
 use tokio::sync::watch;
 
 use crate::address_book::AddressBook;
 use crate::config::Member;
-use crate::epochs::{OwnEpoch, epoch_of};
+use crate::epochs::epoch_of;
 use crate::handshake::{self, Greeting, Introduction};
+use crate::histories::OwnHistory;
 use crate::obstacles::Obstacles;
 use crate::roster::{LoggedAddress, Roster, RosterMember, numbers};
 use crate::whereabouts::Whereabouts;
@@ -26,7 +28,7 @@ pub(crate) struct Directory {
     pub(crate) unreachable: Obstacles,
     /// Notified when the members, the leader or the version of a peer change.
     pub(crate) news: watch::Sender<()>,
-    /// While the node must not boot, the reason.
+    /// While the node must not boot or must not serve, the reason.
     pub(crate) waits: watch::Sender<Option<String>>,
     inner: Mutex<Inner>,
 }
@@ -45,6 +47,10 @@ struct Inner {
     basic: BTreeSet<NodeId>,
     /// The peers that could not raise the limit of queues when they were last connected.
     with_first_limit: BTreeSet<NodeId>,
+    /// Whether each peer could read the name of a history when it was last connected.
+    knows_names: BTreeMap<NodeId, bool>,
+    /// The settled name of the node's history.
+    history: Option<HistoryId>,
     /// The highest number that a member has ever had.
     highest_id: u8,
     is_removed: bool,
@@ -62,12 +68,21 @@ impl Directory {
         }
     }
 
+    /// Records the name of the node's history. Call [`Directory::set_status`] after this.
+    pub(crate) fn set_history(&self, history: Option<HistoryId>) {
+        if std::mem::replace(&mut self.inner().history, history) != history {
+            self.news.send_replace(());
+        }
+    }
+
     /// Records the status of the node.
     pub(crate) fn set_status(&self, status: Status) {
-        self.book.epochs.set_own(if status.last_index > LogIndex::ZERO {
-            OwnEpoch::Known(epoch_of(status.term))
+        let name = self.inner().history.map(|id| id.to_string());
+        self.book.histories.set_own(if status.last_index > LogIndex::ZERO {
+            let epoch = epoch_of(status.term);
+            OwnHistory::Known(History { epoch, name })
         } else {
-            OwnEpoch::Any
+            OwnHistory::Any
         });
         let mut inner = self.inner();
         let before = inner.status.take();
@@ -165,12 +180,22 @@ impl Directory {
                 self.inner().introduced.insert(peer, node);
             }
         }
+        self.book.histories.forget(peer);
         self.set_version(peer, greeting);
         Ok(())
     }
 
     /// Records the version of a peer.
     pub(crate) fn set_version(&self, peer: NodeId, greeting: &Greeting) {
+        let knows_names = greeting.knows_names();
+        if self.inner().knows_names.insert(peer, knows_names) != Some(knows_names) {
+            if !knows_names {
+                tracing::info!(
+                    "{peer} runs an earlier version: until it is upgraded, it cannot follow a history that has a name"
+                );
+            }
+            self.news.send_replace(());
+        }
         if greeting.can_raise_queue_limit() && self.inner().with_first_limit.remove(&peer) {
             self.news.send_replace(());
         } else if !greeting.can_raise_queue_limit() && self.inner().with_first_limit.insert(peer) {
@@ -262,10 +287,18 @@ impl Directory {
         members.any(|id| inner.with_first_limit.contains(&id))
     }
 
+    /// Reports whether all of these members can read the name of a history. Returns `None` if one of them is known not to.
+    pub(crate) fn is_name_understood(&self, members: impl Iterator<Item = NodeId>) -> Option<bool> {
+        let inner = self.inner();
+        let peers = members.filter(|id| *id != self.me.id);
+        let known: Vec<Option<bool>> = peers.map(|id| inner.knows_names.get(&id).copied()).collect();
+        (!known.contains(&Some(false))).then(|| !known.contains(&None))
+    }
+
     /// Returns the members as the node knows them, if it has booted.
     pub(crate) fn roster(&self) -> Option<Roster> {
         let (mut unreachable, inner) = (self.unreachable.all(), self.inner());
-        let status = inner.status.as_ref()?;
+        let (status, strangers) = (inner.status.as_ref()?, self.book.histories.others());
         let configuration = &status.configuration;
         let members = configuration.ids().filter_map(|id| {
             let node = self.node(&inner, id)?;
@@ -273,6 +306,7 @@ impl Directory {
             let own = (id == self.me.id).then_some(status.durable_index);
             let is_basic = inner.basic.contains(&id);
             let problem = unreachable.remove(&id).map(|why| format!("cannot be reached: {why}"));
+            let problem = problem.or_else(|| strangers.contains_key(&id).then(|| "is in another history".to_owned()));
             Some(RosterMember {
                 id: id.0,
                 host: node.host,
@@ -291,6 +325,7 @@ impl Directory {
             answered_by: self.me.id.0,
             leader: status.leader.map(|leader| leader.0),
             term: status.term.0,
+            history: inner.history.map(|id| id.to_string()),
             last_index: status.last_index.0,
             configuration_index: status.configuration_index.0,
             is_changing: configuration.is_changing() || status.commit_index < status.configuration_index,

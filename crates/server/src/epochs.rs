@@ -7,15 +7,8 @@
 //! A restore draws its epoch at random, because the disks that knew the earlier epochs may be lost. The epoch also contains a checksum of the restored
 //! log, so a machine with another backup cannot join it.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
-
 use cluster::codec;
-use raft_core::{LogIndex, NodeId, Term};
-
-/// The time after which a silent node of another epoch is forgotten.
-const REMEMBERED: Duration = Duration::from_secs(30);
+use raft_core::{LogIndex, Term};
 
 /// The number of terms in an epoch. No cluster has as many elections.
 const TERMS_PER_EPOCH: u64 = 1 << 32;
@@ -77,7 +70,8 @@ impl EpochGuard {
     }
 }
 
-fn compare(ours: u64, theirs: u64) -> Result<(), String> {
+/// Checks that another node is in our epoch. The error says what helps.
+pub(crate) fn compare(ours: u64, theirs: u64) -> Result<(), String> {
     if theirs == ours {
         return Ok(());
     }
@@ -86,66 +80,4 @@ fn compare(ours: u64, theirs: u64) -> Result<(), String> {
          `ftq store recover` for all nodes of cluster.toml with the same copies, and the --epoch that it printed for the first of them. Stop \
          each node that joined before that, delete its node-N, joined and members.json, and run `ftq node --join` again"
     ))
-}
-
-/// The epoch of the data of a process.
-#[derive(Clone, Copy, Default)]
-pub(crate) enum OwnEpoch {
-    /// It is a client, or a node without entries.
-    #[default]
-    Any,
-    /// Its node has data, and has not booted.
-    Unread,
-    Known(u64),
-}
-
-/// The epoch of a process, and the nodes of other epochs that it has met. Clones share them.
-#[derive(Clone, Default)]
-pub(crate) struct Epochs(Arc<Mutex<Met>>);
-
-#[derive(Default)]
-struct Met {
-    own: OwnEpoch,
-    others: BTreeMap<NodeId, (String, Instant)>,
-}
-
-impl Epochs {
-    pub(crate) fn set_own(&self, own: OwnEpoch) {
-        self.met().own = own;
-    }
-
-    /// Checks whether the process may use a node that has entries and is in this term.
-    pub(crate) fn check(&self, node: NodeId, term: Term) -> Result<(), String> {
-        let own = self.met().own;
-        let why = match own {
-            OwnEpoch::Any => return Ok(()),
-            OwnEpoch::Unread => return Err("not asked, because this node still reads its data".to_owned()),
-            OwnEpoch::Known(ours) => compare(ours, epoch_of(term)).err(),
-        };
-        self.record(node, why.as_deref());
-        why.map_or(Ok(()), Err)
-    }
-
-    /// Records that a node is in another epoch, or that it is not. Logs a warning if the former is new.
-    pub(crate) fn record(&self, node: NodeId, why: Option<&str>) {
-        let Some(why) = why else {
-            self.met().others.remove(&node);
-            return;
-        };
-        let before = self.met().others.insert(node, (why.to_owned(), Instant::now()));
-        if before.is_none_or(|(before, _)| before != why) {
-            tracing::warn!("{node} is {why}");
-        }
-    }
-
-    /// Returns the nodes that were recently in another epoch, each with the advice.
-    pub(crate) fn others(&self) -> BTreeMap<NodeId, String> {
-        let met = self.met();
-        let recent = met.others.iter().filter(|(_, (_, at))| at.elapsed() < REMEMBERED);
-        recent.map(|(node, (why, _))| (*node, why.clone())).collect()
-    }
-
-    fn met(&self) -> MutexGuard<'_, Met> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }

@@ -23,8 +23,8 @@ pub const HANDSHAKE_BYTES_MAX: usize = 4 * 1024;
 
 /// The revision of the messages within [`PROTOCOL_VERSION`]. Revision 1 has added the extensions of Raft, and the members for clients. Revision 2 has
 /// added the extension `quiet_commit`, whose switch only a page receives. Revision 3 has added the entry that raises the limit of queues.
-/// Revision 4 has added a revision of the core, which only a page receives, in the state of the node.
-const REVISION: u8 = 4;
+/// Revision 4 has added a revision of the core, which only a page receives, in the state of the node. Revision 5 has added the name of the history.
+const REVISION: u8 = 5;
 
 /// Why a page cannot observe a node. Their messages differ between revisions.
 pub(crate) const OTHER_REVISION: &str = "page and node have different versions: install the same ftq";
@@ -72,6 +72,11 @@ impl Greeting {
     /// Reports whether the other end can read [`ftqueue::Command::RaiseQueueLimit`].
     pub(crate) fn can_raise_queue_limit(&self) -> bool {
         self.revision >= 3
+    }
+
+    /// Reports whether the other end can read [`ftqueue::Command::NameHistory`], and frames with the name.
+    pub(crate) fn knows_names(&self) -> bool {
+        self.revision >= 5
     }
 
     /// Checks that the other end can have a connection for this purpose.

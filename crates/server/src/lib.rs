@@ -28,6 +28,7 @@ pub mod file_system;
 pub mod files;
 pub mod front;
 pub mod handshake;
+mod histories;
 pub mod join;
 mod keyed_requests;
 mod lag;

@@ -76,7 +76,9 @@ pub fn serve(
     let (listener, port) = bind(listen)?;
     let context = Arc::new(Context {
         config: Arc::clone(config),
-        client: ClusterClient::open(config, Box::new(|_| {}))?,
+        client: ClusterClient::open(config, Box::new(|_| {}))
+            // The page can wipe all nodes, and start over.
+            .inspect(|client| client.book().histories.follow_founding())?,
         nodes,
         // It must run before the first script of the page, which starts the nodes.
         index: without_offline(&index).replacen("<script", "<script src=\"/processes.js\"></script>\n  <script", 1),

@@ -219,6 +219,7 @@ mod tests {
             answered_by: 1,
             leader: Some(1),
             term: 1,
+            history: None,
             last_index: 9,
             configuration_index: 9,
             is_changing: false,

@@ -12,6 +12,7 @@ mod refusal;
 mod repair;
 mod standing;
 mod stop;
+mod superseded;
 
 use std::cell::RefCell;
 use std::io::stdin;
@@ -369,7 +370,9 @@ impl Process<'_> {
         let (mut waiting, mut applied, mut pace) = (Vec::new(), LogIndex::ZERO, Pace::default());
         let directory = &self.context.directory;
         let (mut news, mut published) = (directory.news.subscribe(), None);
+        directory.set_history(pump.node.history());
         directory.set_status(pump.node.status());
+        superseded::watch(directory)?;
         pump.carry_out(&post).map_err(|error| self.disk_failed(&error))?;
         loop {
             if news.has_changed().unwrap_or(false) {
@@ -383,7 +386,9 @@ impl Process<'_> {
             let view = pump.node.view();
             let index = view.configuration_index;
             let members = (view.term, view.leader, index, index <= view.commit_index);
+            let members = (members, pump.node.history());
             if published.replace(members) != Some(members) {
+                directory.set_history(pump.node.history());
                 directory.set_status(pump.node.status());
             }
             let now = std::time::Instant::now();
@@ -463,9 +468,8 @@ impl Process<'_> {
 
     /// Reports whether a frame belongs to the node's epoch. If not, the log and the readiness of the node say so.
     fn is_in_epoch(&self, epoch: &mut EpochGuard, peer: NodeId, frame: &[u8]) -> bool {
-        let why = epoch.check(frame).err();
-        self.context.directory.book.epochs.record(peer, why.as_deref());
-        why.is_none()
+        let histories = &self.context.directory.book.histories;
+        epoch.check(frame).map_err(|why| histories.record(peer, &why)).is_ok()
     }
 
     /// Attaches a page to the running node. The page treats it like a node that boots.
@@ -559,7 +563,7 @@ impl Process<'_> {
                     }
                     self.context.metrics.record(self.context.me, &report);
                     self.context.directory.set_status(report.status.clone());
-                    standing::log_events(&report);
+                    standing::log_events(&self.context.directory, &report);
                     self.activity.borrow_mut().record(*report);
                 }
                 FromNode::Room { lacking } => {

@@ -1,10 +1,12 @@
 //! The members of a cluster as one node knows them. Nodes send this to their clients as JSON.
 
-use raft_core::{LogIndex, MEMBERS_MAX, NodeId, Standing};
+use cluster::history::{Claim, History};
+use raft_core::{LogIndex, MEMBERS_MAX, NodeId, Standing, Term};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::config::Member;
+use crate::epochs::epoch_of;
 
 /// The text message with which a client asks for the [`Roster`].
 pub(crate) const ASK_ROSTER: &str = "members";
@@ -22,6 +24,9 @@ pub struct Roster {
     pub leader: Option<u8>,
     /// Its term.
     pub term: u64,
+    /// The name of its history, once it knows that the name is committed.
+    #[serde(default)]
+    pub history: Option<String>,
     /// The last entry of its log.
     pub last_index: u64,
     /// The entry that has these members; 0 for the founders.
@@ -109,6 +114,18 @@ impl Roster {
         let all = (self.highest_id.saturating_add(1)..=MEMBERS_MAX as u8).chain(1..=self.highest_id);
         all.map(NodeId)
             .filter(|id| self.member(*id).is_none() && !self.founders.contains(id))
+    }
+
+    /// Returns what the node says about the history of its entries.
+    pub(crate) fn claim(&self) -> Claim {
+        Claim {
+            history: History {
+                epoch: epoch_of(Term(self.term)),
+                name: self.history.clone(),
+            },
+            has_leader: self.leader.is_some(),
+            is_founder: self.founders.contains(&NodeId(self.answered_by)),
+        }
     }
 
     /// Reports whether the node has entries.

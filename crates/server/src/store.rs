@@ -15,6 +15,7 @@ mod running;
 use std::path::Path;
 
 use cluster::Epoch;
+use cluster::history;
 use cluster::host::Remedy;
 use cluster::node::OpenDisk;
 use cluster::storage::StorageReadError;
@@ -100,6 +101,7 @@ impl StoredState {
         History {
             identity: Some(self.identity),
             epoch: (index > LogIndex::ZERO).then_some(epoch_of(term)),
+            name: history::settled_in(self.snapshot.as_ref(), &self.log).map(|id| id.nonce),
         }
     }
 
@@ -110,21 +112,23 @@ impl StoredState {
     }
 }
 
-/// The cluster and the epoch that data belongs to, as far as the data shows them.
+/// The cluster, the epoch and the name of the history that data belongs to, as far as the data shows them.
 #[derive(Clone, Copy)]
 struct History {
     identity: Option<Identity>,
     epoch: Option<u64>,
+    name: Option<u64>,
 }
 
 impl History {
-    /// Reports whether both can be the same cluster in the same epoch.
+    /// Reports whether both can be the same history.
     fn matches(self, other: History) -> bool {
         let has_same_founders = self.identity.zip(other.identity).is_none_or(|(ours, theirs)| {
             let sets = [ours.member_set, theirs.member_set];
             ours.members == theirs.members && (sets[0] == sets[1] || sets.contains(&MemberSet::UNKNOWN))
         });
-        has_same_founders && self.epoch.zip(other.epoch).is_none_or(|(ours, theirs)| ours == theirs)
+        let numbers = [self.epoch.zip(other.epoch), self.name.zip(other.name)];
+        has_same_founders && numbers.into_iter().flatten().all(|(ours, theirs)| ours == theirs)
     }
 }
 

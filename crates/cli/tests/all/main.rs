@@ -7,6 +7,7 @@ mod ends;
 mod endurance;
 mod evaluate;
 mod hints;
+mod histories;
 mod http;
 mod joining;
 mod kept;

@@ -532,7 +532,7 @@ fn a_founder_without_data_asks_a_silent_member() {
 }
 
 #[test]
-fn a_node_that_joined_before_a_restore_warns_and_stays_in_its_epoch() {
+fn a_node_that_joined_before_a_restore_stops_serving() {
     let mut servers = Servers::started(1);
     let data = servers.folder().join("second");
     let (contact, folder) = (servers.config.nodes[0].address(), data.display().to_string());
@@ -552,24 +552,26 @@ fn a_node_that_joined_before_a_restore_warns_and_stays_in_its_epoch() {
         printed.contains(&format!("Node 2 at {address} is no longer")),
         "{printed}"
     );
-    let servers = servers.start_all();
+    let mut servers = servers.start_all();
     assert_eq!(servers.ask("qsize 1"), Answer::Size(0));
     let second = Node::start(&servers.file(), &join);
     second.says("Node 1 is in epoch");
-    second.says("this node is the leader");
-    let url = format!("http://{address}");
-    let health = ureq::get(format!("{url}/health"))
-        .call()
-        .unwrap()
-        .body_mut()
-        .read_to_string()
-        .unwrap();
-    assert!(health.contains("ftq node --join"), "{health}");
-    for _ in 0..10 {
-        assert_eq!(get(&url, "/v1/queues/1/size"), (200, json!({"size": 1})));
-        assert_eq!(get(&url, "/v1/members").1["leader"], 2);
+    second.says("this node serves nobody");
+    let is_refused = |error| matches!(error, ureq::Error::StatusCode(503));
+    assert!(
+        ureq::get(format!("http://{address}/health/ready"))
+            .call()
+            .is_err_and(is_refused)
+    );
+    for _ in 0..5 {
+        fs::copy(data.join("members.json"), servers.folder().join("members.json")).unwrap();
+        assert_eq!(servers.ask("qsize 1"), Answer::Size(0));
     }
+    // It remembers this while the founder is down.
     drop(second);
+    servers.kill_all();
+    Node::start(&servers.file(), &join).says("this node serves nobody");
+    let servers = servers.start_all();
     for name in ["node-2", "joined"] {
         fs::remove_dir_all(data.join(name)).unwrap();
     }

@@ -184,6 +184,11 @@ pub enum DropReason {
     Full,
     /// A person dropped it.
     ByHand,
+    /// The sender lacks the name of the node's [history](crate::history).
+    OtherHistory {
+        /// Whether the sender belongs to another history. Otherwise it may only be behind.
+        is_certain: bool,
+    },
 }
 
 /// The contents of a message, without its entries.

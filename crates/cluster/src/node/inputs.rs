@@ -1,7 +1,7 @@
 //! How a node processes each input.
 
 use netem::LinkSettings;
-use raft_core::{Input, NodeId, PENDING_REQUESTS_MAX};
+use raft_core::{Input, NodeId, Outcome, PENDING_REQUESTS_MAX};
 
 use super::{Node, NodeInput, NodeOutbox, WriteId};
 use crate::codec;
@@ -42,15 +42,7 @@ impl Node {
                 self.drop_frame(Some(due.message), due.from, DropReason::Cut);
                 continue;
             }
-            self.report_builder
-                .add(self.now, Fact::Received { message: due.message });
-            self.step_core(
-                Input::Receive {
-                    from: due.from,
-                    message: due.frame,
-                },
-                out,
-            );
+            self.deliver(due, out);
         }
         if self.raft.deadline() <= self.now {
             self.step_core(Input::Tick, out);
@@ -62,7 +54,8 @@ impl Node {
         if !self.raft.accepts_sender(from) {
             return self.drop_frame(None, from, DropReason::NotAMember);
         }
-        let envelope = match codec::decode_envelope(bytes) {
+        let (mark, unmarked) = codec::split_mark(bytes);
+        let envelope = match codec::decode_unmarked(unmarked) {
             Ok(envelope) => envelope,
             Err(error) => {
                 self.bad_frames = self.bad_frames.saturating_add(1);
@@ -77,7 +70,7 @@ impl Node {
             return self.drop_frame(Some(message), from, DropReason::OtherEpoch);
         }
         out.witnessed = out.witnessed.max(Some(envelope.sent_at));
-        if let Err(reason) = self.inbound.push(envelope, bytes.len()) {
+        if let Err(reason) = self.inbound.push(mark, envelope, bytes.len()) {
             self.drop_frame(Some(message), from, reason);
         }
     }
@@ -137,6 +130,12 @@ impl Node {
         );
         let input = match body.command() {
             Some(command) => {
+                self.name_history(out);
+                if self.awaits_name() {
+                    self.requests
+                        .settle(ticket, Outcome::Busy, self.raft.view().machine.queues());
+                    return self.reply(request, Reply::Busy, out);
+                }
                 self.raise_queue_limit_for(&command, out);
                 Input::Propose { ticket, command }
             }

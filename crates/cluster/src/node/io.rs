@@ -7,6 +7,7 @@ use raft_core::{Config, ExtendedConfig, Instant, NodeId, Options, Rules, Term, T
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
+use crate::history::Naming;
 use crate::host::{Boot, MessageAction, MessageId, Reply, Request, RequestId};
 use crate::wal;
 
@@ -120,6 +121,8 @@ pub enum NodeInput {
     KeepQueueLimit(bool),
     /// The connection from this peer has closed.
     Disconnected(NodeId),
+    /// The name that the node proposes when it leads a [history](crate::history) without one. `None` while a member cannot read the entry.
+    NameHistory(Option<Naming>),
 }
 
 /// What the host has to do after a step. Each step adds to the fields, so one outbox can serve many steps.

@@ -151,7 +151,7 @@ impl Node {
 
     fn encode_frame(&mut self, envelope: &Envelope) -> Vec<u8> {
         let mut bytes = self.spare_frames.take();
-        codec::append_envelope(envelope, &mut bytes);
+        codec::append_envelope(self.mark(), envelope, &mut bytes);
         bytes
     }
 }

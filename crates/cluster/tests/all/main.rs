@@ -4,6 +4,7 @@ mod admin;
 mod cluster;
 mod codec;
 mod disk;
+mod history;
 mod new_disk;
 mod noise;
 mod queue_limit;

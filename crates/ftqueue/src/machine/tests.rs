@@ -30,7 +30,9 @@ impl Model {
     fn apply(&mut self, index: u64, command: &Command) -> Output {
         let (id, sequence, write) = match command.clone() {
             Command::OpenSession { nonce } => return self.open(SessionId { index, nonce }),
-            Command::OpenKeyedSession { .. } | Command::RaiseQueueLimit => unreachable!("it has tests of its own"),
+            Command::OpenKeyedSession { .. } | Command::RaiseQueueLimit | Command::NameHistory { .. } => {
+                unreachable!("it has tests of its own")
+            }
             Command::Write {
                 session,
                 sequence,

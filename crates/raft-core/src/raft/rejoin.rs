@@ -20,8 +20,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Out, Raft, RoleState};
 use crate::{
-    EmptyDisk, Event, IgnoreReason, LogIndex, Machine, MembershipEvent, Message, NodeId, Payload, Rejoin, RejoinEnd,
-    RejoinReply, Term,
+    EmptyDisk, Event, FollowReason, IgnoreReason, LogIndex, Machine, MembershipEvent, Message, NodeId, Payload, Rejoin,
+    RejoinEnd, RejoinReply, Term,
 };
 
 /// The only founder listens for this many election timeouts before it founds a cluster. It has nobody to ask, and learns of nodes that had
@@ -63,18 +63,37 @@ impl<M: Machine> Raft<M> {
                 self.options.empty_disk = EmptyDisk::Wiped;
             }
             self.hard_state.voted_for = None;
-            let nonce = self.rng.random();
-            self.rejoining = Some(Box::new(Rejoining {
-                nonce,
-                answers: Vec::new(),
-                admitted: None,
-                knows_all: false,
-                has_waited: false,
-                rounds: 0,
-            }));
-            out.events.push(Event::Membership(MembershipEvent::RejoinStarted));
-            self.ask_to_rejoin();
+            self.start_to_rejoin(out);
         }
+    }
+
+    /// Starts to rejoin after the boot. The node then founds no cluster.
+    #[cold]
+    pub(super) fn rejoin_now(&mut self, out: &mut Out<M>) {
+        if !matches!(self.options.empty_disk, EmptyDisk::Wiped | EmptyDisk::Unknown) || !self.can_rejoin() {
+            return;
+        }
+        self.options.empty_disk = EmptyDisk::Wiped;
+        if self.rejoining.is_none() {
+            if !matches!(self.role, RoleState::Follower) {
+                self.step_down(FollowReason::Rejoins, out);
+            }
+            self.start_to_rejoin(out);
+        }
+    }
+
+    fn start_to_rejoin(&mut self, out: &mut Out<M>) {
+        let nonce = self.rng.random();
+        self.rejoining = Some(Box::new(Rejoining {
+            nonce,
+            answers: Vec::new(),
+            admitted: None,
+            knows_all: false,
+            has_waited: false,
+            rounds: 0,
+        }));
+        out.events.push(Event::Membership(MembershipEvent::RejoinStarted));
+        self.ask_to_rejoin();
     }
 
     fn can_rejoin(&self) -> bool {

@@ -317,6 +317,7 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         | NodeInput::SetOptions(_)
         | NodeInput::KeepQueueLimit(_)
         | NodeInput::Disconnected(_)
+        | NodeInput::NameHistory(_)
         | NodeInput::Arrive { .. }
         | NodeInput::Synced { .. }
         | NodeInput::Request { .. }

@@ -1,10 +1,12 @@
 //! Tells a node what its process knows about the other members.
 
+use cluster::history::Naming;
 use cluster::node::NodeInput;
 use cluster::pump::{Platform, Pump};
 use raft_core::Options;
 
 use crate::connections::ConnectionContext;
+use crate::os;
 use crate::platform::ProcessPlatform;
 
 /// Connects to all members, and tells the node their priorities and versions.
@@ -16,6 +18,15 @@ pub(super) fn follow_directory(context: &ConnectionContext, pump: &mut Pump<Proc
     let keeps = context.directory.has_first_limit(pump.node.view().configuration.ids());
     if keeps != pump.node.keeps_queue_limit() {
         give(pump, NodeInput::KeepQueueLimit(keeps));
+    }
+    let understood = context
+        .directory
+        .is_name_understood(pump.node.view().configuration.ids());
+    if pump.node.history().is_none() && understood != pump.node.naming().map(|naming| naming.is_understood) {
+        // The seed of the node may come from a page, and so be the same in another cluster.
+        let drawn = understood.zip(os::random().ok().map(u64::from_le_bytes));
+        let naming = drawn.map(|(is_understood, nonce)| Naming { nonce, is_understood });
+        give(pump, NodeInput::NameHistory(naming));
     }
 }
 

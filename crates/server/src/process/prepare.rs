@@ -13,8 +13,8 @@ use crate::activity::{State, state_file};
 use crate::address_book::AddressBook;
 use crate::admin::Search;
 use crate::config::{ClusterConfig, Member, StorageKind};
-use crate::epochs::OwnEpoch;
 use crate::files::{Files, NodeFolder};
+use crate::histories::OwnHistory;
 use crate::store::Store;
 use crate::{join, os};
 
@@ -60,7 +60,7 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     let is_empty =
         Files::REAL.kinds_in(&config.folder_of(me.id)).is_empty() || (is_in_doubt && has_no_history(&config, me.id));
     if !is_empty {
-        book.epochs.set_own(OwnEpoch::Unread);
+        book.histories.set_own(OwnHistory::Unread);
     }
     let before = other_members(&book, state.as_ref());
     let empty_disk = empty_disk(&book, me.id, options, state.as_ref(), is_empty)?;

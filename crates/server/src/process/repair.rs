@@ -81,7 +81,7 @@ async fn check_repairable(config: &Arc<ClusterConfig>, id: NodeId, damage: &Dama
     let patience = Duration::from_micros(WAIT_TIMEOUTS * config.timing.election_max.0).clamp(WAIT[0], WAIT[1]);
     let leader = timeout(patience, wait_for_leader(&AddressBook::open(config))).await;
     let leader = leader.map_err(|_| format!("no leader has answered within {} s", patience.as_secs()))?;
-    check_leader(&leader, &config.members(), id, damage.epoch)?;
+    check_leader(&leader, &config.members(), id, damage)?;
     let others = leader.members.iter().filter(|member| member.id != id.0);
     let earlier = others.map(|member| async move {
         let greeted = peers::connect_and_greet(config, &member.node(), ConnectionRole::Client, None).await;
@@ -104,14 +104,16 @@ async fn wait_for_leader(book: &AddressBook) -> Roster {
 }
 
 /// Checks that a leader continues the history of the damaged data, and will send it to the node.
-fn check_leader(leader: &Roster, founders: &[NodeId], id: NodeId, epoch: Option<u64>) -> Result<(), String> {
+fn check_leader(leader: &Roster, founders: &[NodeId], id: NodeId, damage: &Damage) -> Result<(), String> {
     let theirs = epoch_of(Term(leader.term));
     if leader.founders != founders {
         Err("the cluster of the leader has other founders".to_owned())
-    } else if let Some(ours) = epoch.filter(|ours| *ours != theirs) {
+    } else if let Some(ours) = damage.epoch.filter(|ours| *ours != theirs) {
         Err(format!(
             "its data belongs to epoch {ours}, and the leader is in epoch {theirs}"
         ))
+    } else if damage.name.is_some() && damage.name != leader.history {
+        Err("its data belongs to another history than that of the leader".to_owned())
     } else if leader.member(id).is_none() {
         Err("it is no longer a member".to_owned())
     } else {

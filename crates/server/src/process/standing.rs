@@ -6,12 +6,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::host::{Fact, Report};
+use cluster::host::{DropReason, Fact, Report};
 use raft_core::{Event, FollowReason, LeadershipEvent, MembershipEvent, Standing};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
-use crate::admin::{Inquiry, Search};
-use crate::config::{Member, StorageKind};
+use crate::admin::Search;
+use crate::config::StorageKind;
 use crate::directory::Directory;
 use crate::os;
 
@@ -19,8 +19,6 @@ use crate::os;
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The time without a leader after which a voter asks whether it still is a member.
 const ALONE_MAX: Duration = Duration::from_secs(5);
-/// The interval at which a node that has joined asks each founder for its epoch.
-const EPOCH_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Why a node without data waits, and what helps.
 const WAITS_TO_REJOIN: &str = "this node started without data, so it does not vote until a leader has sent it the log. Start the other \
@@ -33,24 +31,7 @@ const WAITS_IN_MEMORY: &str = "this node started without data, so it does not vo
 /// Starts the thread that stores the addresses of the members, and notices when the node was removed.
 pub(super) fn watch(directory: Arc<Directory>) -> Result<(), String> {
     let network = os::network()?;
-    if directory.book.config.member(directory.me.id).is_err() {
-        for founder in &directory.book.config.nodes {
-            network.spawn(compare_epochs(Arc::clone(&directory), founder.clone()));
-        }
-    }
     os::spawn("members", move || network.block_on(check_for_ever(&directory)))
-}
-
-/// Notices that a founder was restored. It then sends nothing to the nodes that had joined, which may still have a majority of their own.
-async fn compare_epochs(directory: Arc<Directory>, founder: Member) {
-    sleep(INTERVAL).await;
-    loop {
-        if let Ok((_, roster)) = Inquiry::open(&directory.book.config, &founder).await {
-            // The check records another epoch for the log and for `/health`.
-            let _ = directory.book.check(&roster);
-        }
-        sleep(EPOCH_INTERVAL).await;
-    }
 }
 
 async fn check_for_ever(directory: &Directory) {
@@ -98,8 +79,16 @@ async fn check_for_ever(directory: &Directory) {
 }
 
 /// Logs the events of a report that an operator should see.
-pub(super) fn log_events(report: &Report) {
+pub(super) fn log_events(directory: &Directory, report: &Report) {
     for (_, fact) in &report.facts {
+        if let Fact::Dropped {
+            from,
+            why: DropReason::OtherHistory { is_certain: true },
+            ..
+        } = fact
+        {
+            directory.book.histories.record_other_name(*from);
+        }
         let Fact::Raft(event) = fact else { continue };
         match event {
             // Each node of a new cluster starts to rejoin, although it has lost nothing.

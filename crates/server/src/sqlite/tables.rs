@@ -38,7 +38,7 @@ CREATE TABLE node (
 CREATE TABLE log (
   log_index INTEGER PRIMARY KEY,
   term      INTEGER NOT NULL,       -- the term of the leader that created the entry
-  kind      TEXT NOT NULL,          -- no-op, session, write, members or limit
+  kind      TEXT NOT NULL,          -- no-op, session, write, members, limit or history
   command   TEXT,                   -- the command as JSON, for readers only
   bytes     BLOB NOT NULL,          -- the entry as nodes send it
   checksum  INTEGER NOT NULL        -- CRC-32 of index, term and bytes
@@ -393,7 +393,7 @@ impl Tables {
                 let mut insert = transaction.prepare_cached(columns)?;
                 for entry in append {
                     self.last = self.last.next();
-                    if entry.payload == Payload::Command(Command::RaiseQueueLimit) {
+                    if let Payload::Command(Command::RaiseQueueLimit | Command::NameHistory { .. }) = entry.payload {
                         // Otherwise an earlier version would call this entry damaged.
                         transaction.execute_batch(&format!("PRAGMA user_version = {VERSION}"))?;
                     }
@@ -557,6 +557,7 @@ fn for_people(payload: &Payload<Command>) -> (&'static str, Option<String>) {
                 Command::OpenSession { .. } | Command::OpenKeyedSession { .. } => "session",
                 Command::Write { .. } => "write",
                 Command::RaiseQueueLimit => "limit",
+                Command::NameHistory { .. } => "history",
             };
             (kind, serde_json::to_string(command).ok())
         }

@@ -5,9 +5,10 @@ use std::path::Path;
 use cluster::host::Remedy;
 use cluster::storage::StorageReadError;
 use cluster::wal;
+use ftqueue::HistoryId;
 use raft_core::{NodeId, Term};
 
-use super::remains::{Piece, pieces_of};
+use super::remains::{Piece, name_in, pieces_of};
 use super::{History, Store};
 use crate::config::StorageKind;
 use crate::epochs::epoch_of;
@@ -19,6 +20,8 @@ pub(crate) struct Damage {
     pub(crate) why: String,
     /// The epoch of the data, if an intact part shows it.
     pub(crate) epoch: Option<u64>,
+    /// The name of its history as text, if an intact part shows it.
+    pub(crate) name: Option<String>,
 }
 
 impl Store<'_> {
@@ -41,26 +44,29 @@ impl Store<'_> {
         let ours = History {
             identity: Some(identity),
             epoch: None,
+            name: None,
         };
         let is_ours = history.matches(ours) && history.identity.is_none_or(|owner| owner.node == node);
         is_ours.then_some(Damage {
             why,
             epoch: history.epoch,
+            name: history.name.map(|nonce| HistoryId { index: 0, nonce }.to_string()),
         })
     }
 
     /// Returns the history that damaged data belongs to, and the pieces of each log file in use. A database has no pieces.
     pub(super) fn remains_in(self, folder: &Path, storage: StorageKind) -> Result<(History, Vec<Vec<Piece>>), String> {
-        let history = |identity, term: Option<Term>| History {
+        let history = |identity, term: Option<Term>, name| History {
             identity,
             epoch: term.map(epoch_of),
+            name,
         };
         if storage == StorageKind::Sqlite {
             let database = self.files.database_in(folder);
             // SQLite would delete the write-ahead log of an empty database.
             let owner = self.files.has_bytes(&database.path).then(|| sqlite::owner(&database));
             let (identity, term) = owner.flatten().unzip();
-            return Ok((history(identity, term.flatten()), Vec::new()));
+            return Ok((history(identity, term.flatten(), None), Vec::new()));
         }
         let files = self.files.read_logs(folder)?;
         let identities = files.iter().filter_map(|file| wal::identity_in(file));
@@ -69,6 +75,7 @@ impl Store<'_> {
         let pieces = pieces.collect::<Result<Vec<_>, _>>();
         let pieces = pieces.map_err(|flaw| format!("another version wrote a record of the log: {flaw}"))?;
         let term = pieces.iter().flatten().find_map(Piece::entry_term);
-        Ok((history(identity, term), pieces))
+        let name = pieces.iter().find_map(|file| name_in(file));
+        Ok((history(identity, term, name), pieces))
     }
 }

@@ -330,10 +330,11 @@ fn plan(members: Configuration, state: StoredState, is_merged: bool, copies: &[F
 
 /// Returns two nodes whose copies cannot belong to one history. `chosen` is the latest log.
 fn strangers_in(all: &[(NodeId, Data)], chosen: &StoredState) -> Option<(NodeId, NodeId)> {
-    let histories = || all.iter().filter_map(|(node, data)| Some((*node, data.history()?)));
-    let named = histories().find_map(|(node, ours)| {
-        let (other, _) = histories().find(|(_, theirs)| !ours.matches(*theirs))?;
-        Some((node, other))
+    let histories = all.iter().filter_map(|(node, data)| Some((*node, data.history()?)));
+    let histories: Vec<(NodeId, History)> = histories.collect();
+    let named = histories.iter().find_map(|(node, ours)| {
+        let (other, _) = histories.iter().find(|(_, theirs)| !ours.matches(*theirs))?;
+        Some((*node, *other))
     });
     // In one history, an index and a term have only one entry.
     let contradicts = |state: &&StoredState| {

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use cluster::codec;
 use cluster::wal::{
     self, Flaw, HEADER_BYTES, RECORD_BODY_BYTES_MAX, RECORD_HEAD_BYTES, RECORD_MAGIC, RECORD_VERSION, ReadRecord,
     Record,
 };
+use cluster::{codec, history};
 use ftqueue::Command;
-use raft_core::{Entry, Term};
+use raft_core::{Entry, LogIndex, Snapshot, Term};
 
 /// The highest number that is combined with the checksums of a file: its generation plus 1.
 const SALT_MAX: u32 = 256;
@@ -91,6 +91,27 @@ fn salt_of(offset: usize, head: &[u8; RECORD_HEAD_BYTES], body: &[u8]) -> u32 {
     checksum.update(&head[8..16]);
     checksum.update(body);
     checksum.finalize() ^ u32::from_le_bytes([head[16], head[17], head[18], head[19]])
+}
+
+/// Returns the nonce of the settled name of a history, if the intact records of a file show it.
+pub(super) fn name_in(file: &[Piece]) -> Option<u64> {
+    let (mut snapshot, mut commands) = (Vec::new(), Vec::new());
+    for piece in file {
+        match piece {
+            Piece::Record(_, Record::Snapshot { data, .. }) => snapshot.extend_from_slice(data),
+            Piece::Record(_, Record::Batch { append, .. }) => commands.extend(append.iter().cloned()),
+            _ => {}
+        }
+    }
+    // A later leader may have replaced the first name, and a gap may hide that. So only the last name counts.
+    let last = commands.iter().rposition(|entry| history::nonce_in(entry).is_some());
+    let entries = &commands[last.unwrap_or(commands.len())..];
+    let snapshot = Snapshot {
+        last_included_index: LogIndex::ZERO,
+        last_included_term: Term(0),
+        data: snapshot,
+    };
+    history::settled_in(Some(&snapshot), entries).map(|id| id.nonce)
 }
 
 impl Piece {

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use cluster::Epoch;
 use cluster::client::{Client, Failure, OperationResult};
+use cluster::history::Naming;
 use cluster::host::{Recovery, Reply, Request, RequestId};
 use cluster::node::{BootError, Node, NodeConfig, NodeInput, NodeOutbox, WriteId};
 use cluster::record::Incarnation;
@@ -59,6 +60,9 @@ pub(crate) struct World {
     pub(crate) late: Option<(NodeId, NodeId)>,
     late_frames: Vec<(NodeId, NodeId, Vec<u8>)>,
     pub(crate) rules: Rules,
+    pub(crate) options: raft_core::Options,
+    /// If nodes get a name for their history at each boot: whether they know that all members can read it.
+    pub(crate) naming: Option<bool>,
     pub(crate) link: LinkSettings,
     /// How long a flush takes.
     pub(crate) flush: Duration,
@@ -146,6 +150,8 @@ impl World {
             late: None,
             late_frames: Vec::new(),
             rules: Rules::default(),
+            options: raft_core::Options::BASIC,
+            naming: None,
             link: LINK,
             flush: Duration(700),
             compact_after: COMPACT_AFTER_ENTRIES,
@@ -229,7 +235,7 @@ impl World {
         let links = self.members.iter().map(|peer| (*peer, link(*peer))).collect();
         let mut out = NodeOutbox::default();
         let config = NodeConfig {
-            options: raft_core::Options::BASIC,
+            options: self.options.clone(),
             raft,
             boot,
             epoch: Epoch::default(),
@@ -257,6 +263,11 @@ impl World {
             self.inputs.push_back((id, NodeInput::Synced { write, wall_us: 0 }));
         }
         self.carry_out(id, out);
+        if let Some(is_understood) = self.naming {
+            let nonce = u64::from(id.0) << 32 | u64::from(boot);
+            let naming = Some(Naming { nonce, is_understood });
+            self.inputs.push_back((id, NodeInput::NameHistory(naming)));
+        }
         for (from, to) in self.cut.clone() {
             if to == id {
                 self.inputs

@@ -1,0 +1,62 @@
+//! Saves a node as bytes, and restores it. Each addition follows the parts whose form is released.
+
+use raft_core::Revision;
+
+use super::Node;
+use crate::codec::{self, DecodeError};
+use crate::host::PROTOCOL_VERSION;
+
+impl Node {
+    /// Returns the node as bytes. [`Node::load`] restores it, and the restored node behaves exactly like this one.
+    pub fn save(&self) -> Vec<u8> {
+        let mut bytes = codec::encode(self);
+        codec::append_as(PROTOCOL_VERSION, &self.raft.revision(), &mut bytes);
+        codec::append_as(PROTOCOL_VERSION, &self.keeps_queue_limit, &mut bytes);
+        let marks = self.inbound.marks();
+        if self.naming.is_some() || marks.iter().any(Option::is_some) {
+            codec::append_as(PROTOCOL_VERSION, &(self.naming, marks), &mut bytes);
+        }
+        bytes
+    }
+
+    /// Restores a saved node. Its first report contains the complete state.
+    ///
+    /// # Errors
+    /// The bytes do not encode a possible state of a node. Forged bytes can pass this check, and the node can then violate Raft's
+    /// guarantees.
+    pub fn load(bytes: &[u8]) -> Result<Node, DecodeError> {
+        let (mut node, rest): (Node, _) = codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, bytes)?;
+        // The first revision did not save its name.
+        let (revision, rest) = if rest.is_empty() {
+            (Revision::First, rest)
+        } else {
+            codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, rest)?
+        };
+        node.raft.set_revision(revision);
+        // A version that did not save this could not raise the limit, so its recordings must not raise it either.
+        let (keeps_queue_limit, rest) = if rest.is_empty() {
+            (true, rest)
+        } else {
+            codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, rest)?
+        };
+        node.keeps_queue_limit = keeps_queue_limit;
+        if !rest.is_empty() {
+            let (naming, marks) = codec::decode(rest)?;
+            node.naming = naming;
+            node.inbound.set_marks(marks);
+        }
+        node.writer.set_members(&node.members);
+        if node.is_sound() {
+            node.find_name();
+            Ok(node)
+        } else {
+            Err(DecodeError::Unsound)
+        }
+    }
+
+    /// Reports whether the parts of the state fit each other.
+    fn is_sound(&self) -> bool {
+        let config = self.raft.config();
+        self.raft.is_sound() && self.id == config.id && self.members == config.members
+    }
+}

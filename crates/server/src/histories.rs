@@ -1,0 +1,115 @@
+//! Remembers which history a process belongs to, and which nodes it has met in others. [`cluster::history`] has the rules.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use cluster::history::{Choice, Claim, History};
+use raft_core::NodeId;
+
+use crate::epochs;
+
+/// The time after which a silent node of another history is forgotten.
+const REMEMBERED: Duration = Duration::from_secs(30);
+
+/// Why a node ignores one whose history has another name, and what helps.
+const OTHER_NAME: &str = "in another history than this node, because their clusters were founded separately. They ignore each other, and \
+    keep their data. Stop the nodes of the history that you do not want, and move their node-N away. If the others have a leader, start \
+    them again. Otherwise stop all nodes, and run `ftq store recover`";
+
+/// Why a client does not use a node, and what helps.
+const NOT_CHOSEN: &str = "in another history than the one that this program uses, because its cluster was founded or restored separately. \
+    To use that history instead, delete members.json, and start this program again";
+
+/// The history of the data of a process.
+#[derive(Clone, Default)]
+pub(crate) enum OwnHistory {
+    /// It is a client, or a node without entries.
+    #[default]
+    Any,
+    /// Its node has data, and has not booted.
+    Unread,
+    Known(History),
+}
+
+/// The history of a process, and the nodes of other histories that it has met. Clones share them.
+#[derive(Clone)]
+pub(crate) struct Histories(Arc<Mutex<Met>>);
+
+struct Met {
+    own: OwnHistory,
+    /// Holds while the process has no data of its own.
+    choice: Choice,
+    others: BTreeMap<NodeId, (String, Instant)>,
+}
+
+impl Histories {
+    pub(crate) fn new(choice: Choice) -> Histories {
+        Histories(Arc::new(Mutex::new(Met {
+            own: OwnHistory::Any,
+            choice,
+            others: BTreeMap::new(),
+        })))
+    }
+
+    pub(crate) fn set_own(&self, own: OwnHistory) {
+        self.met().own = own;
+    }
+
+    /// Makes the process follow a cluster that is founded again.
+    pub(crate) fn follow_founding(&self) {
+        self.met().choice.follows_founding = true;
+    }
+
+    /// Returns the histories that the process has left.
+    pub(crate) fn former(&self) -> Vec<History> {
+        self.met().choice.former.clone()
+    }
+
+    /// Checks whether the process may use a node that has entries.
+    pub(crate) fn check(&self, node: NodeId, claim: &Claim) -> Result<(), String> {
+        let own = self.met().own.clone();
+        let why = match own {
+            OwnHistory::Any if self.met().choice.accepts(claim) => return Ok(()),
+            OwnHistory::Any => return Err(NOT_CHOSEN.to_owned()),
+            OwnHistory::Unread => return Err("not asked, because this node still reads its data".to_owned()),
+            OwnHistory::Known(ours) => epochs::compare(ours.epoch, claim.history.epoch)
+                .err()
+                .or_else(|| (!ours.matches(&claim.history)).then(|| OTHER_NAME.to_owned())),
+        };
+        match &why {
+            Some(why) => self.record(node, why),
+            None => self.forget(node),
+        }
+        why.map_or(Ok(()), Err)
+    }
+
+    /// Records that a node is in another history. Logs a warning if this is new.
+    pub(crate) fn record(&self, node: NodeId, why: &str) {
+        let before = self.met().others.insert(node, (why.to_owned(), Instant::now()));
+        if before.is_none_or(|(before, _)| before != why) {
+            tracing::warn!("{node} is {why}");
+        }
+    }
+
+    /// Records that the history of a node has another name.
+    pub(crate) fn record_other_name(&self, node: NodeId) {
+        self.record(node, OTHER_NAME);
+    }
+
+    /// Forgets that a node was in another history. It may have started with other data.
+    pub(crate) fn forget(&self, node: NodeId) {
+        self.met().others.remove(&node);
+    }
+
+    /// Returns the nodes that were recently in another history, each with the advice.
+    pub(crate) fn others(&self) -> BTreeMap<NodeId, String> {
+        let met = self.met();
+        let recent = met.others.iter().filter(|(_, (_, at))| at.elapsed() < REMEMBERED);
+        recent.map(|(node, (why, _))| (*node, why.clone())).collect()
+    }
+
+    fn met(&self) -> MutexGuard<'_, Met> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
