@@ -6,10 +6,11 @@
 //! A name is *settled* for a node that knows that it is committed. The leader accepts no command between the name and its commit. So a
 //! command after the name shows this, too, even after a restart: no node has acknowledged data of a named history without a settled name.
 //!
-//! `verdict` decides which frames a node accepts, and [`Choice`] which nodes a client uses.
+//! `verdict` decides which frames a node accepts, and [`Choice`] which nodes a client uses. [`epochs`] keeps the times before and after
+//! a restore apart.
 
 mod choice;
-mod mark;
+pub mod epochs;
 mod verdict;
 
 use ftqueue::{Command, HistoryId};
@@ -18,8 +19,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::Replica;
 
+pub use crate::mark::{Mark, nonce_in};
 pub use choice::{Choice, Claim, History};
-pub use mark::{Mark, nonce_in};
 pub(crate) use verdict::{Verdict, has_data, judge};
 
 /// The name that a node gives to its history when it leads, unless there is one.

@@ -11,6 +11,8 @@
 //! | the disk of a node | [`storage`], [`disk`], [`wal`] |
 //! | clients | [`client`], [`admin`], [`command_line`] |
 //! | clusters that must not mix | [`history`] |
+//! | new members, addresses | [`joining`] |
+//! | a cluster that has lost too much data | [`recovery`] |
 //! | bytes from outside | [`codec`], [`metered`] |
 //! | recording and rollback | [`record`], [`epoch_record`] |
 
@@ -28,12 +30,15 @@ pub mod epoch_record;
 pub mod history;
 pub mod host;
 mod inbound_queue;
+pub mod joining;
 mod links;
+mod mark;
 pub mod metered;
 pub mod node;
 pub mod pending_flush;
 pub mod pump;
 pub mod record;
+pub mod recovery;
 mod replica;
 mod report_builder;
 mod requests;

@@ -267,6 +267,7 @@ impl Node {
             }
             NodeInput::KeepQueueLimit(keeps) => self.keeps_queue_limit = keeps,
             NodeInput::NameHistory(naming) => self.naming = naming,
+            NodeInput::SetRevision(revision) => self.raft.set_revision(revision),
             NodeInput::Disconnected(_) if self.paused => {}
             NodeInput::Disconnected(peer) => {
                 // The last messages of the peer come first.

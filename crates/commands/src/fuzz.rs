@@ -260,6 +260,9 @@ fn to_json(args: &Fuzz, totals: &Totals, wall_seconds: f64, uncovered: &[&str]) 
         "least_acknowledged_per_mille": totals.service.least().map(|(share, _)| share),
         "least_acknowledged_seed": totals.service.least().map(|(_, seed)| seed.to_string()),
         "leader_time": totals.leader_time,
+        "median_commit_ms": totals.commit_times.percentile_ms(50),
+        "p99_commit_ms": totals.commit_times.percentile_ms(99),
+        "runs_by_commit_ms": totals.commit_times,
         "coverage": coverage,
         "uncovered": uncovered,
         "repeat": null,
@@ -274,7 +277,10 @@ fn to_text(args: &Fuzz, totals: &Totals, found: Option<&Found<'_>>, wall_seconds
         totals.virtual_us as f64 / 1e6,
         counted(totals.events, "event"),
     );
-    text.push_str(&format!("{}\n{}\n", totals.service, totals.leader_time));
+    text.push_str(&format!(
+        "{}\n{}\n{}\n",
+        totals.service, totals.leader_time, totals.commit_times
+    ));
     // The counts show what a clean result is worth. Above a violation, they would only hide it.
     if found.is_none() {
         for (name, count) in counts(&totals.coverage) {

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use serde::Deserialize;
 use serde_json::json;
-use sim::LeaderTime;
+use sim::{CommitTimes, LeaderTime};
 
 use crate::args::Merge;
 use crate::exit::Exit;
@@ -29,6 +29,8 @@ struct Part {
     unjudged: u64,
     #[serde(default)]
     leader_time: LeaderTime,
+    #[serde(default)]
+    runs_by_commit_ms: CommitTimes,
     coverage: BTreeMap<String, u64>,
     uncovered: Vec<String>,
     seed: Option<String>,
@@ -100,6 +102,10 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
     let virtual_seconds = virtual_us as f64 / 1e6;
     let mut leader_time = LeaderTime::default();
     parts.iter().for_each(|(_, part)| leader_time.add(part.leader_time));
+    let mut commit_times = CommitTimes::default();
+    parts
+        .iter()
+        .for_each(|(_, part)| commit_times.merge(&part.runs_by_commit_ms));
     let mut coverage: BTreeMap<&str, u64> = BTreeMap::new();
     for (kind, count) in parts.iter().flat_map(|(_, part)| &part.coverage) {
         *coverage.entry(kind).or_default() += count;
@@ -118,6 +124,9 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
             "virtual_seconds": virtual_seconds,
             "unjudged": unjudged,
             "leader_time": leader_time,
+            "median_commit_ms": commit_times.percentile_ms(50),
+            "p99_commit_ms": commit_times.percentile_ms(99),
+            "runs_by_commit_ms": commit_times,
             "coverage": coverage,
             "uncovered": uncovered,
             "seed": failed.and_then(|part| part.seed.as_ref()),
@@ -126,7 +135,7 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
         }))?;
     } else {
         let mut text = format!(
-            "{} of seeds {all} in {}: {virtual_seconds:.0} s of virtual time and {}\n{leader_time}\n",
+            "{} of seeds {all} in {}: {virtual_seconds:.0} s of virtual time and {}\n{leader_time}\n{commit_times}\n",
             counted(runs, "run"),
             counted(parts.len() as u64, "part"),
             counted(events, "event")

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use sim::{AckRates, Coverage, LeaderTime, Outcome, Scenario, ScenarioOptions, run};
+use sim::{AckRates, CommitTimes, Coverage, LeaderTime, Outcome, Scenario, ScenarioOptions, run};
 
 use crate::seed_range::SeedRange;
 use crate::signals::Signals;
@@ -31,6 +31,7 @@ pub(crate) struct Totals {
     pub(crate) unjudged: u64,
     pub(crate) service: AckRates,
     pub(crate) leader_time: LeaderTime,
+    pub(crate) commit_times: CommitTimes,
     /// The run of the lowest seed that violated a guarantee.
     pub(crate) failure: Option<Failure>,
     /// Whether a lower seed was not finished, because a signal came.
@@ -52,6 +53,9 @@ impl Totals {
         self.coverage.add(&outcome.coverage);
         self.unjudged += u64::from(outcome.unjudged.is_some() || outcome.convergence_unjudged.is_some());
         self.leader_time.add(outcome.leader_time);
+        if let Some(time) = outcome.commit_time {
+            self.commit_times.add(time);
+        }
         self.service.add(seed, outcome);
     }
 }

@@ -80,6 +80,7 @@ pub(crate) fn to_json(scenario: &Scenario, outcome: &Outcome, wall_seconds: f64)
         "features": names(scenario.settings.features),
         "priorities": scenario.settings.priorities,
         "leader_time": outcome.leader_time,
+        "commit_ms": outcome.commit_time.map(Duration::as_millis_f64),
         "ablated": scenario.settings.rules.ablated().iter().map(|rule| rule.name()).collect::<Vec<_>>(),
         "virtual_seconds": virtual_seconds,
         "wall_seconds": wall_seconds,
@@ -164,6 +165,11 @@ pub(crate) fn to_text(scenario: &Scenario, outcome: &Outcome, wall_seconds: f64)
         list(&names(scenario.settings.features)),
         outcome.leader_time
     ));
+    if let Some(time) = outcome.commit_time {
+        let mut times = sim::CommitTimes::default();
+        times.add(time);
+        text.push_str(&format!("{times}\n"));
+    }
     let one_way = Duration(scenario.settings.delay_us + scenario.settings.jitter_us);
     if let Some(warning) = scenario.settings.timing.warning(one_way) {
         text.push_str(&format!("{warning}\n"));

@@ -149,7 +149,7 @@ pub enum ActionKind {
     Timers,
     /// Submit a queue operation.
     Operations,
-    /// Wipe a disk.
+    /// Wipe a disk, or recover the cluster after that.
     Wipe,
     /// Add, remove, promote or demote nodes.
     Members,
@@ -214,7 +214,7 @@ impl Task {
             UserAction::AlterMessage { .. } => ActionKind::Messages,
             UserAction::FireTimer(_) => ActionKind::Timers,
             UserAction::Submit(_) => ActionKind::Operations,
-            UserAction::Wipe(_) => ActionKind::Wipe,
+            UserAction::Wipe(_) | UserAction::Recover => ActionKind::Wipe,
             UserAction::Admin(AdminRequest::ChangeMembers(_)) => ActionKind::Members,
             UserAction::Admin(AdminRequest::TransferLeadership(_)) => ActionKind::Transfer,
             UserAction::SetFeatures(_) => ActionKind::Extensions,

@@ -76,6 +76,8 @@ pub enum Revision {
     /// A node with a large machine takes its next snapshot sooner if the entries are large.
     SnapshotsBySize,
     /// A leader sends a snapshot in small parts, and a follower keeps them for the next term of this leader.
-    #[default]
     SmallSnapshotParts,
+    /// With stretched timeouts, a follower ignores an append that a later one has overtaken.
+    #[default]
+    IgnoresOvertakenAppends,
 }

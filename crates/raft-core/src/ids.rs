@@ -31,6 +31,19 @@ impl NodeId {
 }
 
 impl Term {
+    /// The number of terms in an epoch. No cluster has as many elections.
+    const PER_EPOCH: u64 = 1 << 32;
+
+    /// Returns the epoch of the term: its upper half. A cluster is in epoch 0 until it is recovered or restored.
+    pub fn epoch(self) -> u64 {
+        self.0 / Term::PER_EPOCH
+    }
+
+    /// Returns the term with which an epoch starts.
+    pub fn first_of_epoch(epoch: u64) -> Term {
+        Term(epoch.saturating_mul(Term::PER_EPOCH))
+    }
+
     /// Returns the next term. The highest term stays the same.
     pub fn next(self) -> Term {
         Term(self.0.saturating_add(1))

@@ -129,9 +129,9 @@ pub struct Options {
 
 /// What a host knows about an empty disk.
 ///
-/// Choose [`New`](Self::New), [`Wiped`](Self::Wiped) or [`Unknown`](Self::Unknown). With the other values, a node *guesses*: it also votes
-/// without a leader's admission, when it believes that all members have answered it. The cluster then continues by itself after most of its
-/// disks are lost. But if its members have ever changed, the belief can be wrong, and nodes with intact data can overwrite committed entries.
+/// Choose [`New`](Self::New), [`Wiped`](Self::Wiped), [`Unknown`](Self::Unknown) or [`InMemory`](Self::InMemory). The other values exist to
+/// replay old runs. With them, a node *guesses*: it also votes without a leader's admission, when it believes that all members have answered
+/// it. If the members have ever changed, the belief can be wrong, and nodes with intact data can overwrite committed entries.
 // Recorded runs store the position of a value, so the order is fixed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EmptyDisk {
@@ -150,12 +150,25 @@ pub enum EmptyDisk {
     /// The host cannot tell. The node counts as new if a majority of the founders has this value and an empty log. It counts as wiped as
     /// soon as it hears a node with entries.
     Unknown,
+    /// Like [`Wiped`](Self::Wiped), for a cluster whose logs are in memory. Nobody can recover such logs from outside. So if no leader can
+    /// exist, the cluster continues from the best log that answers, in a new [epoch](crate::Term::epoch). Give this value to all nodes.
+    InMemory,
 }
 
 impl EmptyDisk {
     /// Reports whether a node that rejoins with this value guesses. It rejoins as `New` only in recorded runs of earlier releases.
     pub(crate) fn guesses(self) -> bool {
-        !matches!(self, EmptyDisk::Wiped | EmptyDisk::Unknown)
+        !matches!(self, EmptyDisk::Wiped | EmptyDisk::Unknown | EmptyDisk::InMemory)
+    }
+
+    /// Returns the value with the same meaning with which a node does not guess.
+    #[must_use]
+    pub fn without_guesses(self) -> EmptyDisk {
+        match self {
+            EmptyDisk::WipedGuessing | EmptyDisk::WipedInGrownCluster => EmptyDisk::Wiped,
+            EmptyDisk::UnknownGuessing => EmptyDisk::Unknown,
+            other => other,
+        }
     }
 }
 

@@ -34,9 +34,9 @@ use rand::rngs::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    AppendEntries, Config, Configuration, Delay, Duration, Entry, Event, FollowReason, HardState, IgnoreReason, Input,
-    InstallSnapshot, Instant, LogIndex, MEMBERS_MAX, Machine, Message, NodeId, Options, Outbox, Revision, Role, Rules,
-    Snapshot, Term, Timing, TimingError, View,
+    AppendEntries, Config, Configuration, Delay, Duration, EmptyDisk, Entry, Event, FollowReason, HardState,
+    IgnoreReason, Input, InstallSnapshot, Instant, LogIndex, MEMBERS_MAX, Machine, Message, NodeId, Options, Outbox,
+    Revision, Role, Rules, Snapshot, Term, Timing, TimingError, View,
 };
 use election::{Candidate, Timer};
 use handover::Handover;
@@ -261,9 +261,9 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Makes the node use other options from the next step on. No option lets a node vote that waits for a leader's admission, except those
-    /// that switch rejoining off.
+    /// that switch rejoining off, and [`EmptyDisk::InMemory`].
     pub fn set_options(&mut self, mut options: Options) {
-        if self.rejoining.is_some() && !self.options.empty_disk.guesses() {
+        if self.rejoining.is_some() && !self.options.empty_disk.guesses() && options.empty_disk != EmptyDisk::InMemory {
             options.empty_disk = self.options.empty_disk;
         }
         if !options.features.stretch_timeouts {
@@ -456,6 +456,9 @@ impl<M: Machine> Raft<M> {
         if let Err(what) = self.check(from, message) {
             return Some(IgnoreReason::Malformed { what });
         }
+        if self.is_in_memory() && self.is_of_other_epoch(message) {
+            return Some(IgnoreReason::NotAMember);
+        }
         let contradiction = match message {
             Message::AppendEntries(append) => self.contradiction(append),
             Message::InstallSnapshot(part) => self.snapshot_contradiction(part),
@@ -475,6 +478,8 @@ impl<M: Machine> Raft<M> {
         let is_removed = self.members.in_force.member(from).is_none();
         match message {
             Message::PreVote(_) | Message::Rejoin(_) => {}
+            Message::RejoinReply(reply) if self.is_in_memory() && reply.term.epoch() > self.hard_state.term.epoch() => {
+            }
             Message::RequestVote(_) if self.protected_leader().is_some() => {}
             // A leader only informs a removed node, and does not step down for its answer.
             Message::AppendEntriesReply(_) | Message::InstallSnapshotReply(_) if is_removed => {

@@ -308,6 +308,13 @@ impl Run {
         run
     }
 
+    /// Lets the nodes of a new branch guess when they have no data, as they did in earlier releases.
+    pub(crate) fn let_nodes_guess(&mut self) {
+        if let Some(branch) = &mut self.branch {
+            branch.world.let_nodes_guess();
+        }
+    }
+
     /// Makes the timeline of this run continue from an instant of another run.
     pub(crate) fn continue_from(&mut self, before: &Run, at: Instant) {
         self.record = before.record.until(at);

@@ -78,7 +78,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 11: nodes without data that never guess, closed connections, and the revision with small parts of snapshots;
+/// - version 12: recoveries, names of histories, and branches whose nodes never guess;
+/// - version 11: also nodes without data that never guess, closed connections, and the revision with small parts of snapshots;
 /// - version 10: also what was in progress at the start of each branch, and the requests of the first run;
 /// - version 9: also the revision of the core that takes snapshots by size;
 /// - version 8: also the raised limit of queues;
@@ -89,7 +90,8 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 12;
+const VERSION: u8 = 13;
+const WITH_GUESSES: u8 = 12;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
 const WITHOUT_COMPARISON: u8 = 2;
@@ -140,6 +142,8 @@ pub(crate) struct Head {
     /// For each branch, the messages in flight at its start. It is empty in files of earlier versions; then the tape of the first run
     /// provides them.
     pub(crate) frames: Vec<Vec<InFlightFrame>>,
+    /// For each branch, whether its nodes without data wait for a leader. False or missing if an earlier version has created the branch.
+    pub(crate) never_guess: Vec<bool>,
 }
 
 impl SavedRun {
@@ -376,6 +380,9 @@ async fn read_in<'a>(bytes: &'a [u8], yielder: &Yielder, part: f64) -> Result<Op
     if version <= WITHOUT_FRAMES {
         head.push(NOTHING);
     }
+    if version <= WITH_GUESSES {
+        head.push(NOTHING);
+    }
     let head: Head = decoded(&head, HEAD_MEMORY_BYTES_MAX).map_err(by_build)?;
     check_head(&head).map_err(by_build)?;
     let mut seen = Seen::default();
@@ -564,6 +571,7 @@ mod tests {
             look: timeline::Look::default(),
             compared: None,
             frames: Vec::new(),
+            never_guess: Vec::new(),
         }
     }
 
@@ -683,15 +691,17 @@ mod tests {
 
     #[test]
     fn files_of_earlier_formats_are_read() {
-        let today = file();
-        let content = packed(&today).unwrap().bytes;
-        for (version, initial) in [(6, 2), (5, 1), (4, 0)] {
+        let mut before = postcard::to_allocvec(&head()).unwrap();
+        assert_eq!(before.pop(), Some(NOTHING));
+        let part = Part::Pieces(segment(ENDED));
+        let earlier = of(&[&before, &postcard::to_allocvec(&part).unwrap()]);
+        let content = packed(&earlier).unwrap().bytes;
+        for (version, initial) in [(WITH_GUESSES, 8), (6, 2), (5, 1), (4, 0)] {
             let mut checksum = crc32fast::Hasher::new_with_initial(initial);
             checksum.update(content);
             let file = [&MAGIC[..], &[version, 0], &checksum.finalize().to_le_bytes(), content].concat();
-            assert_eq!(parts(&file), parts(&today));
+            assert_eq!(parts(&file), std::slice::from_ref(&part));
         }
-        let mut before = postcard::to_allocvec(&head()).unwrap();
         for version in [WITHOUT_FRAMES, WITHOUT_COMPARISON] {
             assert_eq!(before.pop(), Some(NOTHING));
             let file = of(&[&before]);

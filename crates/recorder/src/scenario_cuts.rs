@@ -1,7 +1,9 @@
 //! Finds out which links a scenario has cut at an instant. Its nodes do not know, because the simulated network cuts them.
 
+use std::ops::Range;
+
 use raft_core::{Instant, NodeId};
-use sim::{Fault, FaultSpec, Scenario};
+use sim::{Fault, FaultSpec, HealthySet, Scenario};
 use trace::{RunEvent, RunEventKind};
 
 /// The faults that have cut links in a run of a scenario. Give it each event of the run with [`ScenarioCuts::note`].
@@ -9,6 +11,8 @@ use trace::{RunEvent, RunEventKind};
 pub struct ScenarioCuts {
     nodes: u8,
     faults: Vec<Cut>,
+    /// The nodes that were healthy for the check of liveness, and when.
+    healthy: Option<(HealthySet, Range<Instant>)>,
 }
 
 /// A fault that has begun.
@@ -26,6 +30,7 @@ impl ScenarioCuts {
         ScenarioCuts {
             nodes: scenario.settings.nodes,
             faults: Vec::new(),
+            healthy: None,
         }
     }
 
@@ -35,6 +40,8 @@ impl ScenarioCuts {
         match &event.what {
             RunEventKind::FaultBegan { fault, text } => {
                 let Some(planned) = scenario.faults.get(*fault) else {
+                    let set = HealthySet::of_fault(*fault, &scenario.settings);
+                    self.healthy = set.map(|set| (set, event.at..Instant::NEVER)).or(self.healthy.take());
                     return;
                 };
                 let what = match planned.what {
@@ -57,6 +64,10 @@ impl ScenarioCuts {
             RunEventKind::FaultEnded { fault } => {
                 if let Some(cut) = self.faults.iter_mut().rfind(|cut| cut.number == *fault) {
                     cut.ended = event.at;
+                } else if let Some((_, during)) = &mut self.healthy
+                    && HealthySet::of_fault(*fault, &scenario.settings).is_some()
+                {
+                    during.end = event.at;
                 }
             }
             _ => {}
@@ -66,7 +77,9 @@ impl ScenarioCuts {
     /// Returns the nodes to which the direction of the link from a node is cut at the end of an instant.
     pub fn cut_from(&self, from: NodeId, at: Instant) -> Vec<NodeId> {
         let lasting = || self.faults.iter().filter(|cut| (cut.fault.at..cut.ended).contains(&at));
-        let is_cut = |to: NodeId| lasting().any(|cut| cut.fault.cuts(self.nodes, at, from, to).is_some());
+        let by_faults = |to: NodeId| lasting().any(|cut| cut.fault.cuts(self.nodes, at, from, to).is_some());
+        let healthy = self.healthy.as_ref().filter(|(_, during)| during.contains(&at));
+        let is_cut = |to: NodeId| healthy.map_or(by_faults(to), |(set, _)| set.is_cut(from, to, by_faults(to)));
         self.ids().filter(|to| *to != from && is_cut(*to)).collect()
     }
 

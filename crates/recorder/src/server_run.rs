@@ -249,6 +249,7 @@ impl ServerRun {
             },
             compared: None,
             frames: Vec::new(),
+            never_guess: Vec::new(),
         }
     }
 

@@ -9,16 +9,15 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use cluster::history::{Choice, History};
+use cluster::joining::distinct;
 use raft_core::{NodeId, Term};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use crate::config::{ClusterConfig, Member, StorageKind};
-use crate::epochs::epoch_of;
 use crate::histories::Histories;
 use crate::os;
 use crate::roster::{Roster, RosterMember};
-use crate::whereabouts::distinct;
 
 /// The name of the file, in the folder of the cluster.
 pub(crate) const FILE: &str = "members.json";
@@ -79,7 +78,7 @@ impl AddressBook {
         };
         AddressBook {
             config: Arc::clone(config),
-            histories: Histories::new(choice),
+            histories: Histories::new(choice, config.storage),
             learned: watch::Sender::new(learned),
             hints: Arc::default(),
         }
@@ -97,7 +96,7 @@ impl AddressBook {
         let known = self.learned.borrow();
         let is_removed = !known.members.is_empty() && known.members.iter().all(|member| member.id != node);
         // A restore brings the founders back, and so does the restart of a cluster in memory. No restore leads to epoch 0.
-        let may_be_back = ![0, known.epoch].contains(&epoch_of(term)) || self.config.storage == StorageKind::Memory;
+        let may_be_back = ![0, known.epoch].contains(&term.epoch()) || self.config.storage == StorageKind::Memory;
         if is_removed && roster.configuration_index == 0 && !may_be_back {
             return Err(format!(
                 "it was removed, and does not know it. If the cluster was founded again, delete {FILE}"
@@ -118,7 +117,7 @@ impl AddressBook {
             members.clear();
         }
         self.learned.send_if_modified(|known| {
-            let is_restored = epoch_of(Term(roster.term)) != epoch_of(Term(known.leader_term));
+            let is_restored = Term(roster.term).epoch() != Term(known.leader_term).epoch();
             let has_other_name = roster.history.is_some() && roster.history != known.history;
             if roster.is_from_leader() && (roster.term >= known.leader_term || is_restored || has_other_name) {
                 known.leader_term = roster.term;
@@ -138,7 +137,7 @@ impl AddressBook {
                 members.sort_by_key(|node| node.id);
             }
             known.index = roster.configuration_index;
-            let epoch = epoch_of(Term(roster.term));
+            let epoch = Term(roster.term).epoch();
             let is_news = known.members != members || ((known.epoch != epoch || has_other_name) && !members.is_empty());
             known.history = roster.history.clone().or(known.history.take());
             known.epoch = epoch;

@@ -7,18 +7,17 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use cluster::history::History;
 use cluster::host::Status;
+use cluster::joining::Whereabouts;
 use ftqueue::{FIRST_QUEUES_MAX, HistoryId};
 use raft_core::{Change, LogIndex, NodeId, Options, Refusal, Standing};
 use tokio::sync::watch;
 
 use crate::address_book::AddressBook;
 use crate::config::Member;
-use crate::epochs::epoch_of;
 use crate::handshake::{self, Greeting, Introduction};
 use crate::histories::OwnHistory;
 use crate::obstacles::Obstacles;
 use crate::roster::{LoggedAddress, Roster, RosterMember, numbers};
-use crate::whereabouts::Whereabouts;
 
 /// The nodes that one node knows.
 pub(crate) struct Directory {
@@ -79,7 +78,7 @@ impl Directory {
     pub(crate) fn set_status(&self, status: Status) {
         let name = self.inner().history.map(|id| id.to_string());
         self.book.histories.set_own(if status.last_index > LogIndex::ZERO {
-            let epoch = epoch_of(status.term);
+            let epoch = status.term.epoch();
             OwnHistory::Known(History { epoch, name })
         } else {
             OwnHistory::Any

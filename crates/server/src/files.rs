@@ -45,8 +45,8 @@ pub struct NodeFolder {
     pub lock: Lock,
     /// Whether the node has once set damaged data aside.
     pub had_data: bool,
-    /// Whether it has stored nothing since.
-    pub is_cleared: bool,
+    /// Whether the folder has no data.
+    pub is_empty: bool,
 }
 
 /// The folders of nodes in a file system. Each error is a text for a person.
@@ -80,7 +80,7 @@ impl Files<'_> {
         Ok(NodeFolder {
             lock,
             had_data,
-            is_cleared: had_data && self.kinds_in(folder).is_empty(),
+            is_empty: self.kinds_in(folder).is_empty(),
             disk: self.storage_in(folder, storage)?,
         })
     }

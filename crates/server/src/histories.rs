@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use cluster::history::epochs;
 use cluster::history::{Choice, Claim, History};
 use raft_core::NodeId;
 
-use crate::epochs;
+use crate::config::StorageKind;
 
 /// The time after which a silent node of another history is forgotten.
 const REMEMBERED: Duration = Duration::from_secs(30);
@@ -16,6 +17,10 @@ const REMEMBERED: Duration = Duration::from_secs(30);
 const OTHER_NAME: &str = "in another history than this node, because their clusters were founded separately. They ignore each other, and \
     keep their data. Stop the nodes of the history that you do not want, and move their node-N away. If the others have a leader, start \
     them again. Otherwise stop all nodes, and run `ftq store recover`";
+
+/// The same for logs in memory.
+const OTHER_IN_MEMORY: &str = "in another history than this node, because the cluster has continued by itself without the log of one of them. \
+    They ignore each other. Restart the node that has no leader; this discards its log";
 
 /// Why a client does not use a node, and what helps.
 const NOT_CHOSEN: &str = "in another history than the one that this program uses, because its cluster was founded or restored separately. \
@@ -41,14 +46,16 @@ struct Met {
     /// Holds while the process has no data of its own.
     choice: Choice,
     others: BTreeMap<NodeId, (String, Instant)>,
+    is_in_memory: bool,
 }
 
 impl Histories {
-    pub(crate) fn new(choice: Choice) -> Histories {
+    pub(crate) fn new(choice: Choice, storage: StorageKind) -> Histories {
         Histories(Arc::new(Mutex::new(Met {
             own: OwnHistory::Any,
             choice,
             others: BTreeMap::new(),
+            is_in_memory: storage == StorageKind::Memory,
         })))
     }
 
@@ -86,6 +93,7 @@ impl Histories {
 
     /// Records that a node is in another history. Logs a warning if this is new.
     pub(crate) fn record(&self, node: NodeId, why: &str) {
+        let why = if self.met().is_in_memory { OTHER_IN_MEMORY } else { why };
         let before = self.met().others.insert(node, (why.to_owned(), Instant::now()));
         if before.is_none_or(|(before, _)| before != why) {
             tracing::warn!("{node} is {why}");

@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use cluster::joining::placement::{self, Place, Wish};
 use raft_core::{NodeId, Standing};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
@@ -27,7 +28,6 @@ use crate::call_back::Call;
 use crate::config::{ClusterConfig, DEFAULT_PORT, Member};
 use crate::files::{Files, LOCK};
 use crate::os;
-use crate::placement::{self, Place, Wish};
 use crate::roster::{Roster, RosterMember, numbers};
 use crate::store::Store;
 use crate::tls::Identity;
@@ -79,7 +79,8 @@ impl Join {
             let roster = self.members(&book).await?;
             let wish = self.wish(id, &roster, listen.filter(|ip| !ip.is_unspecified()).unwrap_or(own));
             let found = survey::survey(config, &wish, &roster).await;
-            let place = placement::place(&wish, &roster, &found).map_err(|why| self.failed(&why.to_string()))?;
+            let place =
+                placement::place(&wish, &roster.seats(), &found).map_err(|why| self.failed(&why.to_string()))?;
             let (mut node, ports) = match place.clone() {
                 Place::Former(node) => (node.clone(), vec![node.port]),
                 Place::New(id) => {

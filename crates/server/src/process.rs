@@ -7,6 +7,7 @@
 mod admission;
 mod members;
 mod moves;
+mod page;
 mod prepare;
 mod refusal;
 mod repair;
@@ -29,12 +30,11 @@ use cluster::batch::Batch;
 use cluster::clock::ClockSetting;
 use cluster::codec::{self, FRAME_BYTES_MAX};
 use cluster::disk::DiskError;
-use cluster::host::{AdminRequest, Boot, FromNode, Recovery, Remedy, Reply, Request, Storage, ToNode};
-use cluster::node::NodeInput;
+use cluster::history::epochs::EpochGuard;
+use cluster::host::{AdminRequest, Boot, FromNode, Remedy, Reply, Request, ToNode};
 use cluster::pump::{self, NextTurn, Platform, Pump};
-use cluster::record::{Durability, Origin, TapeSegment};
+use cluster::record::Durability;
 use cluster::storage::StorageReadError;
-use netem::LinkSettings;
 use raft_core::{EmptyDisk, Instant, LogIndex, NodeId, Role, Rules};
 
 use self::admission::Witness;
@@ -47,7 +47,6 @@ use crate::client_connections::ClientConnections;
 use crate::config::{ClusterConfig, StorageKind};
 use crate::connections::{self, ConnectionContext};
 use crate::directory::Directory;
-use crate::epochs::EpochGuard;
 use crate::file_system::Lock;
 use crate::files::{NodeFolder, SYSTEM};
 use crate::join::Join;
@@ -309,7 +308,8 @@ fn start_node(
     let id = boot.id;
     let durability = match config.storage {
         StorageKind::Memory => Durability::Memory,
-        _ if folder.is_cleared => Durability::Cleared,
+        // A person may have deleted the folder since the last boot.
+        _ if folder.is_empty && (folder.had_data || boot.boot > 1) => Durability::Cleared,
         StorageKind::Sqlite | StorageKind::Log => Durability::Kept,
     };
     let stream = Rc::clone(&platform.stream);
@@ -335,17 +335,10 @@ fn start_node(
         "{id} has recovered"
     );
     pump.messages.push(FromNode::Booted {
-        storage: storage(config),
+        storage: page::storage(config),
         recovery,
     });
     Ok((pump, folder.lock))
-}
-
-fn storage(config: &ClusterConfig) -> Storage {
-    Storage::Process {
-        pid: std::process::id(),
-        in_memory: config.storage == StorageKind::Memory,
-    }
 }
 
 /// The surroundings of the run loop.
@@ -378,6 +371,9 @@ impl Process<'_> {
             if news.has_changed().unwrap_or(false) {
                 news.mark_unchanged();
                 members::follow_directory(self.context, &mut pump);
+            }
+            if self.config.storage == StorageKind::Memory {
+                members::allow_recovery_in_memory(&mut pump);
             }
             let next = pump
                 .turn(waiting.drain(..), &post)
@@ -412,6 +408,7 @@ impl Process<'_> {
             };
             let view = pump.node.view();
             witness = witness.filter(|_| view.is_rejoining && view.configuration_index == LogIndex::ZERO);
+            witness = witness.filter(|witness| witness.may_have_data(directory));
             waiting.extend(witness.as_mut().and_then(Witness::reminder));
             let mut epoch = EpochGuard::new(view.term, view.last_index());
             // Takes everything that has arrived: one turn needs one flush.
@@ -423,9 +420,9 @@ impl Process<'_> {
                                 let connected = self.stream.borrow_mut().connect(port);
                                 connected.map_err(|error| format!("the page cannot be reached: {error}"))?;
                             }
-                            self.attach_page(&mut pump, &boot);
+                            page::attach(&mut pump, &boot, self.config);
                         }
-                        ToNode::PageDetached => self.detach_page(&mut pump),
+                        ToNode::PageDetached => page::detach(&mut pump, self.config, self.detached_level),
                         // A process keeps real data, so it always follows all rules, and has the options of `cluster.toml`.
                         ToNode::SetRules(_) | ToNode::SetOptions(_) => {}
                         mut message => match self.add_addresses(&pump, &mut message) {
@@ -468,77 +465,11 @@ impl Process<'_> {
 
     /// Reports whether a frame belongs to the node's epoch. If not, the log and the readiness of the node say so.
     fn is_in_epoch(&self, epoch: &mut EpochGuard, peer: NodeId, frame: &[u8]) -> bool {
+        if self.config.storage == StorageKind::Memory {
+            return true; // The core decides, because such a cluster enters a new epoch by itself.
+        }
         let histories = &self.context.directory.book.histories;
         epoch.check(frame).map_err(|why| histories.record(peer, &why)).is_ok()
-    }
-
-    /// Attaches a page to the running node. The page treats it like a node that boots.
-    ///
-    /// The node keeps its state, takes over the clock, the timers and the links of the page, and sends the page its complete state. A recorder of the
-    /// supervisor sees only the new settings.
-    fn attach_page(&self, pump: &mut Pump<ProcessPlatform>, boot: &Boot) {
-        pump.clock.set(boot.clock);
-        let now = pump.clock.now(pump.platform.wall_ms());
-        let links = boot.links.iter();
-        let links = links.map(|&(peer, settings)| NodeInput::SetLink { peer, settings });
-        for input in [NodeInput::SetTiming(boot.timing)].into_iter().chain(links) {
-            pump.node.handle_input(now, input, &mut pump.outbox);
-        }
-        pump.node.report_everything();
-        // The state that the page receives includes these inputs.
-        let before = pump.node.take_steps();
-        if pump.platform.is_recorded() && !before.is_empty() {
-            pump.platform.record(&TapeSegment::Steps(before));
-        }
-        pump.node.record();
-        let origin = Origin::State(pump.node.save());
-        let state = codec::encode(&TapeSegment::Began { origin, at: now });
-        let mut stream = self.stream.borrow_mut();
-        stream.set_level(StreamLevel::Everything);
-        stream.write(Kind::State, &state);
-        drop(stream);
-        let view = pump.node.view();
-        let recovery = Recovery {
-            hard_state: view.durable_hard_state,
-            snapshot_index: view.snapshot_index(),
-            last_index: LogIndex(view.last_index().0),
-            bytes: pump.node.status().disk_bytes,
-            dropped_bytes: 0,
-            wall_ms: 0.0,
-        };
-        pump.messages.push(FromNode::Booted {
-            storage: storage(self.config),
-            recovery,
-        });
-        if view.role == Role::Leader {
-            pump.messages.push(FromNode::Leading { term: view.term });
-        }
-    }
-
-    /// Detaches the page. The node keeps running in real time, with the timers of `cluster.toml` and without faults of its links.
-    fn detach_page(&self, pump: &mut Pump<ProcessPlatform>) {
-        let wall_ms = pump.platform.wall_ms();
-        let real_time = ClockSetting {
-            rate: 1.0,
-            until: None,
-            ..pump.clock.setting(wall_ms)
-        };
-        pump.clock.set(real_time);
-        let now = pump.clock.now(wall_ms);
-        let peers = pump.node.links().map(|(peer, _)| peer).chain(pump.node.cut_inbound());
-        let links = peers.flat_map(|peer| {
-            let settings = LinkSettings::PERFECT;
-            [
-                NodeInput::SetLink { peer, settings },
-                NodeInput::SetInbound { peer, cut: false },
-            ]
-        });
-        let links: Vec<NodeInput> = links.collect();
-        let node = [NodeInput::SetPaused(false), NodeInput::SetTiming(self.config.timing)];
-        for input in node.into_iter().chain(links) {
-            pump.node.handle_input(now, input, &mut pump.outbox);
-        }
-        self.stream.borrow_mut().set_level(self.detached_level);
     }
 
     /// Passes the messages of the node to the page, the clients, the metrics and the activity log.

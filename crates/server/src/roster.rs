@@ -1,12 +1,12 @@
 //! The members of a cluster as one node knows them. Nodes send this to their clients as JSON.
 
 use cluster::history::{Claim, History};
+use cluster::joining::placement::{Seat, Seats};
 use raft_core::{LogIndex, MEMBERS_MAX, NodeId, Standing, Term};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::config::Member;
-use crate::epochs::epoch_of;
 
 /// The text message with which a client asks for the [`Roster`].
 pub(crate) const ASK_ROSTER: &str = "members";
@@ -116,11 +116,26 @@ impl Roster {
             .filter(|id| self.member(*id).is_none() && !self.founders.contains(id))
     }
 
+    /// Returns what decides the place of a node that joins.
+    pub(crate) fn seats(&self) -> Seats {
+        let seat = |member: &RosterMember| Seat {
+            node: member.node(),
+            is_founder: self.founders.contains(&NodeId(member.id)),
+            is_well: member.problem.is_none(),
+            has_never_run: member.standing == Part::Learner && member.match_index.is_none_or(|index| index == 0),
+        };
+        Seats {
+            taken: self.members.iter().map(seat).collect(),
+            free: self.free_ids().next(),
+            highest: NodeId(self.highest_id),
+        }
+    }
+
     /// Returns what the node says about the history of its entries.
     pub(crate) fn claim(&self) -> Claim {
         Claim {
             history: History {
-                epoch: epoch_of(Term(self.term)),
+                epoch: Term(self.term).epoch(),
                 name: self.history.clone(),
             },
             has_leader: self.leader.is_some(),

@@ -6,9 +6,7 @@ mod backup;
 mod convert;
 mod damage;
 mod members;
-mod merge;
 mod recover;
-mod remains;
 mod restore;
 mod running;
 
@@ -24,7 +22,6 @@ use ftqueue::Command;
 use raft_core::{Configuration, Entry, HardState, LogIndex, NodeId, Snapshot, Term};
 
 use crate::config::{ClusterConfig, StorageKind};
-use crate::epochs::epoch_of;
 use crate::files::{COPY, Files, LOCK, SYSTEM};
 use crate::sqlite;
 
@@ -100,7 +97,7 @@ impl StoredState {
         let (term, index) = self.last_entry();
         History {
             identity: Some(self.identity),
-            epoch: (index > LogIndex::ZERO).then_some(epoch_of(term)),
+            epoch: (index > LogIndex::ZERO).then_some(term.epoch()),
             name: history::settled_in(self.snapshot.as_ref(), &self.log).map(|id| id.nonce),
         }
     }

@@ -6,9 +6,11 @@
 
 mod gaps;
 mod losses;
+mod recovery;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cluster::Epoch;
 use cluster::host::{Fact, Recovery};
 use cluster::node::Node;
 use raft_core::{HardState, Instant, LogIndex, NodeId};
@@ -41,6 +43,8 @@ pub struct CheckedRun {
     unjudged: Option<(Instant, String)>,
     gaps: gaps::Gaps,
     has_started: bool,
+    /// The latest epoch of a member. Only a recovery changes it within a run.
+    epoch: Option<Epoch>,
     /// Members that have run.
     known: BTreeSet<NodeId>,
     /// Members whose inputs have ended. They may have continued unobserved.
@@ -116,6 +120,7 @@ impl CheckedRun {
             unjudged: None,
             gaps: gaps::Gaps::default(),
             has_started: false,
+            epoch: None,
             known: BTreeSet::new(),
             out_of_sight: BTreeSet::new(),
             lacking: BTreeMap::new(),
@@ -320,6 +325,7 @@ impl CheckedRun {
         let running = members.iter().filter_map(|id| self.tape.node(*id));
         let nodes: Vec<&Node> = running.chain(down).collect();
         let at = self.tape.reached();
+        self.epoch = self.epoch.max(nodes.iter().map(|node| node.epoch()).max());
         let ends = nodes.iter().map(|node| node.view().last_index());
         self.lost_writes.found_upto = ends.fold(self.lost_writes.found_upto, LogIndex::max);
         if let Err(why) = self.checker.found(at, &nodes) {
@@ -351,6 +357,7 @@ impl CheckedRun {
             return false;
         };
         if let TurnKind::Began { .. } = turn.what {
+            self.note_epoch(&turn);
             self.report_start(&turn, on_event);
         }
         for (at, fact) in &facts {

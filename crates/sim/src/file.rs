@@ -6,19 +6,21 @@ use std::fmt;
 
 use cluster::host::WORKERS_MAX;
 use cluster::metered::{MeteredError, take_within};
-use raft_core::{EmptyDisk, Features, Instant, NodeId, PRIORITY_MAX, TimingError};
+use raft_core::{EmptyDisk, Features, Instant, NodeId, PRIORITY_MAX, Revision, TimingError};
 
 use crate::plan::{FaultSpec, Scenario, TAIL_US_MAX, nodes_in};
-use crate::settings::{RATE_MAX, SECONDS_MAX, Wipes, skewed};
+use crate::settings::{Histories, RATE_MAX, SECONDS_MAX, Wipes, skewed};
 
 /// The first bytes of every file.
 pub const MAGIC: [u8; 8] = *b"ftqrun\r\n";
 /// The version of the format that this build writes.
-pub const VERSION: u8 = 6;
+pub const VERSION: u8 = 7;
 /// The oldest version that this build reads. Its nodes use no extension, and all of them are founders.
 const VERSION_MIN: u8 = 3;
 /// The first version that says when disks are wiped. In earlier ones, nodes without data guess.
 const VERSION_WITH_WIPES: u8 = 6;
+/// The first version with [`Histories`], the check of liveness, and the revision of the core.
+const VERSION_WITH_HISTORIES: u8 = 7;
 /// The longest file, in bytes.
 pub const FILE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
@@ -70,7 +72,8 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
     let settings = &scenario.settings;
     let extensions = (settings.features, &settings.priorities, settings.spares);
     let hosts = (settings.wipes, settings.lost_disk, settings.connections_close);
-    let body = postcard::to_allocvec(&(scenario, extensions, hosts)).map_err(|error| error.to_string())?;
+    let checks = (settings.histories, settings.checks_liveness, settings.revision);
+    let body = postcard::to_allocvec(&(scenario, extensions, hosts, checks)).map_err(|error| error.to_string())?;
     if body.len() + HEAD_BYTES > FILE_BYTES_MAX {
         return Err(format!(
             "the run takes {} bytes, and a file can hold {FILE_BYTES_MAX}: make it shorter",
@@ -114,7 +117,12 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
         VERSION_WITH_WIPES.. => take_within(rest, EXTENSIONS_BYTES_MAX).map_err(|_| FileError::Damaged)?,
         _ => ((Wipes::Harmless, EmptyDisk::WipedGuessing, false), rest),
     };
+    let (checks, rest) = match *version {
+        VERSION_WITH_HISTORIES.. => take_within(rest, EXTENSIONS_BYTES_MAX).map_err(|_| FileError::Damaged)?,
+        _ => ((Histories::One, false, Revision::SmallSnapshotParts), rest),
+    };
     let settings = &mut scenario.settings;
+    (settings.histories, settings.checks_liveness, settings.revision) = checks;
     (settings.wipes, settings.lost_disk, settings.connections_close) = hosts;
     (settings.features, settings.priorities, settings.spares) = extensions;
     if !rest.is_empty() {

@@ -26,11 +26,14 @@ mod agenda;
 pub mod check;
 pub mod chronicle;
 mod clients;
+mod commit_times;
 mod coverage;
 mod disk;
 pub mod file;
 mod hash;
+mod healthy_set;
 mod leader_time;
+mod lineages;
 mod plan;
 mod run;
 mod service;
@@ -38,11 +41,15 @@ mod settings;
 pub mod shrink;
 mod world;
 
+pub use commit_times::CommitTimes;
 pub use coverage::Coverage;
 pub use disk::{UnflushedTail, WriteCountFault};
+pub use healthy_set::HealthySet;
 pub use leader_time::LeaderTime;
 pub use plan::{Fault, FaultSpec, Scenario};
 pub use run::{Outcome, Progress, run, run_observed, run_observed_async, run_recorded, run_recorded_async, run_up_to};
 pub use service::AckRates;
-pub use settings::{FaultKind, FaultKinds, Priorities, RATE_MAX, SECONDS_MAX, ScenarioOptions, Settings, Wipes};
+pub use settings::{
+    FaultKind, FaultKinds, Histories, Priorities, RATE_MAX, SECONDS_MAX, ScenarioOptions, Settings, Wipes,
+};
 pub use world::{SentWrite, World};

@@ -263,7 +263,8 @@ impl fmt::Display for FaultSpec {
     }
 }
 
-fn numbers(set: u16) -> String {
+/// Returns the numbers of the nodes whose bits are set.
+pub(crate) fn numbers(set: u16) -> String {
     nodes_in(set)
         .map(|node| node.0.to_string())
         .collect::<Vec<_>>()

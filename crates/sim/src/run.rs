@@ -1,9 +1,10 @@
 //! Carries out a scenario from its start to its verdict.
 //!
 //! 1. The cluster runs with faults, for the time that the scenario sets.
-//! 2. Everything is repaired. The cluster must elect a leader, agree, and answer every client.
-//! 3. Every queue is emptied. All nodes must hold what the log produces.
-//! 4. The clients' answers are checked for linearizability, and every item is accounted for.
+//! 2. A majority becomes healthy, and all other faults stay. The cluster must commit.
+//! 3. Everything is repaired. The cluster must elect a leader, agree, and answer every client.
+//! 4. Every queue is emptied. All nodes must hold what the log produces.
+//! 5. The clients' answers are checked for linearizability, and every item is accounted for.
 
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
@@ -17,6 +18,7 @@ use trace::{RunEvent, RunEventKind};
 use crate::check::{Property, Violation};
 use crate::coverage::Coverage;
 use crate::leader_time::LeaderTime;
+use crate::lineages::TWO_HISTORIES;
 use crate::plan::Scenario;
 use crate::settings::Settings;
 use crate::world::{SentWrite, World};
@@ -83,6 +85,10 @@ pub struct Outcome {
     pub coverage: Coverage,
     /// How long the cluster had a leader while there were faults.
     pub leader_time: LeaderTime,
+    /// The time from when a majority was healthy to the next commit, if that was checked.
+    pub commit_time: Option<Duration>,
+    /// Whether the cluster had to wait at the end, and was recovered.
+    pub was_recovered: bool,
     /// The first violated guarantee. A [direct](Property::is_direct) check counts only if no other fails.
     pub violation: Option<Violation>,
     /// Whether one order of operations explains all answers to clients.
@@ -194,6 +200,8 @@ async fn carry_out_in<'a>(
         faults: 0,
         coverage: Coverage::default(),
         leader_time: LeaderTime::default(),
+        commit_time: None,
+        was_recovered: false,
         violation: None,
         linearizable: None,
         unjudged: None,
@@ -224,8 +232,9 @@ async fn carry_out_in<'a>(
     }
     outcome.virtual_time = Duration(world.now().0);
     outcome.events = world.events();
-    outcome.elections = world.elections();
-    outcome.answered = world.answered();
+    if !outcome.was_recovered {
+        (outcome.elections, outcome.answered) = (world.elections(), world.answered());
+    }
     outcome.asked = world.submitted();
     if outcome.converged.is_none() && outcome.convergence_unjudged.is_none() {
         outcome.acknowledged = world.answered();
@@ -250,8 +259,14 @@ async fn phases<'a>(
     while world.now() < end {
         let until = (world.now() + PROGRESS_EVERY).min(end);
         world.run_until(until, |_| false)?;
-        world.audit.settle(world.now(), Instant::NEVER)?;
+        settle_answers(world)?;
         if !progress(world).await || world.has_ended() {
+            return Err(Cut::Stopped);
+        }
+    }
+    if world.settings().checks_liveness {
+        outcome.commit_time = world.check_liveness()?;
+        if world.has_ended() {
             return Err(Cut::Stopped);
         }
     }
@@ -259,6 +274,11 @@ async fn phases<'a>(
     let bound = converges_within(world.settings());
     let agrees = settles_within(world, bound, &mut progress).await?;
     outcome.acknowledged = world.answered();
+    if world.has_two_histories() {
+        outcome.convergence_unjudged = Some(TWO_HISTORIES.to_owned());
+        outcome.unjudged.clone_from(&outcome.convergence_unjudged);
+        return Ok(());
+    }
     outcome.converged = Some(agrees);
     if agrees && drain(world, &mut progress).await? {
         return Ok(finish(world, outcome)?);
@@ -266,10 +286,25 @@ async fn phases<'a>(
     outcome.convergence_unjudged = world.why_stalled();
     if outcome.convergence_unjudged.is_some() {
         outcome.converged = None;
-        return Ok(judge(world, outcome)?);
+        judge(world, outcome)?;
+        let can_recover = world.lost_majority().is_some() && world.timers_too_short().is_none();
+        if can_recover && world.settings().checks_liveness {
+            (outcome.elections, outcome.answered) = (world.elections(), world.answered());
+            outcome.was_recovered = true;
+            world.check_recovery(bound)?;
+        }
+        return Ok(());
     }
     outcome.converged = Some(false);
-    Ok(violated(world, Property::Converges, world.unsettled())?)
+    Err(world.violation(Property::Converges, world.unsettled()).into())
+}
+
+/// Judges the answers that are final. Clients of two histories get answers that no single queue can give.
+fn settle_answers(world: &mut World<'_>) -> Result<(), Violation> {
+    if world.has_two_histories() {
+        return Ok(());
+    }
+    world.audit.settle(world.now(), Instant::NEVER)
 }
 
 /// Returns the time that a cluster gets to agree. Slow timers and slow disks extend it.
@@ -298,7 +333,7 @@ async fn settles_within<'a>(
         let until = (world.now() + PROGRESS_EVERY).min(end);
         world.withdraw_lost();
         let has_settled = world.run_until(until, |world| world.is_idle() && world.has_converged())?;
-        world.audit.settle(world.now(), Instant::NEVER)?;
+        settle_answers(world)?;
         let continues = progress(world).await;
         if has_settled || until == end {
             return Ok(has_settled);
@@ -338,11 +373,8 @@ fn finish(world: &mut World<'_>, outcome: &mut Outcome) -> Result<(), Violation>
             .map(|queue| queue.items.iter().copied().collect::<Vec<i64>>());
         if !same.eq(held) {
             let id = node.view().id;
-            return violated(
-                world,
-                Property::AppliedOnce,
-                format!("{id} has other items in its queues than its log produces"),
-            );
+            let detail = format!("{id} has other items in its queues than its log produces");
+            return Err(world.violation(Property::AppliedOnce, detail));
         }
     }
     judge(world, outcome)?;
@@ -355,16 +387,6 @@ fn judge(world: &mut World<'_>, outcome: &mut Outcome) -> Result<(), Violation> 
     outcome.unjudged = world.audit.judged().unjudged.clone();
     outcome.linearizable = outcome.unjudged.is_none().then_some(judged.is_ok());
     judged
-}
-
-fn violated(world: &World<'_>, property: Property, detail: String) -> Result<(), Violation> {
-    Err(Violation {
-        property,
-        at: world.now(),
-        since: None,
-        node: None,
-        detail,
-    })
 }
 
 /// Carries out a scenario like [`run_observed`], and passes each second's node inputs to `save`. A

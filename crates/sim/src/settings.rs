@@ -6,7 +6,7 @@
 use std::fmt;
 
 use cluster::host::WORKERS_MAX;
-use raft_core::{Duration, EmptyDisk, Feature, Features, NodeId, PRIORITY_DEFAULT, Rule, Rules, Timing};
+use raft_core::{Duration, EmptyDisk, Feature, Features, NodeId, PRIORITY_DEFAULT, Revision, Rule, Rules, Timing};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use serde::{Deserialize, Serialize};
@@ -321,6 +321,27 @@ pub struct Settings {
     /// Whether nodes notice the crash of a peer by its closed connection, as servers do.
     #[serde(skip)]
     pub connections_close: bool,
+    /// Whether the nodes can come to have data of several histories.
+    #[serde(skip)]
+    pub histories: Histories,
+    /// Whether a [`HealthySet`](crate::HealthySet) must commit before all faults end, and a cluster that has to wait is recovered at the end.
+    #[serde(skip)]
+    pub checks_liveness: bool,
+    /// The revision of the core that the nodes behave like.
+    #[serde(skip)]
+    pub revision: Revision,
+}
+
+/// How founders boot, and what keeps their histories apart.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Histories {
+    /// As on the page: each node is told whether it is new or was wiped, so there is only one history.
+    #[default]
+    One,
+    /// As on servers: founders start late, lose their whole folders, and get those of other clusters. Leaders name their histories.
+    Named,
+    /// The same faults without names, to show what these are for.
+    Unnamed,
 }
 
 /// When the fault `rejoin` wipes a disk.
@@ -425,12 +446,23 @@ impl Settings {
             wipes: if seed % 5 == 2 { Wipes::Any } else { Wipes::OfMinority },
             lost_disk: EmptyDisk::Wiped,
             connections_close: features.pre_vote && seed % 4 == 1,
+            histories: match faults.has(FaultKind::Rejoin) && options.ablate.is_none() && seed % 3 == 1 {
+                true => Histories::Named,
+                false => Histories::One,
+            },
+            checks_liveness: !faults.is_empty(),
+            revision: Revision::default(),
         }
     }
 
     /// Returns the number of nodes that found the cluster.
     pub fn founders(&self) -> u8 {
         self.nodes.saturating_sub(self.spares)
+    }
+
+    /// Reports whether nodes without data guess, as in earlier releases.
+    pub fn lets_nodes_guess(&self) -> bool {
+        self.lost_disk == EmptyDisk::WipedGuessing
     }
 
     /// Returns the number of members that may be lost for good, so that a majority remains.

@@ -19,10 +19,13 @@ mod due;
 mod effects;
 mod events;
 mod faults;
+mod histories;
 mod in_progress;
 mod leadership;
+mod liveness;
 mod members;
 mod nodes;
+mod recovery;
 mod reports;
 mod rollback;
 mod why_stalled;
@@ -45,14 +48,14 @@ use trace::{Faults, RunEvent};
 use self::events::Event;
 pub use self::in_progress::SentWrite;
 use crate::agenda::EventQueue;
-use crate::check::{Call, Checker, Conduct, ConfigurationKey, History, HistoryChecker, Violation};
+use crate::check::{Call, Checker, Conduct, ConfigurationKey, History, HistoryChecker, Property, Violation};
 use crate::clients::SimClient;
 use crate::coverage::Coverage;
 use crate::disk::{Disk, UnflushedTail};
 use crate::hash::Hash;
 use crate::leader_time::LeaderTime;
 use crate::plan::{FIRST_FAULT, Fault, FaultSpec, Scenario};
-use crate::settings::{FaultKind, Settings, Wipes};
+use crate::settings::{FaultKind, Histories, Settings, Wipes};
 
 /// The random stream of disks and of messages between clients and nodes, separate from that of the plan.
 const WORLD_STREAM: u64 = 2;
@@ -142,6 +145,8 @@ pub struct World<'a> {
     faults_by_hand: Faults,
     /// Checks each touched node after every event. `None` in a branch, where the recorder checks the run.
     checker: Option<Checker>,
+    /// `None` if the run can have only one history.
+    history_watch: Option<Box<histories::HistoryWatch>>,
     /// The members that the clients know.
     told_members: Vec<NodeId>,
     /// The committed configuration that they were last compared with.
@@ -151,6 +156,8 @@ pub struct World<'a> {
     /// The deadline by which the repaired cluster must have a leader, until it has one.
     leader_due: Option<leadership::LeaderDue>,
     leader_time: LeaderTime,
+    /// The check of liveness, while it runs. No fault begins or ends then.
+    trial: Option<Box<liveness::Trial>>,
     /// The numbers of operations that were due and answered when a wipe first left no working majority.
     pub(crate) served_until_loss: Option<(u64, u64)>,
     pub(crate) conduct: Conduct,
@@ -213,8 +220,8 @@ impl<'a> World<'a> {
         }
         world.reported = watched.then(Vec::new);
         world.audit.history.reported = watched.then(Vec::new);
-        for place in 0..world.slots.len() {
-            world.boot(place)?;
+        for id in world.ids() {
+            world.boot_first(id)?;
         }
         Ok(world)
     }
@@ -273,11 +280,13 @@ impl<'a> World<'a> {
             faults_begun: 0,
             faults_by_hand: Faults::from(FAULTS_BY_HAND_FROM),
             checker: None,
+            history_watch: (settings.histories != Histories::One).then(Box::default),
             told_members: members.clone(),
             told_of: None,
             next_sample: FIRST_FAULT,
             leader_due: None,
             leader_time: LeaderTime::default(),
+            trial: None,
             served_until_loss: None,
             conduct: Conduct::default(),
             audit: HistoryChecker::default(),
@@ -299,8 +308,8 @@ impl<'a> World<'a> {
         self.last = last;
     }
 
-    /// Reports whether the world has reached its last instant.
-    pub(crate) fn has_ended(&self) -> bool {
+    /// Reports whether the world has reached its last instant. A recorded run has one when a second history begins.
+    pub fn has_ended(&self) -> bool {
         self.now >= self.last
     }
 
@@ -432,6 +441,7 @@ impl<'a> World<'a> {
     /// A checker found a violation.
     pub fn heal(&mut self) -> Result<(), Violation> {
         self.healed = true;
+        self.end_trial();
         self.due.is_stale = true;
         self.coverage.close();
         for caller in &mut self.callers {
@@ -451,6 +461,17 @@ impl<'a> World<'a> {
         }
         self.expect_leader();
         Ok(())
+    }
+
+    /// Returns a violation by the whole cluster at the present instant.
+    pub(crate) fn violation(&self, property: Property, detail: String) -> Violation {
+        Violation {
+            property,
+            at: self.now,
+            since: None,
+            node: None,
+            detail,
+        }
     }
 
     /// Gives an operation to a client, which carries it out after those that it already has.

@@ -58,6 +58,8 @@ pub enum UserAction {
     SetFeatures(Features),
     /// Sets the priority of a node, on all nodes and also after a restart.
     SetPriority(NodeId, u8),
+    /// Starts all nodes again with the best log that is left, if the voters with data are no majority.
+    Recover,
 }
 
 /// A fault of a disk or a client in a branch. The scripts of lessons cause them.
@@ -95,6 +97,7 @@ impl fmt::Display for UserAction {
             UserAction::Crash(node) => write!(f, "crash {node}"),
             UserAction::Start(node) => write!(f, "start {node}"),
             UserAction::Wipe(node) => write!(f, "wipe {node}"),
+            UserAction::Recover => f.write_str("recover the cluster"),
             UserAction::SetPaused(node, true) => write!(f, "pause {node}"),
             UserAction::SetPaused(node, false) => write!(f, "resume {node}"),
             UserAction::SetLink { from, to, settings } if settings.cut => write!(f, "cut {from} → {to}"),

@@ -228,8 +228,8 @@ pub enum FromRecorder {
     /// Stops the cluster for a rollback. The logs of the new epoch are written; only the epoch record is missing. The
     /// page terminates all Workers, answers all clients, reports their events, and then sends [`ToRecorder::Stopped`].
     Stop {
-        /// The instant to which the cluster is rolled back.
-        to: Instant,
+        /// The instant to which the cluster is rolled back; `None` for a recovery.
+        to: Option<Instant>,
     },
     /// Reports that the rollback is complete: the epoch record names the new epoch. The page starts the Workers from here.
     Resume {

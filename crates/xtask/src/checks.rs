@@ -87,6 +87,7 @@ const IN_FIREFOX: &[&str] = &[
     "lifecycle::nodes_do_not_stop_when_the_page_comes_to_itself",
     "lifecycle::the_page_before_in_the_same_tab_gives_its_cluster_up",
     "lifecycle::who_goes_away_and_comes_back_has_their_cluster_again",
+    "losses::a_cluster_with_two_wiped_disks_of_three_waits_until_a_person_recovers_it",
     "promises::when_the_recorder_stops_who_asked_it_and_who_asks_is_told",
     "policy::nothing_that_the_page_does_is_against_its_policy",
     "site::a_sub_path_and_then_no_network",

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Result;
 
 use crate::tools;
-use site::workspace::{Workspace, run};
+use site::workspace::{NATIVE_PACKAGES, Workspace, run};
 
 /// The fuzz targets. Each is a program of the package `fuzz`.
 pub const FUZZ_TARGETS: [&str; 9] = [
@@ -33,7 +33,9 @@ const MEGABYTES_MAX: &str = "-rss_limit_mb=1024";
 
 /// Creates the inputs that the fuzzer starts from, and saves them in `fuzz/corpus`. They come from scenarios and seeds.
 pub fn write_corpus(workspace: &Workspace) -> Result<()> {
-    let mut command = workspace.cargo(&["test", "--quiet", "--package", "fuzz", "--test", "corpus"]);
+    // With all packages, cargo uses what it has compiled for the tests.
+    let mut command =
+        workspace.cargo_linted(&[&["test", "--quiet", "--test", "corpus"], &NATIVE_PACKAGES[..]].concat());
     command.args(["--", "--ignored", "--exact", "plant_seeds"]);
     run(&mut command, "writing the corpus of the fuzzer (fuzz/corpus)")
 }

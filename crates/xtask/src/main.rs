@@ -483,7 +483,10 @@ fn endure(task: &Endure) -> Result<ExitCode> {
 }
 
 fn kept_runs() -> Result<ExitCode> {
-    let workspace = Workspace::find()?;
+    let workspace = Workspace {
+        unified: true,
+        ..Workspace::find()?
+    };
     kept::make(&workspace)?;
     deep::write_corpus(&workspace)?;
     Ok(ExitCode::SUCCESS)

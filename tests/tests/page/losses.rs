@@ -1,6 +1,6 @@
-//! The verdict after a wiped disk has cost an answered write.
+//! Wiped disks: the verdict after they have cost an answered write, and recoveries.
 
-use tests::{Page, drive, eventually};
+use tests::{Page, Site, drive, drive_site, eventually};
 
 use crate::fitting::is_whole;
 use crate::opening::recorder_is_there;
@@ -66,5 +66,63 @@ fn a_lost_push_is_red_and_names_the_wiped_disk() {
             is_whole(page, place);
             is_whole(page, ".verdict.bad");
         }
+    });
+}
+
+#[test]
+fn a_cluster_with_two_wiped_disks_of_three_waits_until_a_person_recovers_it() {
+    drive("?view=simple&nodes=3", |page| {
+        recorder_is_there(page);
+        page.value_of("create_queue 7");
+        page.value_of("push 1 99");
+        eventually(20.0, "Node 1 has the push", || {
+            let status = page.status();
+            (status.node(1).commit_index == status.commit_index).then_some(())
+        });
+        page.crash(3);
+        for id in [2, 3] {
+            page.right_click(&format!("[aria-label^='Node {id},']"));
+            page.click_text(&format!("#menu-{id} [role=menuitem]"), "Wipe disk…");
+            page.click_text("dialog[open] button", "Wipe disk");
+            eventually(20.0, "a start", || {
+                page.try_eval(&format!("await ftqueue.restart({id})")).ok()
+            });
+        }
+        let shows = |text: &str| eventually(30.0, text, || page.text(".offers").contains(text).then_some(()));
+        shows("Voters without their data: 2 of 3");
+        page.eval("await ftqueue.timings()");
+        page.click("[data-do=recover]");
+        shows("All nodes will start again with the log of Node 1");
+        page.click("[data-do='recover now']");
+        eventually(30.0, "the notice", || {
+            page.text(".notices").contains("a new history").then_some(())
+        });
+        page.leader_within(20.0);
+        page.reload();
+        page.leader_within(20.0);
+        assert_eq!(page.pop_all(1), [99]);
+    });
+}
+
+#[test]
+fn logs_in_memory_are_recovered_without_a_question() {
+    drive_site(&Site::over_plain_http(), "?nodes=3", |page| {
+        recorder_is_there(page);
+        page.value_of("create_queue 7");
+        page.value_of("push 1 99");
+        eventually(20.0, "Node 1 has the push", || {
+            let status = page.status();
+            (status.node(1).commit_index == status.commit_index).then_some(())
+        });
+        page.crash(2);
+        page.crash(3);
+        page.restart(2);
+        eventually(30.0, "the notice", || {
+            page.text(".notices").contains("the log of Node 1").then_some(())
+        });
+        page.leader_within(20.0);
+        page.restart(3);
+        assert_eq!(page.pop_all(1), [99]);
+        assert_eq!(page.text(".verdict.bad"), "");
     });
 }

@@ -38,6 +38,10 @@ impl Node {
         self.child.id()
     }
 
+    pub(crate) fn wait_for_end(&mut self) {
+        eventually(WITHIN, "the node ends", || self.child.try_wait().unwrap());
+    }
+
     /// Waits until the process ends with exit code 2, and checks its reason.
     #[track_caller]
     pub(crate) fn refuses(mut self, why: &str) {
@@ -395,6 +399,23 @@ fn nodes_in_memory_restart_one_after_the_other() {
             servers.wait_until_ready(id);
         }
     });
+}
+
+#[test]
+fn a_cluster_in_memory_recovers_by_itself_although_a_machine_is_gone() {
+    let mut servers = Servers::with(3, StorageKind::Memory).start_all();
+    let client = servers.client();
+    let ask = |operation: &str| client.submit(operation.parse().unwrap(), PATIENCE).result.unwrap();
+    ask("create_queue 7");
+    ask("push 1 42");
+    servers.wait_for_all();
+    servers.supervisor.kill(NodeId(1));
+    for id in [2, 3] {
+        servers.supervisor.kill(NodeId(id));
+        servers.supervisor.start(NodeId(id)).unwrap();
+        servers.wait_until_ready(id);
+        assert_eq!(ask("top 1"), Answer::Item(42));
+    }
 }
 
 #[test]

@@ -5,8 +5,8 @@ use std::cmp::min;
 use ftqueue::Command;
 use raft_core::{Entry, LogIndex, Message, Payload, Term, View};
 
-use super::mark::{Mark, nonce_in};
 use crate::Replica;
+use crate::mark::{Mark, nonce_in};
 
 /// What a node does with a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

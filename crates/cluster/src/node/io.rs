@@ -3,7 +3,7 @@
 use std::fmt;
 
 use netem::LinkSettings;
-use raft_core::{Config, ExtendedConfig, Instant, NodeId, Options, Rules, Term, Timing};
+use raft_core::{Config, ExtendedConfig, Instant, NodeId, Options, Revision, Rules, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
@@ -123,6 +123,8 @@ pub enum NodeInput {
     Disconnected(NodeId),
     /// The name that the node proposes when it leads a [history](crate::history) without one. `None` while a member cannot read the entry.
     NameHistory(Option<Naming>),
+    /// Makes the node behave like an earlier revision of the core, because its scenario was saved with that one.
+    SetRevision(Revision),
 }
 
 /// What the host has to do after a step. Each step adds to the fields, so one outbox can serve many steps.

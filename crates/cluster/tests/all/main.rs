@@ -5,6 +5,7 @@ mod cluster;
 mod codec;
 mod disk;
 mod history;
+mod in_memory;
 mod new_disk;
 mod noise;
 mod queue_limit;

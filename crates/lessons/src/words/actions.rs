@@ -17,6 +17,7 @@ pub(super) const ACTIONS: &[Form] = &[
     ("start NODES", |_, v| each(&v[0], UserAction::Start)),
     ("crash NODES", |_, v| each(&v[0], UserAction::Crash)),
     ("wipe NODES", |_, v| each(&v[0], UserAction::Wipe)),
+    ("recover the cluster", |_, _| one(UserAction::Recover)),
     ("pause NODES", |_, v| each(&v[0], |id| UserAction::SetPaused(id, true))),
     ("resume NODES", |_, v| {
         each(&v[0], |id| UserAction::SetPaused(id, false))

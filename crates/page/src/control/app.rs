@@ -10,6 +10,7 @@
 //! - [`operations`]: from a command to its answer
 //! - [`node_messages`]: messages from the nodes
 //! - [`recording`]: messages to and from the recorder
+//! - [`recovery`]: a cluster that has lost too much data
 //! - [`rollback`]: rollbacks of the real cluster
 //! - [`slow_motion`]: slow motion and replays
 //! - [`storage`]: the files of the cluster, and the space for them
@@ -24,6 +25,7 @@ mod node_messages;
 mod operations;
 mod own_lessons;
 mod recording;
+mod recovery;
 mod rollback;
 mod slow_motion;
 mod storage;
@@ -250,14 +252,14 @@ impl App {
         self.count_shown_nodes();
     }
 
-    /// Prepares a cluster of an earlier visit, which had so many nodes. A node without data may have lost it since.
+    /// Prepares a cluster of an earlier visit, which had so many nodes. A node without data may have lost it since, so it waits for a leader.
     pub(crate) fn expect_logs(&self, count: usize) {
         self.set_node_count(count);
         self.live.borrow_mut().forget_configuration();
         for id in self.members() {
             self.live
                 .borrow_mut()
-                .set(id, |node| node.empty_disk = EmptyDisk::UnknownGuessing);
+                .set(id, |node| node.empty_disk = EmptyDisk::Wiped);
         }
     }
 

@@ -285,16 +285,16 @@ impl Clients {
         self.waiting.drain(..).map(|job| job.cancelled(now)).collect()
     }
 
-    /// Ends all operations and replaces all clients, because the cluster is rolled back to `to`. The new clients open
-    /// new sessions.
-    pub(crate) fn replace_all(&mut self, now: Instant, to: Instant) -> Work {
+    /// Ends all operations and replaces all clients, because the cluster is rolled back to `to`, or else recovered.
+    /// The new clients open new sessions.
+    pub(crate) fn replace_all(&mut self, now: Instant, to: Option<Instant>) -> Work {
         let in_line = self.cancel(now);
         let mut work = self.poll(now);
         work.answers.extend(in_line);
         for (_, returned) in &mut work.answers {
             // An operation that already had an answer keeps it.
             if returned.done.result.is_err() {
-                returned.rolled_back_to = Some(to);
+                returned.rolled_back_to = to;
             }
         }
         work.requests.clear();

@@ -174,13 +174,18 @@ impl ClusterSlot {
         Some(directory_of(&self.root(nodes)?, self.epoch.get()))
     }
 
-    /// Returns the highest number of a node with a log file, or `None` if the cluster is new.
+    /// Returns the highest number of a node that has stored anything, or `None` if the cluster is new.
     pub(crate) async fn last_stored_node(&self, founders: usize) -> Option<usize> {
         let place = directory(&self.directory(founders)?).await.ok()?;
         for number in (1..=WORKERS_MAX).rev() {
-            let [name, _] = file_names(NodeId(number as u8));
-            if JsFuture::from(place.get_file_handle(&name)).await.is_ok() {
-                return Some(number);
+            for name in file_names(NodeId(number as u8)) {
+                let Ok(handle) = JsFuture::from(place.get_file_handle(&name)).await else {
+                    break;
+                };
+                let file = JsFuture::from(handle.unchecked_into::<web_sys::FileSystemFileHandle>().get_file()).await;
+                if !file.is_ok_and(|file| file.unchecked_into::<web_sys::Blob>().size() == 0.0) {
+                    return Some(number);
+                }
             }
         }
         None

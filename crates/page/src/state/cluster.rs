@@ -295,7 +295,7 @@ impl Cluster {
         node.snapshot_index = LogIndex::ZERO;
         node.status = None;
         if matches!(storage, Storage::Memory { .. }) {
-            node.empty_disk = EmptyDisk::WipedGuessing;
+            node.empty_disk = EmptyDisk::Wiped;
         }
         node.storage = Some(storage);
         node.lacks_room = None;
@@ -360,7 +360,7 @@ impl Cluster {
         }
         has_changed |= refused_at(node) != before;
         if report.status.term > Term(0) {
-            node.empty_disk = EmptyDisk::WipedGuessing;
+            node.empty_disk = EmptyDisk::Wiped;
         }
         let flushed = flushed.map(|took| took.filter(|_| node.standing == Standing::Voter));
         let has_other_members = report.status.configuration != self.configuration;

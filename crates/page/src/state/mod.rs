@@ -29,6 +29,7 @@ pub mod panel;
 pub mod paper;
 pub mod progress;
 pub mod quorum;
+pub mod recovery;
 pub mod results;
 pub mod rules;
 pub mod selection;

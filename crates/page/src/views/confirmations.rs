@@ -3,20 +3,44 @@
 use leptos::prelude::*;
 use trace::protocol::{ConfirmableAction, Progress, Request};
 
-use super::widgets::{RequestButton, flag, item, panel_list, panel_text};
-use crate::control::app::App;
+use super::widgets::{RequestButton, act, flag, item, panel_list, panel_text, text};
+use crate::control::app::{App, app};
 use crate::state::panel::Panel;
+use crate::state::recovery::{data_loss, recovers_by_itself};
 
 /// All of these.
 #[component]
 pub(crate) fn Offers() -> impl IntoView {
     view! {
         <div class="offers">
+            {recovery()}
             {questions_and_undo()}
             {work("opening", "Opening", |panel| panel.opening.as_ref(), "Stop opening this run; nothing changes", Request::CancelOpening)}
             {work("making", "Making", |panel| panel.exporting.as_ref(), "Stop making this file", Request::CancelExport)}
         </div>
     }
+}
+
+/// The offer to recover a cluster that can elect no leader. Server processes have a command for that.
+fn recovery() -> AnyView {
+    let loss = |app: &App| data_loss(&app.shown()).filter(|_| !recovers_by_itself(&app.shown()));
+    let are_processes = |app: &App| !app.shows_past() && app.shown().are_processes();
+    let is_hidden = flag(move |app| {
+        app.signals.panel.track();
+        loss(app).is_none() || app.panel.borrow().confirmation.is_some()
+    });
+    let ask = act(|| match app().may_ask_recorder() {
+        Ok(()) => app().request(Request::Ask(ConfirmableAction::Recover)),
+        Err(why) => app().notify(format!("The cluster cannot be recovered: {why}.")),
+    });
+    view! {
+        <div class="offer recovery" role="status" hidden=is_hidden>
+            <span>{text(move |app| loss(app).map(|loss| loss.to_string()).unwrap_or_default())}</span>
+            <span hidden=flag(move |app| !are_processes(app))>"Stop all nodes, and run “ftq store recover”."</span>
+            <button data-do="recover" hidden=flag(are_processes) title="Show what each copy has, and what may be lost" on:click=ask>"Recover…"</button>
+        </div>
+    }
+    .into_any()
 }
 
 /// The question before an action, or the offer to undo the last rollback; and the offer to undo the last deletion.
@@ -27,6 +51,7 @@ fn questions_and_undo() -> AnyView {
             let (name, label) = match &question.deed {
                 ConfirmableAction::GoLive => ("go-live now".to_owned(), "Go on live"),
                 ConfirmableAction::UndoGoingBack => ("undo now".to_owned(), "Undo"),
+                ConfirmableAction::Recover => ("recover now".to_owned(), "Recover"),
                 ConfirmableAction::DeleteCluster(cluster) => (format!("delete-cluster {cluster}"), "Delete"),
             };
             offers.push(item(format!("{name} {}", question.text), move || view! {

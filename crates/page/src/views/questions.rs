@@ -43,7 +43,7 @@ fn WipeDialog() -> impl IntoView {
         <dialog id="wipe-dialog" aria-labelledby="wipe-title">
             <h2 id="wipe-title">{text(|_| format!("Wipe the disk of {}?", WIPING.get()))}</h2>
             <p>"The node is crashed and its log is deleted: its term, its vote, and every entry that it has acknowledged."</p>
-            <p hidden=flag(|app| !app.options().features.rejoin_as_learner)>"The node comes back as a learner, and votes again when it has caught up. An entry is lost only if all its copies are wiped. To see why this matters, switch off “rejoin as a learner” in Settings."</p>
+            <p hidden=flag(|app| !app.options().features.rejoin_as_learner)>"The node comes back as a learner, and votes again when it has caught up. If the voters with data are no majority, the cluster waits until you recover it. To see why this matters, switch off “rejoin as a learner” in Settings."</p>
             <p hidden=flag(|app| app.options().features.rejoin_as_learner)><strong>"This breaks the stable storage that Raft relies on."</strong>
                 " A node that has forgotten its vote can vote twice in one term, and committed entries can be \
                 lost. An ordinary crash never does this. A real cluster would remove such a node and add it again as a new member."</p>

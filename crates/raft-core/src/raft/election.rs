@@ -76,8 +76,12 @@ impl<M: Machine> Raft<M> {
     pub(super) fn election_timed_out(&mut self, out: &mut Out<M>) {
         let timeout = self.timer.timeout;
         if !self.may_stand() {
-            if self.leader.take().is_some() {
+            let had_leader = self.leader.take().is_some();
+            if had_leader {
                 out.events.push(Event::Membership(MembershipEvent::StayedOut));
+            }
+            if self.is_in_memory() {
+                self.recover_if_due(had_leader, out);
             }
             self.ask_to_rejoin();
             return self.restart_election_timer();
@@ -146,9 +150,9 @@ impl<M: Machine> Raft<M> {
         self.start_election_timer(out);
     }
 
-    /// Enters the next term as a follower.
-    pub(super) fn skip_term(&mut self, out: &mut Out<M>) {
-        self.enter_term(self.hard_state.term.next(), None);
+    /// Enters a higher term as a follower.
+    pub(super) fn skip_to_term(&mut self, term: Term, out: &mut Out<M>) {
+        self.enter_term(term, None);
         self.follow_nobody(FollowReason::SkippedTerm, out);
     }
 
@@ -219,6 +223,7 @@ impl<M: Machine> Raft<M> {
         let granted = match self.vote_refusal(candidate, request) {
             None => {
                 self.hard_state.voted_for = Some(candidate);
+                self.note_vote_for_recovery(request.last_log_index);
                 out.events.push(Event::VoteGranted { candidate, term });
                 if matches!(self.role, RoleState::PreCandidate(_)) {
                     self.follow_nobody(FollowReason::Voted, out);
@@ -273,11 +278,8 @@ impl<M: Machine> Raft<M> {
     /// Returns the reason why a candidate whose log ends here may lack entries that this node has acknowledged.
     pub(super) fn log_refusal(&self, their_last_index: LogIndex, their_last_term: Term) -> Option<VoteRefusal> {
         let end = (their_last_term, their_last_index);
-        if self
-            .rejoining
-            .as_ref()
-            .is_some_and(|rejoining| !rejoining.may_vote_for(end))
-        {
+        let waits = self.rejoining.as_ref();
+        if waits.is_some_and(|rejoining| !rejoining.may_vote_for(end)) && !self.is_recovery_by_best_log(end) {
             return Some(VoteRefusal::Rejoining);
         }
         let rules = &self.config.rules;

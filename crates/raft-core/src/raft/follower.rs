@@ -18,6 +18,9 @@ impl<M: Machine> Raft<M> {
             });
             return self.reply_to_append(from, ours, &append, AppendOutcome::StaleTerm);
         }
+        if append.leader_commit < self.commit_index && self.is_overtaken(&append) {
+            return self.ignore(from, IgnoreReason::Outdated, out);
+        }
         let knew_leader = self.leader == Some(from);
         if !self.accept_leader(from, append.term, out) {
             return;

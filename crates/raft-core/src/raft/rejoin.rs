@@ -12,8 +12,10 @@
 //!
 //! If the members with data are no majority, there is no leader to ask, and the node waits. It cannot decide anything itself: it does not
 //! even know who the members are. Its own log may end at any earlier configuration, and so may that of each node that answers.
+//! Only a cluster with its logs [`in_memory`] recovers by itself.
 
 mod guesses;
+mod in_memory;
 
 use rand::RngExt;
 use serde::{Deserialize, Serialize};
@@ -53,6 +55,11 @@ impl Rejoining {
     }
 }
 
+/// Returns the term and the index of the last entry that an answer names.
+fn end_of(answer: &RejoinReply) -> (Term, LogIndex) {
+    (answer.last_log_term, answer.last_log_index)
+}
+
 impl<M: Machine> Raft<M> {
     /// Starts to rejoin at a boot, if the disk was wiped or the last boot had not finished rejoining.
     pub(super) fn rejoin_if_needed(&mut self, out: &mut Out<M>) {
@@ -70,10 +77,12 @@ impl<M: Machine> Raft<M> {
     /// Starts to rejoin after the boot. The node then founds no cluster.
     #[cold]
     pub(super) fn rejoin_now(&mut self, out: &mut Out<M>) {
-        if !matches!(self.options.empty_disk, EmptyDisk::Wiped | EmptyDisk::Unknown) || !self.can_rejoin() {
+        if self.options.empty_disk.guesses() || !self.can_rejoin() {
             return;
         }
-        self.options.empty_disk = EmptyDisk::Wiped;
+        if self.options.empty_disk == EmptyDisk::Unknown {
+            self.options.empty_disk = EmptyDisk::Wiped;
+        }
         if self.rejoining.is_none() {
             if !matches!(self.role, RoleState::Follower) {
                 self.step_down(FollowReason::Rejoins, out);
@@ -186,7 +195,9 @@ impl<M: Machine> Raft<M> {
     #[inline]
     pub(super) fn acknowledged_of(&self, index: LogIndex) -> LogIndex {
         match self.admitted_at() {
-            Some(admitted) if !self.options.empty_disk.guesses() => index.min(admitted.prev()),
+            Some(admitted) if !self.options.empty_disk.guesses() && !self.has_voted_for_recovery() => {
+                index.min(admitted.prev())
+            }
             _ => index,
         }
     }
@@ -200,6 +211,9 @@ impl<M: Machine> Raft<M> {
         {
             return; // The sender would take this node for an empty founder, but it knows that the cluster has had data.
         }
+        if self.is_in_memory() && !request.needs_admission {
+            self.stand_for_recovery(request.term, out);
+        }
         let term = self.hard_state.term;
         let admitted_at = if request.needs_admission && request.term == term {
             self.admit(from, request.nonce, out)
@@ -207,15 +221,23 @@ impl<M: Machine> Raft<M> {
             None
         };
         let reply = RejoinReply {
-            term,
-            nonce: request.nonce,
+            admitted_at,
+            ..self.own_answer(request.nonce)
+        };
+        self.released.push((from, Message::RejoinReply(Box::new(reply))));
+    }
+
+    /// Returns what the node says about itself to a node that rejoins.
+    fn own_answer(&self, nonce: u64) -> RejoinReply {
+        RejoinReply {
+            term: self.hard_state.term,
+            nonce,
             last_log_index: self.log.last_index(),
             last_log_term: self.log.last_term(),
             is_rejoining: self.rejoining.is_some(),
             configuration: self.members.in_force.clone(),
-            admitted_at,
-        };
-        self.released.push((from, Message::RejoinReply(Box::new(reply))));
+            admitted_at: None,
+        }
     }
 
     fn admit(&mut self, node: NodeId, nonce: u64, out: &mut Out<M>) -> Option<LogIndex> {

@@ -6,7 +6,7 @@ use rand::RngExt;
 use serde::{Deserialize, Serialize};
 
 use super::{Out, Raft, RoleState};
-use crate::{Delay, Duration, Event, Features, Instant, LeadershipEvent, Machine, Term};
+use crate::{AppendEntries, Delay, Duration, Event, Features, Instant, LeadershipEvent, Machine, Revision, Term};
 
 /// The factor of timeouts that are not stretched, in tenths.
 pub const STRETCH_TENTHS_MIN: u8 = 10;
@@ -102,6 +102,17 @@ impl<M: Machine> Raft<M> {
                 out,
             );
         }
+    }
+
+    /// Reports whether an append with an older commit index than the node's is only a late copy of what the same leader has said since.
+    ///
+    /// It does not show that the leader is still there. A trickle of such messages would stretch the timeouts, and then prevent every election.
+    #[cold]
+    pub(super) fn is_overtaken(&self, append: &AppendEntries<M::Command>) -> bool {
+        self.options.features.stretch_timeouts
+            && self.revision >= Revision::IgnoresOvertakenAppends
+            && self.log.term_at(self.commit_index) == Some(append.term)
+            && append.prev_log_index.0.saturating_add(append.entries.len() as u64) <= self.commit_index.0
     }
 
     /// Restarts an election timer that ran out while the node itself was held up, once. Returns whether it did.

@@ -1,6 +1,6 @@
 //! Followers replace a leader soon after its connections close, and keep one that is alive.
 
-use raft_core::{Duration, Feature, Input, NodeId, Options, Rules, Term};
+use raft_core::{AppendEntries, Duration, Feature, Input, LogIndex, Message, NodeId, Options, ReadRound, Rules, Term};
 
 use crate::support::world::World;
 
@@ -34,6 +34,31 @@ fn leaders_after_crash(world: &mut World, leader: NodeId, ms: u64) -> Vec<NodeId
     disconnect(world, leader, &followers);
     world.run(Duration::from_millis(ms)).unwrap();
     world.leaders()
+}
+
+#[test]
+fn an_overtaken_heartbeat_postpones_no_election() {
+    let (mut world, leader, term) = led(Options::default(), 1);
+    let heartbeat = AppendEntries {
+        term,
+        prev_log_index: LogIndex::ZERO,
+        prev_log_term: Term(0),
+        entries: Vec::new(),
+        leader_commit: LogIndex::ZERO,
+        read_round: ReadRound::NONE,
+    };
+    let follower = others(&world, leader)[0];
+    for (leader_commit, is_heard) in [(LogIndex::ZERO, false), (LogIndex(1), true)] {
+        let before = world.core(follower).unwrap().deadline();
+        let message = Message::AppendEntries(AppendEntries {
+            leader_commit,
+            ..heartbeat.clone()
+        });
+        world
+            .step(follower, vec![Input::Receive { from: leader, message }])
+            .unwrap();
+        assert_eq!(world.core(follower).unwrap().deadline() != before, is_heard);
+    }
 }
 
 #[test]

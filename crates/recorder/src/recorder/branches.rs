@@ -115,6 +115,9 @@ impl Recorder {
             return false;
         };
         let mut rebuilt = Run::branch(parent, id, left, frames, in_progress, seed);
+        if branch.world.settings().lets_nodes_guess() {
+            rebuilt.let_nodes_guess();
+        }
         for (at, act) in &acts {
             rebuilt.extend(*at);
             rebuilt.act(act);

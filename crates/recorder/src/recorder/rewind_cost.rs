@@ -56,7 +56,7 @@ impl Recorder {
         match self.rollback.confirmation.as_ref().map(|question| &question.deed) {
             Some(ConfirmableAction::GoLive) => self.ask_go_live(),
             Some(ConfirmableAction::UndoGoingBack) => self.ask_undo(),
-            Some(ConfirmableAction::DeleteCluster(_)) | None => {}
+            Some(ConfirmableAction::DeleteCluster(_) | ConfirmableAction::Recover) | None => {}
         }
     }
 

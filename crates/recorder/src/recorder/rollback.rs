@@ -12,6 +12,7 @@
 //! An undo needs only steps 3 to 5: the old logs still exist. Either way, a new live run starts on the timeline. It continues from the earlier
 //! runs like a branch, and if those are deleted, it starts at the instant of the rollback.
 
+mod recovery;
 mod separate_clusters;
 
 use std::collections::BTreeMap;
@@ -126,6 +127,8 @@ struct Transition {
     nodes: Vec<Resumed>,
     /// The requests that the page has to make again.
     requests: Vec<AdminRequest>,
+    /// `Some` if the cluster founds a new history.
+    recovery: Option<recovery::Recovery>,
 }
 
 impl RollbackState {
@@ -213,6 +216,7 @@ impl Recorder {
             from,
             nodes,
             requests,
+            recovery: None,
         });
         if is_own {
             self.prepare(to, logs);
@@ -313,7 +317,8 @@ impl Recorder {
         };
         match outcome {
             Ok(carried) => {
-                let (epoch, to) = (transition.to.present, transition.at);
+                let epoch = transition.to.present;
+                let to = transition.recovery.is_none().then_some(transition.at);
                 for (id, log) in carried {
                     self.rollback.copied_logs.entry(id).or_insert((epoch, log));
                 }
@@ -343,6 +348,9 @@ impl Recorder {
         if transition.from.is_some() {
             transition.to = self.rollback.epochs.after_rollback();
         }
+        if transition.recovery.is_some() {
+            transition.to = transition.to.without_undo();
+        }
         let (from, to) = (self.rollback.epochs, transition.to);
         self.rollback.undone_run = Some((LIVE, boots));
         match self.rollback.home.clone() {
@@ -364,9 +372,13 @@ impl Recorder {
         }
         self.rollback.epochs = transition.to;
         let nodes: Vec<NodeId> = transition.nodes.iter().map(|node| node.id).collect();
-        self.start_new_live_run(&nodes, transition.from, transition.at);
-        let down = transition.nodes.iter().filter(|node| !node.runs);
-        down.for_each(|node| self.record_down_member(node.id, transition.at));
+        self.start_new_live_run(&nodes, transition.from, transition.at, transition.recovery.is_some());
+        if let Some(recovery) = transition.recovery {
+            self.finish_recovery(recovery, transition.at);
+        } else {
+            let down = transition.nodes.iter().filter(|node| !node.runs);
+            down.for_each(|node| self.record_down_member(node.id, transition.at));
+        }
         let starting = transition.nodes.iter().filter(|node| node.runs).map(|node| node.id);
         self.rollback.starting = starting.collect();
         if self.rollback.starting.is_empty() {
@@ -383,9 +395,12 @@ impl Recorder {
 
     /// Keeps the live run as a run of its own, "Live, before", and starts a new live run that continues from `from`, or after an undo from the run
     /// before the last rollback.
-    fn start_new_live_run(&mut self, nodes: &[NodeId], from: Option<(RunId, String)>, at: Instant) {
+    fn start_new_live_run(&mut self, nodes: &[NodeId], from: Option<(RunId, String)>, at: Instant, is_recovery: bool) {
         let mut live = Run::live(nodes, self.bytes_max);
-        if let Some(run) = from.as_ref().and_then(|(id, _)| self.runs.get(id)) {
+        if is_recovery {
+            live.chronicle.continue_after_recovery(&self.live().chronicle, at);
+            live.continue_from(self.live(), at);
+        } else if let Some(run) = from.as_ref().and_then(|(id, _)| self.runs.get(id)) {
             let source = self.run_at(run, at);
             let members = source.chronicle.tape.cluster_at(at).nodes.into_iter();
             let members: Vec<Node> = members
@@ -506,8 +521,9 @@ impl Recorder {
             from: None,
             nodes,
             requests: Vec::new(),
+            recovery: None,
         });
-        self.out.push(FromRecorder::Stop { to: at });
+        self.out.push(FromRecorder::Stop { to: Some(at) });
     }
 }
 

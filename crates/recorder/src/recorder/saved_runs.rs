@@ -105,6 +105,8 @@ impl Recorder {
         let in_progress = runs[1..]
             .iter()
             .filter_map(|run| Some(run.branch.as_ref()?.in_progress.clone()));
+        let branches_only = runs[1..].iter().filter_map(|run| run.branch.as_ref());
+        let never_guess = branches_only.map(|branch| !branch.world.settings().lets_nodes_guess());
         let mut requests = root.made_requests();
         requests.retain(|made| made.at <= until && made.ended.is_none_or(|ended| ended >= from));
         let is_shown = runs.iter().find(|run| run.id == shown).copied().unwrap_or(root);
@@ -125,6 +127,7 @@ impl Recorder {
                 look: self.timeline.scene.look(),
                 compared: compared.map(place),
                 frames: frames.collect(),
+                never_guess: never_guess.collect(),
             },
             root: scenario.map_or_else(|| Root::Pieces(root.chronicle.tape.reader(from, until)), Root::Scenario),
             ablations: root.chronicle.tape.ablations.until(until),
@@ -229,6 +232,9 @@ pub(super) async fn rebuild_branches(runs: &mut Vec<Run>, opened: &Opened<'_>, y
         let frames = frames.unwrap_or_else(|| parent.chronicle.tape.frames_in_flight(saved.at));
         let in_progress = opened.unanswered.branches.get(place).cloned().flatten();
         let mut run = Run::branch(parent, id, saved.at, frames, in_progress, saved.seed);
+        if head.never_guess.get(place) != Some(&true) {
+            run.let_nodes_guess();
+        }
         run.limit(BRANCHES_BYTES_MAX / branches.len());
         let acts = saved.acts.iter().map(|(at, act)| (*at, Some(act)));
         for (at, act) in acts.chain([(saved.end, None)]) {

@@ -318,6 +318,7 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         | NodeInput::KeepQueueLimit(_)
         | NodeInput::Disconnected(_)
         | NodeInput::NameHistory(_)
+        | NodeInput::SetRevision(_)
         | NodeInput::Arrive { .. }
         | NodeInput::Synced { .. }
         | NodeInput::Request { .. }

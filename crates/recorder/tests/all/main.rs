@@ -24,6 +24,7 @@ mod paper;
 #[path = "../../../sim/tests/all/readers/mod.rs"]
 mod readers;
 mod recorder;
+mod recovery;
 mod released;
 mod retention;
 mod rules;

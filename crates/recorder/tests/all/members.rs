@@ -248,7 +248,7 @@ fn a_wiped_node_rejoins_and_only_voters_count_for_a_lost_majority() {
     let nodes = goes_back(&mut page, 1_100_000).nodes;
     assert_eq!(
         [1, 2].map(|place| nodes[place].options.empty_disk),
-        [EmptyDisk::New, EmptyDisk::WipedGuessing]
+        [EmptyDisk::New, EmptyDisk::Wiped]
     );
 }
 

@@ -103,9 +103,24 @@ fn agrees(name: &str, old: Option<&Status>, new: &Status) -> bool {
 /// Checks a use of each line that the shown run has used, and removes the line from `unlit`.
 fn check_uses(page: &mut Page, unlit: &mut BTreeSet<&str>) {
     for LineUse { name, count, .. } in view(page).lines {
-        if count > 0 && unlit.remove(&name[..]) {
+        if count > 0 && unlit.contains(&name[..]) {
             let new = visit(page, &name, name != "boot");
             let nodes = line(page, &name).nodes;
+            // That a message changes nothing shows only if the node accepts no other message of a leader at the same instant.
+            let hides = |other: &str| match &name[..] {
+                "append-mismatch" | "snapshot-wait" | "snapshot-keep" => {
+                    ["append-store", "append-truncate", "snapshot-discard"].contains(&other)
+                }
+                _ => {
+                    let is_of_leader = ["append-", "snapshot-"].iter().any(|kind| other.starts_with(kind));
+                    name.ends_with("-stale") && is_of_leader && !other.ends_with("-stale")
+                }
+            };
+            let is_here = |other: &LineUse| other.nodes.iter().any(|node| nodes.contains(node));
+            if view(page).lines.iter().any(|it| hides(&it.name) && is_here(it)) {
+                continue;
+            }
+            unlit.remove(&name[..]);
             let old = page.look(new.at.0.saturating_sub(1));
             assert!(!nodes.is_empty(), "{name} is lit");
             for node in nodes {

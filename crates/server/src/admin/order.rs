@@ -3,10 +3,10 @@
 use std::fmt;
 
 use cluster::host::AdminRequest;
+use cluster::joining::placement;
 use raft_core::{Change, NodeId, PRIORITY_DEFAULT, Refusal, Standing};
 
 use crate::config::{ClusterConfig, Member};
-use crate::placement;
 use crate::roster::{LoggedAddress, Roster, RosterMember, numbers};
 
 /// A change of the members or of the leader.

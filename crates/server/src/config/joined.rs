@@ -81,22 +81,6 @@ impl ClusterConfig {
     }
 }
 
-impl Member {
-    /// Returns the keys of the node in TOML.
-    pub(crate) fn to_toml(&self) -> String {
-        let Member {
-            id,
-            host,
-            port,
-            priority,
-        } = self;
-        format!(
-            "id = {}\nhost = \"{host}\"\nport = {port}\npriority = {priority}\n",
-            id.0
-        )
-    }
-}
-
 /// Returns a text as a string of TOML, which knows all escapes that JSON writes.
 pub(crate) fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()

@@ -1,9 +1,10 @@
-//! Collects the facts from which [`crate::placement`] decides: which members share the host, which of them listen, and what the folder has.
+//! Collects the facts from which [`cluster::joining::placement`] decides: which members share the host, which of them listen, and what the folder has.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, UdpSocket};
 use std::time::Duration;
 
+use cluster::joining::placement::{Findings, Wish};
 use futures_util::future::join_all;
 use raft_core::{MEMBERS_MAX, NodeId};
 use tokio::net::{TcpStream, lookup_host};
@@ -12,7 +13,6 @@ use tokio::time::timeout;
 use crate::config::{ClusterConfig, Member};
 use crate::files::{COPY, Files, RESTORING};
 use crate::os;
-use crate::placement::{Findings, Wish};
 use crate::roster::{Roster, RosterMember};
 
 /// The time for the lookup of a name, and for a connection.

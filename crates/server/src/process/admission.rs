@@ -30,6 +30,11 @@ pub(super) struct Witness {
 }
 
 impl Witness {
+    /// Reports whether the witness may still have its data. A log in memory ends with its process.
+    pub(super) fn may_have_data(&self, directory: &Directory) -> bool {
+        directory.book.config.storage != StorageKind::Memory || !directory.unreachable.all().contains_key(&self.id)
+    }
+
     /// Returns a pre-vote without effect in the name of the witness, once in each election timeout.
     ///
     /// The node asks each unknown sender for its log, and founds nothing while it hears one. The witness itself may be silent, as learners are.
@@ -68,8 +73,7 @@ pub(super) fn meaning_of_empty_disk(found: EmptyDisk, has_witness: bool, storage
     };
     // Nobody can recover a cluster from logs in memory, so it must continue by itself.
     match (known, storage) {
-        (EmptyDisk::Wiped, StorageKind::Memory) => EmptyDisk::WipedGuessing,
-        (EmptyDisk::Unknown, StorageKind::Memory) => EmptyDisk::UnknownGuessing,
+        (EmptyDisk::Wiped, StorageKind::Memory) => EmptyDisk::InMemory,
         _ => known,
     }
 }

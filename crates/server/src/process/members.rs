@@ -3,7 +3,7 @@
 use cluster::history::Naming;
 use cluster::node::NodeInput;
 use cluster::pump::{Platform, Pump};
-use raft_core::Options;
+use raft_core::{EmptyDisk, LogIndex, Options};
 
 use crate::connections::ConnectionContext;
 use crate::os;
@@ -27,6 +27,19 @@ pub(super) fn follow_directory(context: &ConnectionContext, pump: &mut Pump<Proc
         let drawn = understood.zip(os::random().ok().map(u64::from_le_bytes));
         let naming = drawn.map(|(is_understood, nonce)| Naming { nonce, is_understood });
         give(pump, NodeInput::NameHistory(naming));
+    }
+}
+
+/// Lets a node with its log in memory take part in recoveries, as soon as it knows that its cluster is founded.
+pub(super) fn allow_recovery_in_memory(pump: &mut Pump<ProcessPlatform>) {
+    let options = pump.node.options();
+    let is_founded = options.empty_disk == EmptyDisk::Wiped || pump.node.view().last_index() > LogIndex::ZERO;
+    if is_founded && options.empty_disk != EmptyDisk::InMemory {
+        let options = Options {
+            empty_disk: EmptyDisk::InMemory,
+            ..options.clone()
+        };
+        set_options(pump, options);
     }
 }
 

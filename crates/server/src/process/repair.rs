@@ -18,7 +18,6 @@ use super::prepare::{Prepared, prepare};
 use crate::address_book::AddressBook;
 use crate::admin::Search;
 use crate::config::ClusterConfig;
-use crate::epochs::epoch_of;
 use crate::file_system::Lock;
 use crate::files::Files;
 use crate::handshake::ConnectionRole;
@@ -105,7 +104,7 @@ async fn wait_for_leader(book: &AddressBook) -> Roster {
 
 /// Checks that a leader continues the history of the damaged data, and will send it to the node.
 fn check_leader(leader: &Roster, founders: &[NodeId], id: NodeId, damage: &Damage) -> Result<(), String> {
-    let theirs = epoch_of(Term(leader.term));
+    let theirs = Term(leader.term).epoch();
     if leader.founders != founders {
         Err("the cluster of the leader has other founders".to_owned())
     } else if let Some(ours) = damage.epoch.filter(|ours| *ours != theirs) {

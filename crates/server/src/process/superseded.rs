@@ -13,7 +13,6 @@ use tokio::time::{sleep, timeout};
 use crate::admin::Inquiry;
 use crate::config::StorageKind;
 use crate::directory::Directory;
-use crate::epochs::epoch_of;
 use crate::os;
 
 /// The file in the folder of the node. It has the epoch that was superseded, so the node knows it while the founders are down.
@@ -46,7 +45,7 @@ async fn check(directory: &Directory, patience: Duration) {
     let Some(status) = directory.status().filter(|status| status.last_index > LogIndex::ZERO) else {
         return;
     };
-    let (ours, file) = (epoch_of(status.term), config.folder_of(directory.me.id).join(FILE));
+    let (ours, file) = (status.term.epoch(), config.folder_of(directory.me.id).join(FILE));
     if !os::read_short(&file).is_ok_and(|text| text.trim() == ours.to_string()) {
         let epochs = epochs_of_founders(directory, patience).await;
         let has_majority = |epoch| 2 * epochs.iter().filter(|other| *other == epoch).count() > config.nodes.len();
@@ -79,7 +78,7 @@ async fn epochs_of_founders(directory: &Directory, patience: Duration) -> Vec<u6
         let (_, roster) = timeout(patience, Inquiry::open(config, founder)).await.ok()?.ok()?;
         // The check records another history for the log and for `/health`.
         let _ = directory.book.check(&roster);
-        roster.has_entries().then(|| epoch_of(Term(roster.term)))
+        roster.has_entries().then(|| Term(roster.term).epoch())
     });
     join_all(answers).await.into_iter().flatten().collect()
 }

@@ -3,15 +3,14 @@
 use std::path::Path;
 
 use cluster::host::Remedy;
+use cluster::recovery::{Piece, name_in, pieces_of};
 use cluster::storage::StorageReadError;
 use cluster::wal;
 use ftqueue::HistoryId;
 use raft_core::{NodeId, Term};
 
-use super::remains::{Piece, name_in, pieces_of};
 use super::{History, Store};
 use crate::config::StorageKind;
-use crate::epochs::epoch_of;
 use crate::sqlite;
 
 /// The damage of a node's own data.
@@ -58,7 +57,7 @@ impl Store<'_> {
     pub(super) fn remains_in(self, folder: &Path, storage: StorageKind) -> Result<(History, Vec<Vec<Piece>>), String> {
         let history = |identity, term: Option<Term>, name| History {
             identity,
-            epoch: term.map(epoch_of),
+            epoch: term.map(Term::epoch),
             name,
         };
         if storage == StorageKind::Sqlite {

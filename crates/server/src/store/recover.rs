@@ -3,11 +3,10 @@
 use std::path::Path;
 use std::rc::Rc;
 
+use cluster::recovery::{Log, Piece, Risk, merge};
 use cluster::wal::{Identity, MemberSet};
 use raft_core::{Configuration, HardState, LogIndex, NodeId, Term};
 
-use super::merge::{Log, merge};
-use super::remains::Piece;
 use super::restore::UNFINISHED_RECOVERY;
 use super::{History, Owner, ReadError, Restored, Store, StoredState};
 use crate::config::StorageKind;
@@ -313,17 +312,12 @@ const NO_DATA: &str = "no copy has an entry that can be read. Name the copies of
 /// Returns what a log may lack. `members` are those at its end.
 fn plan(members: Configuration, state: StoredState, is_merged: bool, copies: &[Finding]) -> Plan {
     let condition = |node| copies.iter().find(|copy| copy.node == node).map(|copy| &copy.condition);
-    let is_unread = |node: &NodeId| !condition(*node).is_some_and(Condition::is_complete);
-    // The old voters of a joint configuration may not have received it, and the new ones may have left it. So each kind can commit alone.
-    let mut kinds: Vec<Vec<NodeId>> = vec![members.voters().collect()];
-    kinds.extend(members.is_joint.then(|| members.next_voters().collect()));
-    let is_mostly_unread = |voters: &Vec<NodeId>| 2 * voters.iter().copied().filter(is_unread).count() > voters.len();
-    let is_voter = |node: &NodeId| kinds.iter().any(|voters| voters.contains(node));
+    let Risk { unread, may_lose } = Risk::of(&members, |node| condition(node).is_some_and(Condition::is_complete));
     Plan {
         state,
         is_merged,
-        unread: members.ids().filter(is_voter).filter(is_unread).collect(),
-        may_lose: kinds.iter().any(is_mostly_unread),
+        unread,
+        may_lose,
         can_elect: members.is_majority(|node| matches!(condition(node), Some(Condition::Intact(_)))),
     }
 }

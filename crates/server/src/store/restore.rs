@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use cluster::codec;
+use cluster::history::epochs;
 use cluster::wal::MemberSet;
 use raft_core::{HardState, LogIndex, NodeId, Payload, Snapshot, Term};
 
 use super::{Owner, ReadError, Store, StoredState};
 use crate::config::{Member, StorageKind};
-use crate::epochs::{self, epoch_of, first_term};
 use crate::files::{RECOVERING, RESTORING};
 use crate::roster::LoggedAddress;
 use crate::{address_book, os};
@@ -123,7 +123,7 @@ impl Store<'_> {
             left_out: self.left_out(&state),
         };
         // The new epoch can be lower than the old one, and no entry may have a later term than its node.
-        let term = first_term(restored.epoch);
+        let term = Term::first_of_epoch(restored.epoch);
         state.hard_state = HardState { term, voted_for: None };
         for entry in &mut state.log {
             entry.term = term;
@@ -264,7 +264,7 @@ fn choose_epoch(wanted: Option<u64>, copy: &StoredState, terms: &BTreeSet<Term>)
     let has_run_in = |epoch| {
         terms
             .iter()
-            .any(|term| epoch_of(*term) == epoch && *term > first_term(epoch))
+            .any(|term| term.epoch() == epoch && *term > Term::first_of_epoch(epoch))
     };
     match wanted {
         Some(epoch) if !epochs::fits(epoch, checksum) => Err(format!(
@@ -276,7 +276,7 @@ fn choose_epoch(wanted: Option<u64>, copy: &StoredState, terms: &BTreeSet<Term>)
         Some(epoch) => Ok(epoch),
         None => loop {
             let epoch = epochs::drawn(u64::from_le_bytes(os::random()?), checksum);
-            if terms.iter().all(|term| epoch_of(*term) != epoch) {
+            if terms.iter().all(|term| term.epoch() != epoch) {
                 return Ok(epoch);
             }
         },

@@ -71,6 +71,8 @@ pub enum Property {
     Converges,
     /// Ten election timeouts after the last fault, the cluster has had a leader that a majority follows. Split votes add time.
     ElectsInTime,
+    /// A healthy majority commits within 30 configured election timeouts, whatever faults the other nodes have.
+    CommitsInTime,
     /// A pre-vote changes no term, and a leader grants none (dissertation 9.6, 4.2.3).
     LeaderStays,
     /// A leader has the votes of every majority that its configuration needs, and leaves when it is removed (§6).
@@ -155,6 +157,7 @@ impl Property {
             Property::ItemsAccounted => "Items Accounted",
             Property::Converges => "Converges",
             Property::ElectsInTime => "Elects in Time",
+            Property::CommitsInTime => "Commits in Time",
             Property::LeaderStays => "Leader Stays",
             Property::LedByMandate => "Leader Has a Mandate",
             Property::MembersFollowLog => "Members Follow the Log",

@@ -3,6 +3,7 @@
 pub(super) mod members;
 
 use cluster::node::NodeInput;
+use cluster::recovery::Plan;
 use netem::LinkSettings;
 use raft_core::{NodeId, TIMEOUT_MAX};
 use trace::tape::{TapeSegment, mark_wiped};
@@ -35,6 +36,7 @@ impl World<'_> {
                 self.wipe(id);
                 Ok(())
             }
+            UserAction::Recover => self.recover_by_hand(),
             UserAction::SetPaused(id, paused) => {
                 if self.nodes().any(|node| node.view().id == id) {
                     self.fault_by_hand(format!("pause {}", id.0), paused.then(|| format!("{id} paused")));
@@ -155,6 +157,19 @@ impl World<'_> {
         Ok(())
     }
 
+    /// Recovers the cluster, if it needs that. All members then run.
+    fn recover_by_hand(&mut self) -> Result<(), Violation> {
+        let copies = self.copies();
+        let Some(plan) = Plan::of(&Vec::from_iter(&copies)).filter(|plan| plan.is_needed) else {
+            return Ok(());
+        };
+        for id in self.ids() {
+            self.fault_by_hand(format!("pause {}", id.0), None);
+        }
+        self.replace_all_disks(&plan);
+        plan.source.view().configuration.ids().try_for_each(|id| self.start(id))
+    }
+
     /// Empties the disk of a member, which crashes if it runs. The member can be started again, whatever was wrong with
     /// its disk, and has lost all its votes and entries.
     fn wipe(&mut self, id: NodeId) {
@@ -163,7 +178,7 @@ impl World<'_> {
         let slot = &mut self.slots[place];
         slot.disk = Disk::new(&slot.config.raft.rules);
         (slot.lost, slot.restored_disk) = (false, None);
-        mark_wiped(&mut slot.config.options);
+        mark_wiped(&mut slot.config.options, self.scenario.settings.lost_disk);
         if let Some(checker) = &mut self.checker {
             checker.lost_data(self.now, id);
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use cluster::node::{Node, NodeInput, NodeOutbox};
 use netem::LinkSettings;
-use raft_core::{COMPACT_AFTER_ENTRIES, Duration, EmptyDisk, Instant, NodeId, Options, Rules, Timing};
+use raft_core::{COMPACT_AFTER_ENTRIES, Duration, EmptyDisk, Instant, NodeId, Options, Revision, Rules, Timing};
 use trace::SimulatedFault;
 use trace::tape::{DiskState, InFlightFrame, Tape, mark_wiped};
 
@@ -122,6 +122,16 @@ impl World<'static> {
         world
     }
 
+    /// Lets nodes without data guess, as in the branches of earlier releases. Call this before the first action.
+    pub fn let_nodes_guess(&mut self) {
+        self.scenario.to_mut().settings.lost_disk = EmptyDisk::WipedGuessing;
+        for slot in self.slots.iter_mut().filter(|slot| slot.node.is_none()) {
+            if slot.config.options.empty_disk == EmptyDisk::Wiped {
+                slot.config.options.empty_disk = EmptyDisk::WipedGuessing;
+            }
+        }
+    }
+
     fn add_running_node(&mut self, id: NodeId, mut node: Node) {
         self.copy_disk_of(id, &mut node);
         if let Some(write) = node.awaited() {
@@ -184,8 +194,11 @@ fn settings(seed: u64, nodes: u8, node: Option<&Node>) -> Settings {
         spares: node.map_or(0, |node| nodes.saturating_sub(node.members().len() as u8)),
         // A person wipes the disks of a branch, as on the page.
         wipes: Wipes::Harmless,
-        lost_disk: EmptyDisk::WipedGuessing,
+        lost_disk: EmptyDisk::Wiped,
         connections_close: false,
+        histories: crate::Histories::One,
+        checks_liveness: false,
+        revision: Revision::default(),
     }
 }
 
@@ -196,7 +209,7 @@ fn adopt_settings(node: &mut Node, running: &Node, is_wiped: bool, now: Instant)
     let mut options = running.options().clone();
     options.empty_disk = node.options().empty_disk;
     if is_wiped {
-        mark_wiped(&mut options);
+        mark_wiped(&mut options, EmptyDisk::Wiped);
     }
     if options != *node.options() {
         node.handle_input(now, NodeInput::SetOptions(Box::new(options)), &mut outbox);

@@ -99,6 +99,7 @@ impl World<'_> {
     fn node_deadlines(&self, place: usize) -> (Instant, Instant) {
         let slot = &self.slots[place];
         match &slot.node {
+            Some(node) if self.is_disk_stalled(slot.id) => (Instant::NEVER, node.deadline()),
             Some(node) => (slot.disk.next_done(), node.deadline()),
             None => (Instant::NEVER, Instant::NEVER),
         }

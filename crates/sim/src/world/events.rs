@@ -87,7 +87,7 @@ impl<'a> World<'a> {
     /// # Errors
     /// A checker found a violation.
     pub fn step(&mut self, until: Instant) -> Result<bool, Violation> {
-        let (at, next) = self.next();
+        let (until, (at, next)) = (until.min(self.last), self.next());
         self.watch_leader(at.min(until))?;
         if at > until {
             return Ok(false);
@@ -136,7 +136,7 @@ impl<'a> World<'a> {
     fn next(&mut self) -> (Instant, Next) {
         let scheduled = self.scheduled.next();
         let mut first = self.next_due(scheduled).unwrap_or((scheduled, Next::Coming));
-        if !self.healed {
+        if !self.healed && self.trial.is_none() {
             if let Some((at, ..)) = self.scenario.operations.get(self.next_operation)
                 && *at < first.0
             {
@@ -182,7 +182,7 @@ impl<'a> World<'a> {
     fn happen(&mut self, event: Event) -> Result<(), Violation> {
         match event {
             Event::Frame { from, to, bytes, by } => {
-                if self.slots[place(to)].node.is_none() {
+                if self.slots[place(to)].node.is_none() || self.is_cut_for_good(from, to) {
                     return Ok(());
                 }
                 if let Some(kind) = by {
@@ -237,6 +237,7 @@ impl<'a> World<'a> {
                 }
                 self.boot(place(node))
             }
+            Event::FaultEnds { .. } if self.trial.is_some() => Ok(()),
             Event::FaultEnds { fault } => {
                 if let Some(at) = self.active.iter().position(|(active, _)| *active == fault) {
                     let (_, active) = self.active.swap_remove(at);
@@ -251,7 +252,7 @@ impl<'a> World<'a> {
                     && self.active.iter().any(|(active, _)| *active == fault)
                 {
                     let next = self.now + Duration(period_us);
-                    if next < at + lasts {
+                    if next < at + lasts || self.trial.is_some() {
                         self.schedule(next, Event::Flap { fault });
                     }
                     self.set_links();

@@ -107,6 +107,7 @@ impl World<'_> {
             FaultSpec::Rejoin { node, is_refused } => {
                 self.destroy_disk(node, is_refused)?;
                 self.prepare_rejoin(node);
+                self.draw_folder(node)?;
             }
             FaultSpec::NewIdentity { node, is_refused } => {
                 self.destroy_disk(node, is_refused)?;
@@ -154,7 +155,8 @@ impl World<'_> {
     /// if it cannot begin now.
     fn with_target(&self, what: FaultSpec) -> Option<FaultSpec> {
         match what {
-            FaultSpec::GoBack { .. } if self.checkpoint.is_some() => None,
+            // Only the page rolls back, and it has only one history.
+            FaultSpec::GoBack { .. } if self.checkpoint.is_some() || self.history_watch.is_some() => None,
             FaultSpec::LeaderCrash { tail } => self.leader().map(|node| FaultSpec::Crash { node, tail }),
             FaultSpec::LeaderCut { hears, is_heard } => {
                 self.leader().map(|node| FaultSpec::Isolated { node, hears, is_heard })
@@ -230,7 +232,7 @@ impl World<'_> {
             | FaultSpec::FailedFlush { node }
             | FaultSpec::Rejoin { node, .. }
             | FaultSpec::Miscount { node, .. } => node == id,
-            FaultSpec::RestartAll { .. } => true,
+            FaultSpec::RestartAll { .. } => !self.is_healthy(id),
             _ => false,
         }) || self.out_of_space(id)
     }
@@ -242,8 +244,9 @@ impl World<'_> {
 
     /// Reports whether the node's disk has no space for a while.
     fn out_of_space(&self, id: NodeId) -> bool {
-        self.active()
-            .any(|fault| matches!(fault.what, FaultSpec::NoRoom { node } if node.is_none_or(|node| node == id)))
+        let is_full =
+            |fault: &Fault| matches!(fault.what, FaultSpec::NoRoom { node } if node.is_none_or(|node| node == id));
+        self.active().any(is_full) && !self.is_healthy(id)
     }
 
     /// Updates the free space of all disks from the present faults.
@@ -323,6 +326,9 @@ impl World<'_> {
             jitter_us,
             ..LinkSettings::PERFECT
         };
+        if self.is_healthy(from) && self.is_healthy(to) {
+            return link;
+        }
         for fault in self.active() {
             link.cut |= fault.cuts(self.slots.len() as u8, self.now, from, to).is_some();
             match fault.what {
@@ -343,6 +349,7 @@ impl World<'_> {
                 _ => {}
             }
         }
+        link.cut = (self.trial.as_ref()).map_or(link.cut, |trial| trial.healthy.is_cut(from, to, link.cut));
         link
     }
 

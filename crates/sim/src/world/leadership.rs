@@ -3,6 +3,7 @@
 use cluster::node::Node;
 use raft_core::{Duration, Features, Instant, NodeId, Role, STRETCH_TENTHS_MIN, Term};
 
+use super::liveness::COMMITS_WITHIN;
 use super::{World, link_place, place};
 use crate::check::{Property, Violation, Voters};
 use crate::leader_time::LeaderTime;
@@ -20,6 +21,8 @@ const SPLIT_VOTES_MAX: u64 = 20;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LeaderDue {
     at: Instant,
+    /// The deadline that neither stretched timeouts nor split votes postpone.
+    latest: Instant,
     /// The longest election timeout.
     timeout: Duration,
     split_votes: u64,
@@ -65,7 +68,7 @@ impl World<'_> {
     /// Accounts for the time until the next event, in which no node changes.
     pub(super) fn watch_leader(&mut self, until: Instant) -> Result<(), Violation> {
         let Some(checker) = &self.checker else { return Ok(()) };
-        if !self.healed && until > self.next_sample {
+        if !self.healed && self.trial.is_none() && until > self.next_sample {
             let span_us = until
                 .since(self.next_sample)
                 .0
@@ -88,16 +91,11 @@ impl World<'_> {
             self.leader_due = None;
         } else if until > due {
             self.now = due;
-            return Err(Violation {
-                property: Property::ElectsInTime,
-                at: due,
-                since: None,
-                node: None,
-                detail: format!(
-                    "the cluster has no leader {ELECTS_WITHIN} election timeouts after the last fault; {}",
-                    self.describe_nodes()
-                ),
-            });
+            let detail = format!(
+                "the cluster has no leader {ELECTS_WITHIN} election timeouts after the last fault; {}",
+                self.describe_nodes()
+            );
+            return Err(self.violation(Property::ElectsInTime, detail));
         }
         Ok(())
     }
@@ -116,7 +114,7 @@ impl World<'_> {
             (due.at, due.split_votes, due.split_term) = (due.at + due.timeout, due.split_votes + 1, term);
             self.leader_due = Some(due);
         }
-        Some(due.at)
+        Some(due.at.min(due.latest))
     }
 
     /// Sets the deadline for a leader. The faults are over when the flushes and the links that they delayed have caught
@@ -134,6 +132,10 @@ impl World<'_> {
         let timeout_us = settings.timing.election_max.0 * u64::from(tenths) / u64::from(STRETCH_TENTHS_MIN);
         self.leader_due = (settings.features != Features::NONE).then(|| LeaderDue {
             at: over + Duration(ELECTS_WITHIN * timeout_us),
+            latest: match settings.checks_liveness {
+                true => over + Duration(COMMITS_WITHIN * settings.timing.election_max.0),
+                false => Instant::NEVER,
+            },
             timeout: Duration(timeout_us),
             split_votes: 0,
             split_term: Term(0),

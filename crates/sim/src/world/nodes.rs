@@ -6,16 +6,17 @@ use cluster::node::{BootError, Node, NodeConfig, NodeInput, NodeOutbox, WriteId}
 use cluster::record::Durability;
 use cluster::wal::{Damage, Flaw};
 use netem::Fate;
-use raft_core::{Config, Duration, Features, Instant, Message, NodeId, Term};
+use raft_core::{Config, Duration, Features, Instant, Message, NodeId, Revision, Term};
 use rand::Rng;
 use trace::RunEventKind;
 use trace::tape::{Origin, TapeSegment};
 
+use super::liveness::PROBE;
 use super::{Event, NodeSlot, OldFrame, SEED_STRIDE, World, link_place};
 use crate::check::{Checker, Violation};
 use crate::disk::UnflushedTail;
 use crate::plan::{FaultSpec, TAIL_US_MAX};
-use crate::settings::FaultKind;
+use crate::settings::{FaultKind, Histories};
 
 /// The number of earlier messages that are remembered, to be sent again.
 const FRAMES_KEPT_MAX: usize = 256;
@@ -81,6 +82,10 @@ impl World<'_> {
             };
             self.record_segment(place, TapeSegment::Began { origin, at: self.now });
         }
+        let revision = self.scenario.settings.revision;
+        if revision != Revision::default() {
+            node.handle_input(self.now, NodeInput::SetRevision(revision), &mut outbox);
+        }
         self.report_node(|| RunEventKind::Started {
             node: id,
             boot,
@@ -105,6 +110,7 @@ impl World<'_> {
                 self.client_works(client);
             }
         }
+        self.watch_boot(place)?;
         if let Some(write) = synced {
             self.input(place, NodeInput::Synced { write, wall_us: 0 })?;
         }
@@ -132,7 +138,11 @@ impl World<'_> {
 
     /// Returns the configuration of a boot of this member.
     pub(super) fn config(&self, id: NodeId, boot: u32) -> NodeConfig {
-        let config = self.slots[super::place(id)].config.clone();
+        let mut config = self.slots[super::place(id)].config.clone();
+        if !self.settings().lets_nodes_guess() {
+            // A branch can continue the run of an earlier release.
+            config.options.empty_disk = config.options.empty_disk.without_guesses();
+        }
         let raft = Config {
             timing: self.timing(id),
             seed: node_seed(self.scenario.settings.seed, id, boot),
@@ -209,6 +219,7 @@ impl World<'_> {
 
     /// Checks a node's last step, and counts what the extensions of Raft did in it.
     fn check_step(&mut self, place: usize, wrote: Option<WriteId>) -> Result<(), Violation> {
+        self.watch_step(place)?;
         let slot = &mut self.slots[place];
         let (Some(node), Some(checker)) = (&slot.node, &mut self.checker) else {
             return Ok(());
@@ -227,6 +238,7 @@ impl World<'_> {
             !view.is_rejoining
                 && view.durable_hard_state.voted_for != Some(NodeId::NOBODY)
                 && view.durable_index >= *needed
+                && (self.scenario.settings.histories != Histories::Named || node.history().is_some())
         });
         Ok(())
     }
@@ -278,7 +290,9 @@ impl World<'_> {
         self.report_facts(id);
         for (request, reply) in outbox.replies.drain(..) {
             self.trace.word(request.0);
-            if let Some(at) = self.client_way() {
+            if request == PROBE {
+                self.probe_answered(id, reply);
+            } else if let Some(at) = self.client_way() {
                 self.schedule(
                     at,
                     Event::Reply {
@@ -364,7 +378,8 @@ impl World<'_> {
         let link = link_place(self.slots.len(), from, to);
         let mut fate = self.links[link].send(self.now.0);
         self.count_on_link(from, to, fate);
-        if matches!(fate, Fate::Arrives { .. }) && self.is_unheard(&bytes) {
+        let is_healthy = self.is_healthy(from) && self.is_healthy(to);
+        if matches!(fate, Fate::Arrives { .. }) && !is_healthy && self.is_unheard(&bytes) {
             fate = Fate::Lost;
             self.coverage.note(FaultKind::UnheardLeaders);
         }
@@ -379,7 +394,7 @@ impl World<'_> {
                 }
                 let overtakes = at_us < self.latest_us[link];
                 self.latest_us[link] = self.latest_us[link].max(at_us);
-                let held_us = self.heavy_tail.map_or(0, |tail| self.held_us(tail));
+                let held_us = (self.heavy_tail.filter(|_| !is_healthy)).map_or(0, |tail| self.held_us(tail));
                 let by = match (held_us, overtakes) {
                     (0, false) => None,
                     (0, true) => Some(FaultKind::Reorder),

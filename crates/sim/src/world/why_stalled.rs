@@ -12,11 +12,14 @@ impl World<'_> {
     /// its timers are too short for its disks or links (§5.6), or its clients time out before its disks answer. Returns
     /// `None` if nothing excuses it.
     pub(crate) fn why_stalled(&self) -> Option<String> {
+        let why = self.lost_majority().or_else(|| self.slow_disks_reason());
+        why.or_else(|| self.timers_too_short())
+    }
+
+    /// Returns a reason if the timers are too short for the disks and links of the run, even without any fault.
+    pub(crate) fn timers_too_short(&self) -> Option<String> {
         let settings = self.settings();
         let one_way = Duration(settings.delay_us + settings.jitter_us);
-        if let Some(why) = self.lost_majority().or_else(|| self.slow_disks_reason()) {
-            return Some(why);
-        }
         if let Some(warning) = settings.timing.warning(one_way) {
             return Some(format!("the timers are too short for the links. {warning}"));
         }

@@ -71,7 +71,7 @@ impl World<'_> {
     }
 
     /// Returns why the cluster must wait, if wiped disks have left a configuration in force without a majority that has data.
-    pub(super) fn lost_majority(&self) -> Option<String> {
+    pub(crate) fn lost_majority(&self) -> Option<String> {
         if self.scenario.settings.wipes == Wipes::Harmless {
             return None;
         }

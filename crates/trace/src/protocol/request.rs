@@ -77,6 +77,8 @@ pub enum Request {
     Paper(PaperRequest),
     /// Explains the election of this node while it leads at the shown instant; `None` ends that.
     ExplainElection(Option<NodeId>),
+    /// Recovers the live cluster without a question, if it needs that and exactly these nodes run.
+    RecoverLive(Vec<NodeId>),
 }
 
 impl Request {
@@ -85,8 +87,8 @@ impl Request {
         matches!(
             self,
             Request::Export(_)
-                | Request::Ask(ConfirmableAction::GoLive)
-                | Request::Confirm(ConfirmableAction::GoLive)
+                | Request::Ask(ConfirmableAction::GoLive | ConfirmableAction::Recover)
+                | Request::Confirm(ConfirmableAction::GoLive | ConfirmableAction::Recover)
                 | Request::Note(_)
                 | Request::Grab(..)
                 | Request::AlterMessage(_)
@@ -104,6 +106,8 @@ pub enum ConfirmableAction {
     UndoGoingBack,
     /// Deletes a cluster that was started from another run, beside the page's own.
     DeleteCluster(String),
+    /// Starts all nodes again with the best log that is left: in the present, or else in a branch.
+    Recover,
 }
 
 /// The exports of a run.

@@ -166,17 +166,17 @@ impl NodeSlot {
     }
 }
 
-/// Tells a node that its disk was wiped. A node that would ignore this keeps its options, so saved runs keep their hashes.
-pub fn mark_wiped(options: &mut Options) {
+/// Tells a node with `meaning` that its disk was wiped. A node that would ignore this keeps its options, so saved runs keep their hashes.
+pub fn mark_wiped(options: &mut Options, meaning: EmptyDisk) {
     if options.features.rejoin_as_learner {
-        options.empty_disk = EmptyDisk::WipedGuessing;
+        options.empty_disk = meaning;
     }
 }
 
 /// Returns the node as it starts with an empty disk.
 fn wiped_node(node: &Node) -> Option<Node> {
     let mut config = node.config_for(node.boot_number(), 0);
-    mark_wiped(&mut config.options);
+    mark_wiped(&mut config.options, EmptyDisk::Wiped);
     let (node, _) = Node::boot(config, [&[], &[]], node.now(), &mut NodeOutbox::default()).ok()?;
     Some(node)
 }

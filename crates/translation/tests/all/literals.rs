@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 15] = [
+const SHOWN: [&str; 16] = [
     "page/src",
     "recorder/src",
     "timeline/src",
@@ -19,18 +19,21 @@ const SHOWN: [&str; 15] = [
     "sim/src/check",
     "sim/src/chronicle",
     "sim/src/chronicle.rs",
+    "sim/src/healthy_set.rs",
     "sim/src/plan.rs",
     "sim/src/world",
     "sim/src/disk.rs",
 ];
 /// Endings of the names of files and folders among them whose texts are for programs, scripts or the command line.
-const FOR_OTHERS: [&str; 11] = [
+const FOR_OTHERS: [&str; 13] = [
     "tests.rs",
     "script_api.rs",
     "server_run.rs",
     "svg.rs",
     "export",
     "export.rs",
+    "cluster/src/joining",
+    "cluster/src/history/epochs.rs",
     "recorder/src/answers.rs",
     "lessons/src/words",
     "lessons/src/words.rs",

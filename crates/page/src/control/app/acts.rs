@@ -8,7 +8,7 @@ use leptos::prelude::*;
 use netem::LinkSettings;
 use raft_core::{EmptyDisk, Features, Instant, NodeId, Options};
 use trace::UserAction;
-use trace::protocol::{Request, ToRecorder};
+use trace::protocol::{ConfirmableAction, Request, ToRecorder};
 
 use super::App;
 use crate::control::cluster_slot::{self, ClusterSlot};
@@ -44,6 +44,7 @@ impl App {
             UserAction::Crash(id) => self.report(self.crash(id)),
             UserAction::Start(id) => self.report(self.start(id)),
             UserAction::Wipe(id) => self.wipe(id),
+            UserAction::Recover => self.request(Request::Ask(ConfirmableAction::Recover)),
             UserAction::SetPaused(id, paused) => self.set_paused(id, paused),
             UserAction::SetLink { from, to, settings } => self.set_cut(from, to, settings.cut),
             UserAction::AlterMessage { to, message, surgery } => {
@@ -332,7 +333,7 @@ impl App {
         }
         self.live
             .borrow_mut()
-            .set(id, |node| node.empty_disk = EmptyDisk::WipedGuessing);
+            .set(id, |node| node.empty_disk = EmptyDisk::Wiped);
         let directory = self.slot.directory(self.founders());
         let app = self.clone();
         browser::spawn(async move {

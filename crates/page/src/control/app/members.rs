@@ -97,6 +97,7 @@ impl App {
             if browser::processes().is_none() {
                 app.start_unknown_members();
                 app.retire_removed();
+                app.recover_if_nothing_to_decide();
             }
         });
         self.on_rollback(|| {
@@ -310,7 +311,7 @@ impl App {
             .map_or(0, |member| member.id.0);
         let known = self.live.borrow().nodes().count() as u8;
         for id in (known + 1..=last.min(WORKERS_MAX as u8)).map(NodeId) {
-            self.add_node(id, EmptyDisk::UnknownGuessing);
+            self.add_node(id, EmptyDisk::Wiped);
             if self.signals.settings.with_untracked(|settings| settings.start_all) {
                 self.report(self.start(id));
             }

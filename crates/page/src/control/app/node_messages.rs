@@ -4,7 +4,7 @@ use cluster::admin::ADMIN_NUMBER;
 use cluster::client::number_of;
 use cluster::host::{Boot, Fact, FromNode, Recovery, Remedy, Report, Storage};
 use leptos::prelude::*;
-use raft_core::{EmptyDisk, Event, Instant, NodeId, Options, Rules};
+use raft_core::{Event, Instant, NodeId, Options, Rules};
 use trace::protocol::Question;
 
 use super::App;
@@ -117,13 +117,10 @@ impl App {
     /// Returns the options of one node of the live cluster.
     pub(super) fn options_of(&self, id: NodeId) -> Options {
         let live = self.live.borrow();
-        let founders = self.signals.settings.with_untracked(|settings| settings.nodes);
-        let has_grown = live.nodes().count() > founders && self.slot.in_memory().is_none();
+        let known = live.node(id).map(|node| node.empty_disk).unwrap_or_default();
         Options {
-            empty_disk: match live.node(id).map(|node| node.empty_disk).unwrap_or_default() {
-                EmptyDisk::WipedGuessing | EmptyDisk::UnknownGuessing if has_grown => EmptyDisk::WipedInGrownCluster,
-                known => known,
-            },
+            // The cluster can continue the run of an earlier release.
+            empty_disk: known.without_guesses(),
             ..live.options.clone()
         }
     }

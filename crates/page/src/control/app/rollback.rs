@@ -6,7 +6,7 @@
 //! 4. [`App::resume`] starts the Workers from the rebuilt states. If step 3 failed, [`App::cancel_rollback`] starts
 //!    them from their own disks.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 
 use cluster::host::{Resume, ToNode};
 use cluster::{Epoch, codec};
@@ -27,6 +27,8 @@ pub(super) struct RollbackState {
     ran: RefCell<Option<Vec<NodeId>>>,
     /// Nodes that are still starting after the rollback. Time stands still until this list is empty.
     pub(super) awaited: RefCell<Vec<NodeId>>,
+    /// When the page last asked the recorder for a recovery without a question, in wall milliseconds.
+    pub(super) recovery_asked_ms: Cell<f64>,
     /// Called when a rollback has replaced all clients.
     listeners: RefCell<Vec<fn()>>,
 }
@@ -55,8 +57,9 @@ impl App {
         }
     }
 
-    /// Ends all Workers and answers all clients. From now on, nothing more is acknowledged in this epoch.
-    pub(crate) fn stop_for_rollback(&self, to: Instant) {
+    /// Ends all Workers and answers all clients. From now on, nothing more is acknowledged in this epoch. A recovery has
+    /// no instant `to`.
+    pub(crate) fn stop_for_rollback(&self, to: Option<Instant>) {
         let now = self.now();
         let members = self.members();
         let ran: Vec<NodeId> = members

@@ -158,7 +158,12 @@ fn uncommitted(cluster: &Cluster) -> Option<Vec<HintClaim>> {
         // An entry that is still on its way to a node is not stuck.
         let is_reached = |node: &&Node| node.runs() && !node.paused && cluster.are_linked(leader.id, node.id);
         let copies = cluster.tally(&has_it);
-        let is_stuck = !copies.is_enough() && cluster.members_only().filter(is_reached).all(has_it);
+        // Of a node that crashed between its boot and its first report, only the length of the log is known.
+        let may_have_it =
+            |node: &Node| node.status.is_none() && node.recovery.as_ref().is_some_and(|it| it.last_index >= index);
+        let is_stuck = !copies.is_enough()
+            && cluster.members_only().filter(is_reached).all(has_it)
+            && !cluster.members_only().any(may_have_it);
         is_stuck.then(|| vec![HintClaim::Stuck(index, copies)])
     };
     stuck(first).or_else(|| stuck(last))

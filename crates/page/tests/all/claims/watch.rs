@@ -86,7 +86,7 @@ pub(super) fn scenario(name: &str, scenario: &Scenario, findings: &mut Findings)
         watch.compare_fates(&cuts, &events);
         watch.look(&world, Some(&cuts), segments, events);
         if !world.step(end).unwrap() {
-            return watch.finish(end);
+            return watch.finish(if world.has_ended() { world.now() } else { end });
         }
     }
 }

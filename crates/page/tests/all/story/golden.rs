@@ -37,6 +37,7 @@ pub(super) fn calm(nodes: u8, features: Features) -> Scenario {
         priorities: Vec::new(),
         // Workers have no connections.
         connections_close: false,
+        histories: sim::Histories::One,
         ..Settings::drawn(1, options)
     };
     Scenario {

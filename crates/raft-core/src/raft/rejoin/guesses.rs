@@ -1,11 +1,11 @@
-//! Lets a node without data vote although no leader has admitted it. Only a node whose [`EmptyDisk`] says so does this.
+//! Lets a node without data vote although no leader has admitted it. Only the nodes of runs that earlier releases have saved do this.
 //!
 //! The node waits for the answers of all members. It moves past their terms, and votes only for a log that is as up to date as that of each
 //! voter. This is a guess, because the node takes the members from its own log or from an answer, and both can be out of date.
 //!
 //! Recorded runs replay this code, so its behaviour must not change.
 
-use super::{RejoinReply, Rejoining};
+use super::{RejoinReply, Rejoining, end_of};
 use crate::raft::{Out, Raft, TERM_MAX};
 use crate::{EmptyDisk, Event, LogIndex, Machine, MembershipEvent, Standing, Term};
 
@@ -41,10 +41,6 @@ impl Rejoining {
     }
 }
 
-fn end_of(answer: &RejoinReply) -> (Term, LogIndex) {
-    (answer.last_log_term, answer.last_log_index)
-}
-
 impl<M: Machine> Raft<M> {
     /// Makes the node rely on the answers of all members, if it believes that there can be no leader without it. Returns whether it did.
     pub(super) fn starts_to_guess(&mut self, out: &mut Out<M>) -> bool {
@@ -53,7 +49,7 @@ impl<M: Machine> Raft<M> {
         }
         // The node has adopted the terms of all answers. In the next one, it has not voted, and no leader has stopped counting it.
         out.events.push(Event::Membership(MembershipEvent::RejoinWithoutLeader));
-        self.skip_term(out);
+        self.skip_to_term(self.hard_state.term.next(), out);
         if let Some(rejoining) = &mut self.rejoining {
             rejoining.knows_all = true;
         }

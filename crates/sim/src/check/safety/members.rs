@@ -36,6 +36,12 @@ impl Checker {
         last.map_or(FOUNDERS, |link| link.configuration)
     }
 
+    /// Reports whether the log of a node has every committed entry.
+    pub(crate) fn has_all_committed(&self, id: NodeId) -> bool {
+        let own = || self.slot(id)?.log.get(self.committed.end() - 1);
+        self.committed.last().is_none_or(|last| own() == Some(&last.link))
+    }
+
     /// Reports whether any log has had a configuration.
     pub(crate) fn has_seen_changes(&self) -> bool {
         !self.configurations.is_empty()

@@ -41,7 +41,7 @@ impl World<'_> {
             let slot = &mut self.slots[place];
             change(&mut slot.config.options);
             if slot.boot > 0 && slot.node.is_none() && slot.disk.files().iter().all(|file| file.is_empty()) {
-                mark_wiped(&mut slot.config.options);
+                mark_wiped(&mut slot.config.options, self.scenario.settings.lost_disk);
             }
             let options = Box::new(slot.config.options.clone());
             self.input(place, NodeInput::SetOptions(options))?;

@@ -7,11 +7,9 @@
 //! A restore draws its epoch at random, because the disks that knew the earlier epochs may be lost. The epoch also contains a checksum of the restored
 //! log, so a machine with another backup cannot join it.
 
-use cluster::codec;
 use raft_core::{LogIndex, Term};
 
-/// The number of terms in an epoch. No cluster has as many elections.
-const TERMS_PER_EPOCH: u64 = 1 << 32;
+use crate::codec;
 
 /// The number of epochs. With more, a term would not be exact in JavaScript.
 const EPOCHS: u64 = 1 << 21;
@@ -19,27 +17,18 @@ const EPOCHS: u64 = 1 << 21;
 const CHECKSUMS: u64 = 211;
 
 /// Returns an epoch above 0 for a log with this checksum.
-pub(crate) fn drawn(random: u64, checksum: u32) -> u64 {
+pub fn drawn(random: u64, checksum: u32) -> u64 {
     (1 + random % (EPOCHS / CHECKSUMS - 1)) * CHECKSUMS + u64::from(checksum) % CHECKSUMS
 }
 
 /// Reports whether an epoch can have been drawn for a log with this checksum.
-pub(crate) fn fits(epoch: u64, checksum: u32) -> bool {
+pub fn fits(epoch: u64, checksum: u32) -> bool {
     (CHECKSUMS..EPOCHS).contains(&epoch) && epoch % CHECKSUMS == u64::from(checksum) % CHECKSUMS
 }
 
-/// Returns the epoch that a term belongs to.
-pub(crate) fn epoch_of(term: Term) -> u64 {
-    term.0 / TERMS_PER_EPOCH
-}
-
-/// Returns the term in which restored nodes start.
-pub(crate) fn first_term(epoch: u64) -> Term {
-    Term(epoch.saturating_mul(TERMS_PER_EPOCH))
-}
-
 /// Decides which frames reach a node in one turn.
-pub(crate) struct EpochGuard {
+#[derive(Debug)]
+pub struct EpochGuard {
     epoch: u64,
     /// Whether the node has no entries, and cannot have received any in this turn.
     is_empty: bool,
@@ -47,9 +36,9 @@ pub(crate) struct EpochGuard {
 
 impl EpochGuard {
     /// Starts a turn of a node with this term and this last entry.
-    pub(crate) fn new(term: Term, last_index: LogIndex) -> EpochGuard {
+    pub fn new(term: Term, last_index: LogIndex) -> EpochGuard {
         EpochGuard {
-            epoch: epoch_of(term),
+            epoch: term.epoch(),
             is_empty: last_index == LogIndex::ZERO,
         }
     }
@@ -58,9 +47,9 @@ impl EpochGuard {
     ///
     /// # Errors
     /// The sender is in another epoch. The error says what helps.
-    pub(crate) fn check(&mut self, frame: &[u8]) -> Result<(), String> {
+    pub fn check(&mut self, frame: &[u8]) -> Result<(), String> {
         // The node itself counts the frames that cannot be read. A sender in term 0 has no data, and learns the epoch from the answer.
-        let Some(theirs) = codec::term_of(frame).filter(|term| *term > Term(0)).map(epoch_of) else {
+        let Some(theirs) = codec::term_of(frame).filter(|term| *term > Term(0)).map(Term::epoch) else {
             return Ok(());
         };
         if std::mem::take(&mut self.is_empty) {
@@ -70,8 +59,11 @@ impl EpochGuard {
     }
 }
 
-/// Checks that another node is in our epoch. The error says what helps.
-pub(crate) fn compare(ours: u64, theirs: u64) -> Result<(), String> {
+/// Checks that another node is in our epoch.
+///
+/// # Errors
+/// It is in another. The error says what helps.
+pub fn compare(ours: u64, theirs: u64) -> Result<(), String> {
     if theirs == ours {
         return Ok(());
     }

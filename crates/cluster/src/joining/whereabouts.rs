@@ -1,4 +1,4 @@
-//! Decides which address of a member holds. It has no I/O.
+//! Decides which address of a member holds.
 //!
 //! The log has the address of each member; until the first change, `cluster.toml` has. A member that moves names its new address when it connects
 //! to a peer. The leader commits this address once it has reached the member there. All other addresses are only hints, because each connection
@@ -6,24 +6,24 @@
 
 use std::collections::BTreeSet;
 
-use crate::config::Member;
+use super::member::Member;
 
 /// What one node knows about the address of a member.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Whereabouts<'a> {
+pub struct Whereabouts<'a> {
     /// The address in the log.
-    pub(crate) logged: Option<&'a Member>,
+    pub logged: Option<&'a Member>,
     /// The address in `cluster.toml`.
-    pub(crate) founder: Option<&'a Member>,
+    pub founder: Option<&'a Member>,
     /// The address that the member has given itself.
-    pub(crate) claimed: Option<&'a Member>,
+    pub claimed: Option<&'a Member>,
     /// The address of the open connection to the member.
-    pub(crate) reached: Option<&'a Member>,
+    pub reached: Option<&'a Member>,
 }
 
 impl Whereabouts<'_> {
     /// Returns the member with its priority and its latest address, if it is a founder or in the log.
-    pub(crate) fn latest(self) -> Option<Member> {
+    pub fn latest(self) -> Option<Member> {
         Some(Member {
             priority: self.founder.or(self.logged)?.priority,
             ..self.claimed.or(self.logged).or(self.founder)?.clone()
@@ -31,13 +31,13 @@ impl Whereabouts<'_> {
     }
 
     /// Returns the addresses to try, in order. That of the log is first, so a second process with the same number does not displace the member.
-    pub(crate) fn candidates(self, hints: Vec<Member>) -> Vec<Member> {
+    pub fn candidates(self, hints: Vec<Member>) -> Vec<Member> {
         let (logged, claimed) = (self.logged.cloned(), self.claimed.cloned());
         distinct(logged.into_iter().chain(hints).chain(claimed))
     }
 
     /// Reports whether the member is at another address than the cluster has recorded.
-    pub(crate) fn has_moved(self) -> bool {
+    pub fn has_moved(self) -> bool {
         let [recorded, claimed, reached] =
             [self.logged.or(self.founder), self.claimed, self.reached].map(|node| node.map(Member::address));
         claimed.is_some() && claimed == reached && claimed != recorded
@@ -45,7 +45,7 @@ impl Whereabouts<'_> {
 }
 
 /// Returns the first node with each address.
-pub(crate) fn distinct(nodes: impl Iterator<Item = Member>) -> Vec<Member> {
+pub fn distinct(nodes: impl Iterator<Item = Member>) -> Vec<Member> {
     let mut seen = BTreeSet::new();
     nodes.filter(|node| seen.insert(node.address())).collect()
 }

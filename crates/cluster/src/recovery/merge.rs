@@ -1,4 +1,4 @@
-//! Merges the intact records of damaged log files into the latest log that they prove. This module reads no file.
+//! Merges the intact records of damaged log files into the latest log that they prove.
 //!
 //! A record does not name the index of its entries, so the entries after a gap have no place at first. They get one in two ways:
 //!
@@ -10,12 +10,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use cluster::codec;
-use cluster::wal::{RECORD_ENTRIES_MAX, RECORD_SNAPSHOT_BYTES_MAX, Record};
 use ftqueue::Command;
 use raft_core::{Entry, HardState, LogIndex, MEMBERS_MAX, NodeId, Payload, Snapshot, Term};
 
 use super::remains::{Gap, Piece};
+use crate::codec;
+use crate::wal::{RECORD_ENTRIES_MAX, RECORD_SNAPSHOT_BYTES_MAX, Record};
 
 /// The most bytes of a batch that are not its entries.
 const BATCH_START_BYTES_MAX: usize = 20;
@@ -23,28 +23,31 @@ const BATCH_START_BYTES_MAX: usize = 20;
 const OVERLAP_MIN: usize = 2;
 
 /// The term and the index of an entry. The later of two logs has the greater last entry.
-pub(super) type Place = (Term, LogIndex);
+pub type Place = (Term, LogIndex);
 
 /// A log without holes.
-#[derive(Clone, Default)]
-pub(super) struct Log {
-    pub(super) snapshot: Option<Rc<Snapshot>>,
-    pub(super) entries: Vec<Entry<Command>>,
+#[derive(Clone, Debug, Default)]
+pub struct Log {
+    /// The snapshot that replaces its start.
+    pub snapshot: Option<Rc<Snapshot>>,
+    /// The entries after the snapshot.
+    pub entries: Vec<Entry<Command>>,
 }
 
 /// What a damaged file gives together with the other copies.
-pub(super) struct Reach {
+#[derive(Debug)]
+pub struct Reach {
     /// The last entry that has a place.
-    pub(super) last: Place,
+    pub last: Place,
     /// Whether this is the end of the file, and its node had caught up.
-    pub(super) is_complete: bool,
+    pub is_complete: bool,
 }
 
 /// The complete snapshots, by their last entry.
 type Snapshots = BTreeMap<Place, Rc<Snapshot>>;
 
 /// Returns the latest log, and what each file gives. `best` is the latest log of the intact copies.
-pub(super) fn merge(mut best: Log, files: &[&[Piece]]) -> (Log, Vec<Reach>) {
+pub fn merge(mut best: Log, files: &[&[Piece]]) -> (Log, Vec<Reach>) {
     let mut snapshots = snapshots_in(files);
     snapshots.extend(best.snapshot.clone().map(|snapshot| (best.base(), snapshot)));
     loop {
@@ -116,7 +119,7 @@ impl Log {
     }
 
     /// Returns the last entry.
-    pub(super) fn last(&self) -> Place {
+    pub fn last(&self) -> Place {
         let (term, index) = self.base();
         let term = self.entries.last().map_or(term, |entry| entry.term);
         (term, LogIndex(index.0 + self.entries.len() as u64))

@@ -1,4 +1,4 @@
-//! Decides which place a node gets when it joins: that of a member, a new one, or none. It has no I/O, and [`crate::join`] collects the facts.
+//! Decides which place a node gets when it joins: that of a member, a new one, or none. The host collects the facts.
 //!
 //! A node takes the place of a member only if a person has named it, by its number or its port, or if the folder shows that the same join has made
 //! it. The data of any other member may still exist, and two disks for one node could break the promises of both.
@@ -9,37 +9,63 @@ use std::net::IpAddr;
 
 use raft_core::NodeId;
 
-use crate::config::Member;
-use crate::roster::{Part, Roster, RosterMember};
+use super::member::Member;
 
 /// What the command line says about a node that joins.
 #[derive(Clone, Debug)]
-pub(crate) struct Wish {
-    pub(crate) id: Option<NodeId>,
-    pub(crate) host: String,
-    pub(crate) port: Option<u16>,
+pub struct Wish {
+    /// Its number.
+    pub id: Option<NodeId>,
+    /// The host at which the others reach it.
+    pub host: String,
+    /// Its port.
+    pub port: Option<u16>,
+}
+
+/// What the cluster says about its members.
+#[derive(Clone, Debug)]
+pub struct Seats {
+    /// The members.
+    pub taken: Vec<Seat>,
+    /// The number for the next new member, if one is left.
+    pub free: Option<NodeId>,
+    /// The highest number that a member has ever had.
+    pub highest: NodeId,
+}
+
+/// What the cluster says about one member.
+#[derive(Clone, Debug)]
+pub struct Seat {
+    /// Its number and address.
+    pub node: Member,
+    /// Whether it is a node of `cluster.toml`.
+    pub is_founder: bool,
+    /// Whether the cluster knows of no problem with it.
+    pub is_well: bool,
+    /// Whether it is a learner that has acknowledged no entry.
+    pub has_never_run: bool,
 }
 
 /// What the node has found out about its machine and its folder.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Findings {
+pub struct Findings {
     /// The members whose host is that of the wish, under any name.
-    pub(crate) neighbours: BTreeSet<NodeId>,
+    pub neighbours: BTreeSet<NodeId>,
     /// The members that are known to be on other machines.
-    pub(crate) remote: BTreeSet<NodeId>,
+    pub remote: BTreeSet<NodeId>,
     /// Of the neighbours and the wished member, those whose address accepts connections.
-    pub(crate) listening: BTreeSet<NodeId>,
+    pub listening: BTreeSet<NodeId>,
     /// The nodes that have joined with this folder.
-    pub(crate) joined: BTreeSet<NodeId>,
+    pub joined: BTreeSet<NodeId>,
     /// The nodes that have data in this folder.
-    pub(crate) stored: BTreeSet<NodeId>,
+    pub stored: BTreeSet<NodeId>,
     /// The address for which a join with this folder has asked, before it was interrupted.
-    pub(crate) unfinished: Option<Member>,
+    pub unfinished: Option<Member>,
 }
 
 /// The place of a node that joins.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub enum Place {
     /// It is this member, at this address. The members stay the same.
     Former(Member),
     /// The leader must add it. It gets this number, unless another node is faster.
@@ -48,7 +74,7 @@ pub(crate) enum Place {
 
 /// Why a node must not join. Its text says what helps.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Objection {
+pub enum Objection {
     /// This address stands for many machines, or for none.
     NoHost(String),
     /// The host is a loopback address, and this member is on another machine.
@@ -66,29 +92,32 @@ pub(crate) enum Objection {
 }
 
 /// Returns the place of a node that joins the cluster with these members.
-pub(crate) fn place(wish: &Wish, roster: &Roster, found: &Findings) -> Result<Place, Objection> {
-    let named = wish.id.and_then(|id| roster.member(id));
-    let port = wish.port.or(named.map(|member| member.port));
+///
+/// # Errors
+/// The node must not join.
+pub fn place(wish: &Wish, seats: &Seats, found: &Findings) -> Result<Place, Objection> {
+    let named = seats.taken.iter().find(|seat| Some(seat.node.id) == wish.id);
+    let port = wish.port.or(named.map(|seat| seat.node.port));
     let wished = Member::at(NodeId::NOBODY, wish.host.clone(), port.unwrap_or(0));
-    let is_in = |set: &BTreeSet<NodeId>, member: &RosterMember| set.contains(&NodeId(member.id));
-    let neighbours = || roster.members.iter().filter(|member| is_in(&found.neighbours, member));
+    let is_in = |set: &BTreeSet<NodeId>, seat: &Seat| set.contains(&seat.node.id);
+    let neighbours = || seats.taken.iter().filter(|seat| is_in(&found.neighbours, seat));
     check_host(&wished)?;
-    let owner = neighbours().find(|member| Some(member.port) == port);
-    if let Some(owner) = owner.filter(|owner| wish.id.is_some_and(|id| id.0 != owner.id)) {
-        return Err(Objection::Taken(owner.node()));
+    let owner = neighbours().find(|seat| Some(seat.node.port) == port);
+    if let Some(owner) = owner.filter(|owner| wish.id.is_some_and(|id| id != owner.node.id)) {
+        return Err(Objection::Taken(owner.node.clone()));
     }
-    if let Some(remote) = roster.members.iter().find(|member| is_in(&found.remote, member))
+    if let Some(remote) = seats.taken.iter().find(|seat| is_in(&found.remote, seat))
         && wished.is_local()
         && owner.is_none()
     {
-        return Err(Objection::OnlyLocal(remote.node()));
+        return Err(Objection::OnlyLocal(remote.node.clone()));
     }
-    if let Some(member) = named.or(owner) {
+    if let Some(seat) = named.or(owner) {
+        let mut node = seat.node.clone();
         // Each sign alone can be outdated, or come from a proxy.
-        if member.problem.is_none() && is_in(&found.listening, member) {
-            return Err(Objection::Runs(member.node()));
+        if seat.is_well && is_in(&found.listening, seat) {
+            return Err(Objection::Runs(node));
         }
-        let mut node = member.node();
         if named.is_some() {
             (node.host, node.port) = (wished.host, wished.port);
         }
@@ -96,38 +125,35 @@ pub(crate) fn place(wish: &Wish, roster: &Roster, found: &Findings) -> Result<Pl
     }
     if wish.id.is_none() && port.is_none() {
         // No `--join` has made a founder.
-        let absent = neighbours().filter(|member| {
-            !is_in(&found.listening, member)
-                && !is_in(&found.joined, member)
-                && !roster.founders.contains(&NodeId(member.id))
-        });
-        let absent: Vec<&RosterMember> = absent.collect();
-        if let Some(member) = absent.iter().find(|member| is_unfinished(member, found)) {
-            return Ok(Place::Former(member.node()));
+        let is_absent =
+            |seat: &&Seat| !is_in(&found.listening, seat) && !is_in(&found.joined, seat) && !seat.is_founder;
+        let absent: Vec<&Seat> = neighbours().filter(is_absent).collect();
+        if let Some(seat) = absent.iter().find(|seat| is_unfinished(seat, found)) {
+            return Ok(Place::Former(seat.node.clone()));
         }
-        if let Some(member) = absent.first() {
-            return Err(Objection::MayBeFormer(member.node()));
+        if let Some(seat) = absent.first() {
+            return Err(Objection::MayBeFormer(seat.node.clone()));
         }
     }
-    let id = wish.id.or(roster.free_ids().next()).ok_or(Objection::NoNumber)?;
+    let id = wish.id.or(seats.free).ok_or(Objection::NoNumber)?;
     // If other nodes join at the same time, this one gets a later number.
-    let may_get = |other: NodeId| other == id || (wish.id.is_none() && other > id && other.0 > roster.highest_id);
+    let may_get = |other: NodeId| other == id || (wish.id.is_none() && other > id && other > seats.highest);
     match found.stored.iter().find(|other| may_get(**other)) {
         Some(leftover) => Err(Objection::Leftover(*leftover)),
         None => Ok(Place::New(id)),
     }
 }
 
-/// Reports whether the interrupted join has made this member. That member has never run, so it has no entry and is no voter.
-fn is_unfinished(member: &RosterMember, found: &Findings) -> bool {
-    let address = found.unfinished.as_ref().map(Member::address);
-    address == Some(member.node().address())
-        && member.standing == Part::Learner
-        && member.match_index.is_none_or(|index| index == 0)
+/// Reports whether the interrupted join has made this member.
+fn is_unfinished(seat: &Seat, found: &Findings) -> bool {
+    seat.has_never_run && found.unfinished.as_ref().map(Member::address) == Some(seat.node.address())
 }
 
 /// Checks that the host of a node can be one machine.
-pub(crate) fn check_host(node: &Member) -> Result<(), Objection> {
+///
+/// # Errors
+/// It stands for many machines, or for none.
+pub fn check_host(node: &Member) -> Result<(), Objection> {
     let is_no_host = |ip: IpAddr| ip.is_unspecified() || ip.is_multicast() || ip == IpAddr::from([255; 4]);
     if node
         .name()
@@ -140,7 +166,10 @@ pub(crate) fn check_host(node: &Member) -> Result<(), Objection> {
 }
 
 /// Checks that a member can move to a new address, as far as the last known members show.
-pub(crate) fn check_move(moved: &Member, members: &[Member]) -> Result<(), Objection> {
+///
+/// # Errors
+/// The address is not that of one machine, or another member has it.
+pub fn check_move(moved: &Member, members: &[Member]) -> Result<(), Objection> {
     check_host(moved)?;
     let mut others = members.iter().filter(|other| other.id != moved.id);
     match others.find(|other| other.address().eq_ignore_ascii_case(&moved.address())) {
@@ -204,31 +233,17 @@ mod tests {
     }
 
     /// Node 1 has founded the cluster and runs. Node 4 has joined, and is down.
-    fn roster(standing: Part, match_index: u64) -> Roster {
-        let member = |id, host: &str, standing, problem: Option<&str>| RosterMember {
-            id,
-            host: host.to_owned(),
-            port: 7101,
-            priority: raft_core::PRIORITY_DEFAULT,
-            standing,
-            goal: Part::Voter,
-            match_index: Some(match_index),
-            problem: problem.map(str::to_owned),
+    fn seats(has_never_run: bool) -> Seats {
+        let seat = |id, host| Seat {
+            node: at(id, host, 7101),
+            is_founder: id == 1,
+            is_well: id == 1,
+            has_never_run: id == 4 && has_never_run,
         };
-        Roster {
-            answered_by: 1,
-            leader: Some(1),
-            term: 1,
-            history: None,
-            last_index: 9,
-            configuration_index: 9,
-            is_changing: false,
-            founders: vec![NodeId(1)],
-            highest_id: 4,
-            members: vec![
-                member(1, "one", Part::Voter, None),
-                member(4, "four", standing, Some("down")),
-            ],
+        Seats {
+            taken: vec![seat(1, "one"), seat(4, "four")],
+            free: Some(NodeId(5)),
+            highest: FOUR,
         }
     }
 
@@ -247,7 +262,7 @@ mod tests {
 
     #[test]
     fn only_a_named_member_is_replaced() {
-        let (roster, four) = (roster(Part::Voter, 9), at(4, "four", 7101));
+        let (cluster, four) = (seats(false), at(4, "four", 7101));
         let (former, new) = (Ok(Place::Former(four.clone())), Ok(Place::New(NodeId(5))));
         let one = at(1, "one", 7101);
         for (wish, neighbour, expected) in [
@@ -263,7 +278,7 @@ mod tests {
             (wish(None, "one", Some(7101)), 1, Err(Objection::Runs(one.clone()))),
             (wish(Some(1), "new", None), 0, Err(Objection::Runs(one))),
         ] {
-            assert_eq!(place(&wish, &roster, &beside(neighbour)), expected, "{wish:?}");
+            assert_eq!(place(&wish, &cluster, &beside(neighbour)), expected, "{wish:?}");
         }
     }
 
@@ -275,25 +290,21 @@ mod tests {
             unfinished: Some(at(4, "four", port)),
             ..beside(4)
         };
-        let decide = |roster, port| place(&wish(None, "four", None), &roster, &found(port));
-        assert_eq!(decide(roster(Part::Learner, 0), 7101), Ok(Place::Former(four.clone())));
-        for (roster, port) in [
-            (roster(Part::Learner, 0), 7102),
-            (roster(Part::Learner, 3), 7101),
-            (roster(Part::Voter, 0), 7101),
-        ] {
-            assert_eq!(decide(roster, port), Err(Objection::MayBeFormer(four.clone())));
+        let decide = |cluster, port| place(&wish(None, "four", None), &cluster, &found(port));
+        assert_eq!(decide(seats(true), 7101), Ok(Place::Former(four.clone())));
+        for (cluster, port) in [(seats(true), 7102), (seats(false), 7101)] {
+            assert_eq!(decide(cluster, port), Err(Objection::MayBeFormer(four.clone())));
         }
     }
 
     #[test]
     fn the_host_must_be_one_that_all_members_can_reach() {
-        let roster = roster(Part::Voter, 9);
+        let cluster = seats(false);
         let found = Findings {
             remote: [FOUR].into(),
             ..Findings::default()
         };
-        let decide = |host| place(&wish(None, host, None), &roster, &found);
+        let decide = |host| place(&wish(None, host, None), &cluster, &found);
         for host in ["0.0.0.0", "[::]", "::ffff:0.0.0.0", "224.0.0.1", "255.255.255.255"] {
             assert_eq!(decide(host), Err(Objection::NoHost(host.to_owned())));
         }
@@ -310,7 +321,7 @@ mod tests {
                 stored: [NodeId(stored)].into(),
                 ..Findings::default()
             };
-            place(&wish(id, "five", None), &roster(Part::Voter, 9), &found)
+            place(&wish(id, "five", None), &seats(false), &found)
         };
         assert_eq!(decide(None, 3), Ok(Place::New(NodeId(5))));
         assert_eq!(decide(Some(5), 6), Ok(Place::New(NodeId(5))));

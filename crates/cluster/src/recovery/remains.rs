@@ -1,14 +1,15 @@
-//! Finds the intact records of a damaged log file. [`cluster::wal`] describes their frames.
+//! Finds the intact records of a damaged log file. [`wal`] describes their frames.
 
 use std::collections::BTreeSet;
 
-use cluster::wal::{
+use ftqueue::Command;
+use raft_core::{Entry, LogIndex, Snapshot, Term};
+
+use crate::wal::{
     self, Flaw, HEADER_BYTES, RECORD_BODY_BYTES_MAX, RECORD_HEAD_BYTES, RECORD_MAGIC, RECORD_VERSION, ReadRecord,
     Record,
 };
-use cluster::{codec, history};
-use ftqueue::Command;
-use raft_core::{Entry, LogIndex, Snapshot, Term};
+use crate::{codec, history};
 
 /// The highest number that is combined with the checksums of a file: its generation plus 1.
 const SALT_MAX: u32 = 256;
@@ -16,14 +17,17 @@ const SALT_MAX: u32 = 256;
 const MARKER_BODY_BYTES: usize = 2;
 
 /// A part of a log file.
-pub(super) enum Piece {
+#[derive(Debug)]
+pub enum Piece {
     /// An intact record, with its offset in the file.
     Record(usize, ReadRecord),
+    /// Damaged bytes.
     Gap(Gap),
 }
 
 /// The damaged bytes between two intact records, or after the last one.
-pub(super) struct Gap {
+#[derive(Debug)]
+pub struct Gap {
     /// The offset in the file.
     pub(super) offset: usize,
     bytes: Vec<u8>,
@@ -35,7 +39,7 @@ pub(super) struct Gap {
 ///
 /// # Errors
 /// A record is intact but cannot be decoded, so another version wrote it.
-pub(super) fn pieces_of(file: &[u8]) -> Result<Vec<Piece>, Flaw> {
+pub fn pieces_of(file: &[u8]) -> Result<Vec<Piece>, Flaw> {
     let (mut pieces, mut end, salt) = (Vec::new(), HEADER_BYTES, salt_in(file));
     let gap = |offset: usize, end: usize| {
         let bytes = file.get(offset..end).filter(|bytes| !bytes.is_empty())?.to_vec();
@@ -94,7 +98,7 @@ fn salt_of(offset: usize, head: &[u8; RECORD_HEAD_BYTES], body: &[u8]) -> u32 {
 }
 
 /// Returns the nonce of the settled name of a history, if the intact records of a file show it.
-pub(super) fn name_in(file: &[Piece]) -> Option<u64> {
+pub fn name_in(file: &[Piece]) -> Option<u64> {
     let (mut snapshot, mut commands) = (Vec::new(), Vec::new());
     for piece in file {
         match piece {
@@ -116,7 +120,7 @@ pub(super) fn name_in(file: &[Piece]) -> Option<u64> {
 
 impl Piece {
     /// Returns the term of the first entry in the piece, or that of its snapshot.
-    pub(super) fn entry_term(&self) -> Option<Term> {
+    pub fn entry_term(&self) -> Option<Term> {
         match self {
             Piece::Record(_, Record::Snapshot { last_included_term, .. }) => Some(*last_included_term),
             Piece::Record(_, Record::Batch { append, .. }) => Some(append.first()?.term),
