@@ -1,10 +1,12 @@
 //! Runs five server processes under load and faults: `cargo xtask endure --servers`.
 //!
-//! The run has two halves. Between them, the cluster is stopped and restored from a backup. Every wait is for a condition, so a busy machine only
+//! The run has three parts. Between the first two, the cluster is stopped and restored from a backup. Only the last has further members,
+//! because the supervisor cannot record and check these. Every wait is for a condition, so a busy machine only
 //! makes the run longer. Figures that depend on the speed of the machine are always printed, but judged only in a long run.
 
 mod deployment;
 mod faults;
+mod guest;
 mod https;
 mod ledger;
 mod load;
@@ -85,7 +87,7 @@ fn servers() {
     let qid = new_queue(&deployment.client(), 7);
     let before = Load::new(&deployment, qid, 0);
     let (first, backup) = under_load(&before, &supervisor, || {
-        faults.run(&supervisor, length / 2);
+        faults.run(&supervisor, length * 2 / 5);
         // Without pops, the items that were pushed before the backup must all be in it.
         before.stop_popping();
         before.wait_for_more(RATE);
@@ -95,7 +97,7 @@ fn servers() {
         before.wait_for_more(RATE);
         backup
     });
-    println!("first half:");
+    println!("first part:");
     report.add(before.ledger().check_all(&before.drain()));
     let stopped = Instant::now();
     let first_run = stop(supervisor, &deployment, &mut report);
@@ -103,31 +105,52 @@ fn servers() {
     deployment.store("restore", &["--from", "backup"]);
     let supervisor = deployment.start();
     let pause = stopped.elapsed();
-    check_half(&first, &first_run, &mut report);
+    check_warnings(&first_run.warnings, &mut report);
+    check_recording(&first, &first_run.file, &mut report);
+    check_memory(&first, &mut report);
     let after = Load::new(&deployment, qid, before.ledger().next_item());
     report.add(before.ledger().check_restored(&after.drain(), &backup));
 
-    let (second, ()) = under_load(&after, &supervisor, || faults.run(&supervisor, length / 2));
-    println!("second half:");
+    let (second, ()) = under_load(&after, &supervisor, || faults.run(&supervisor, length * 2 / 5));
+    println!("second part:");
     report.add(after.ledger().check_all(&after.drain()));
+    let stopped = Instant::now();
     let second_run = stop(supervisor, &deployment, &mut report);
-    check_half(&second, &second_run, &mut report);
+
+    let supervisor = deployment.start();
+    let pause = pause + stopped.elapsed();
+    check_warnings(&second_run.warnings, &mut report);
+    check_recording(&second, &second_run.file, &mut report);
+    check_memory(&second, &mut report);
+    let last = Load::new(&deployment, qid, after.ledger().next_item());
+    let (third, ()) = under_load(&last, &supervisor, || faults.run_with_guests(&supervisor, length / 5));
+    println!("third part, with further members:");
+    report.add(last.ledger().check_all(&last.drain()));
+    let warnings = stop(supervisor, &deployment, &mut report).warnings;
+    report.check(
+        !warnings.contains("violated"),
+        format!("warnings of the supervisor: {warnings:?}"),
+    );
+    check_memory(&third, &mut report);
     deployment.store("check", &[]);
 
     println!("whole run:\nfaults that took effect: {faults}");
-    let (time, pause) = ((first.time + second.time).as_secs_f64(), pause.as_secs_f64());
-    let operations = first.answered + second.answered;
+    let (time, pause) = (
+        (first.time + second.time + third.time).as_secs_f64(),
+        pause.as_secs_f64(),
+    );
+    let operations = first.answered + second.answered + third.answered;
     let rate = operations as f64 / time;
     report.check_if_long(
         rate >= 0.99 * RATE as f64,
         format!("{operations} operations in {time:.0} s: {rate:.1} a second"),
     );
-    let led = time - (first.leaderless + second.leaderless).as_secs_f64();
+    let led = time - (first.leaderless + second.leaderless + third.leaderless).as_secs_f64();
     let (percent, under_load) = (100.0 * led / (time + pause), 100.0 * led / time);
     report.check_if_long(
         percent >= LEADER_PERCENT_MIN,
         format!(
-            "a majority followed a leader {percent:.3} % of the time. The {pause:.1} s from SIGTERM to the first leader after the restore count as \
+            "a majority followed a leader {percent:.3} % of the time. The {pause:.1} s of the two stops, with the restore, count as \
              time without a leader; without them, it is {under_load:.3} %"
         ),
     );
@@ -147,24 +170,36 @@ fn under_load<T>(load: &Load<'_>, supervisor: &Supervisor<'_>, work: impl FnOnce
     })
 }
 
-/// Ends the cluster with SIGTERM, and returns its recorded run.
-fn stop(supervisor: Supervisor<'_>, deployment: &Deployment, report: &mut Report) -> Vec<u8> {
+/// What a supervisor leaves behind.
+struct Stopped {
+    /// Its recorded run.
+    file: Vec<u8>,
+    warnings: String,
+}
+
+/// Ends the cluster with SIGTERM.
+fn stop(supervisor: Supervisor<'_>, deployment: &Deployment, report: &mut Report) -> Stopped {
     let took = supervisor.terminate();
     report.check_if_long(
         took <= SIGTERM_MAX,
         format!("SIGTERM ended all processes in {took:.2?}"),
     );
-    let warnings = fs::read_to_string(deployment.path("cluster.err")).unwrap();
+    Stopped {
+        file: fs::read(deployment.path("run.ftq")).unwrap(),
+        warnings: fs::read_to_string(deployment.path("cluster.err")).unwrap(),
+    }
+}
+
+fn check_warnings(warnings: &str, report: &mut Report) {
     let result = format!("warnings of the supervisor, which checks the guarantees all the time: {warnings:?}");
     if warnings.contains("violated") || warnings.contains("not written") {
         report.check(false, result);
     } else {
         report.check_if_long(warnings.is_empty(), result);
     }
-    fs::read(deployment.path("run.ftq")).unwrap()
 }
 
-fn check_half(measured: &Measurements, file: &[u8], report: &mut Report) {
+fn check_recording(measured: &Measurements, file: &[u8], report: &mut Report) {
     let run = ReplayedRun::of(file).expect("run.ftq opens");
     let verdict = run.verdict();
     let (is_same, mebibytes) = (run.hash() == run.kept_hash(), file.len() as f64 / f64::from(1 << 20));
@@ -182,6 +217,9 @@ fn check_half(measured: &Measurements, file: &[u8], report: &mut Report) {
             verdict.committed, measured.committed, verdict.unjudged
         ),
     );
+}
+
+fn check_memory(measured: &Measurements, report: &mut Report) {
     for (name, samples) in [
         ("the supervisor", &measured.supervisor),
         ("the largest node", &measured.node),

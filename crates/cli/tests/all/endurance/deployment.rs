@@ -88,12 +88,16 @@ impl Deployment {
 
     /// Runs `ftq store`, which must succeed.
     pub(super) fn store(&self, action: &str, arguments: &[&str]) {
-        let mut command = Command::new(self.path("ftq"));
-        command
-            .args(["store", action, "--config", "cluster.toml"])
-            .args(arguments);
-        let output = command.current_dir(&self.config.folder).output().unwrap();
+        let output = self.ftq(&["store", action]).args(arguments).output().unwrap();
         assert!(output.status.success(), "ftq store {action}: {output:?}");
+    }
+
+    /// Returns a command of `ftq` for this cluster.
+    pub(super) fn ftq(&self, words: &[&str]) -> Command {
+        let mut command = Command::new(self.path("ftq"));
+        command.args(words).args(["--config", "cluster.toml"]);
+        command.current_dir(&self.config.folder);
+        command
     }
 
     /// Starts `ftq cluster`, and waits for a leader.
@@ -176,14 +180,14 @@ impl Supervisor<'_> {
         let states: Vec<State> = self.nodes().into_keys().filter_map(|id| self.state(id)).collect();
         states.clone().into_iter().find(|leader| {
             let follows = |state: &&State| state.leader == Some(leader.id) && state.term == leader.term;
-            leader.role == Role::Leader && 2 * states.iter().filter(follows).count() > NODES
+            leader.role == Role::Leader && 2 * states.iter().filter(follows).count() > leader.voters.len()
         })
     }
 
-    /// Kills a node with SIGKILL, and waits until its process is gone.
-    pub(super) fn kill(&self, id: NodeId) {
-        let process = self.nodes.lock().unwrap().remove(&id).unwrap();
-        send("KILL", process);
+    /// Sends a node a signal, and waits until its process is gone.
+    pub(super) fn end(&self, id: NodeId, signal: &str) {
+        let process = self.forget(id);
+        send(signal, process);
         eventually(WITHIN, "the node is gone", || has_ended(process).then_some(()));
         fs::remove_file(state_file(&self.deployment.config.folder, id)).unwrap();
     }
@@ -211,10 +215,19 @@ impl Supervisor<'_> {
         self.find(id);
     }
 
+    /// Counts a node that the supervisor has not started among the running ones.
+    pub(super) fn adopt(&self, id: NodeId, process: u32) {
+        self.nodes.lock().unwrap().insert(id, process);
+    }
+
+    /// Counts a node no longer among the running ones. Returns its process.
+    pub(super) fn forget(&self, id: NodeId) -> u32 {
+        self.nodes.lock().unwrap().remove(&id).unwrap()
+    }
+
     fn find(&self, id: NodeId) {
         eventually(WITHIN, &format!("{id} has booted"), || self.state(id));
-        let process = process_of(&self.deployment.config.folder, id.0);
-        self.nodes.lock().unwrap().insert(id, process);
+        self.adopt(id, process_of(&self.deployment.config.folder, id.0));
     }
 
     /// Sends SIGTERM, and returns the time until the supervisor and all nodes have ended.

@@ -14,6 +14,7 @@ use rand::{Rng as _, SeedableRng as _};
 use rusqlite::{Connection, OpenFlags};
 
 use super::deployment::{Deployment, Supervisor};
+use super::guest::Guest;
 use crate::servers::{WITHIN, eventually};
 
 /// The time between two faults. It is shorter if not all kinds would fit into the run.
@@ -27,6 +28,10 @@ const CLOCK_ERROR_MAX: u64 = 2 * 3_600;
 enum Fault {
     KillLeader,
     KillOneOrTwo,
+    Terminate,
+    Wipe,
+    /// The next step of a further member.
+    Guest,
     FullDisk,
     Clock,
     Reader,
@@ -35,8 +40,10 @@ enum Fault {
 }
 
 /// The faults that are repeated, each time in another order. Any node can be their victim.
-const ROUND: [Fault; 6] = [
+const ROUND: [Fault; 8] = [
     Fault::KillOneOrTwo,
+    Fault::Terminate,
+    Fault::Wipe,
     Fault::FullDisk,
     Fault::Clock,
     Fault::Reader,
@@ -50,6 +57,7 @@ pub(super) struct Faults<'a> {
     random: ChaCha8Rng,
     /// How many seconds the clock is ahead.
     clock_error: i64,
+    guest: Option<Guest<'a>>,
     /// How often each effect was seen.
     effects: BTreeMap<&'static str, u32>,
 }
@@ -60,17 +68,39 @@ impl Faults<'_> {
             deployment,
             random: ChaCha8Rng::seed_from_u64(seed),
             clock_error: 0,
+            guest: None,
             effects: BTreeMap::new(),
         }
     }
 
     /// Causes faults for this time, and at least one of each kind.
     pub(super) fn run(&mut self, supervisor: &Supervisor<'_>, length: Duration) {
-        let count = (ROUND.len() as u32 + 1).max((length.as_secs() / INTERVAL.as_secs()) as u32);
-        let (started, mut next) = (Instant::now(), vec![Fault::KillLeader]);
+        let mut first = [&ROUND[..], &[Fault::KillLeader]].concat();
+        first[..ROUND.len()].shuffle(&mut self.random);
+        self.repeat(supervisor, length, first, &ROUND);
+    }
+
+    /// Lets further members join, move and leave for this time, among the other faults.
+    pub(super) fn run_with_guests(&mut self, supervisor: &Supervisor<'_>, length: Duration) {
+        let visit = [Fault::Guest; 3];
+        self.repeat(
+            supervisor,
+            length,
+            visit.to_vec(),
+            &[&ROUND[..], &visit, &visit].concat(),
+        );
+        while self.guest.is_some() {
+            self.advance_guest(supervisor);
+        }
+    }
+
+    /// Causes all of `next`, from the last on, and then the faults of `round` as long as the time lasts.
+    fn repeat(&mut self, supervisor: &Supervisor<'_>, length: Duration, mut next: Vec<Fault>, round: &[Fault]) {
+        let count = (next.len() as u32).max((length.as_secs() / INTERVAL.as_secs()) as u32);
+        let started = Instant::now();
         for number in 1..=count {
             if next.is_empty() {
-                next.extend(ROUND);
+                next.extend(round);
                 next.shuffle(&mut self.random);
             }
             let (fault, mut victims) = (next.pop().unwrap(), self.deployment.config.members());
@@ -80,7 +110,9 @@ impl Faults<'_> {
             let committed = wait_for_commits(supervisor, 1);
             for id in victims {
                 eventually(WITHIN, &format!("{id} catches up"), || {
-                    supervisor.state(id).filter(|state| state.last_applied.0 >= committed)
+                    supervisor
+                        .state(id)
+                        .filter(|state| state.last_applied.0 >= committed && !state.is_rejoining)
                 });
             }
             thread::sleep((length * number / count).saturating_sub(started.elapsed()));
@@ -98,6 +130,9 @@ impl Faults<'_> {
     fn cause(&mut self, supervisor: &Supervisor<'_>, fault: Fault, victims: &[NodeId]) {
         match fault {
             Fault::KillLeader => self.kill(supervisor, &[eventually(WITHIN, "a leader", || supervisor.leader()).id]),
+            Fault::Terminate => self.terminate(supervisor, victims),
+            Fault::Wipe => self.wipe(supervisor, victims[0]),
+            Fault::Guest => self.advance_guest(supervisor),
             Fault::KillOneOrTwo => {
                 let count = 1 + self.random.next_u32() as usize % 2;
                 self.kill(supervisor, &victims[..count]);
@@ -113,7 +148,7 @@ impl Faults<'_> {
     fn kill(&mut self, supervisor: &Supervisor<'_>, victims: &[NodeId]) {
         for &id in victims {
             let is_leader = supervisor.leader().is_some_and(|leader| leader.id == id);
-            supervisor.kill(id);
+            supervisor.end(id, "KILL");
             self.count(if is_leader {
                 "killed leaders"
             } else {
@@ -122,6 +157,48 @@ impl Faults<'_> {
         }
         wait_for_commits(supervisor, ENTRIES);
         victims.iter().for_each(|id| supervisor.restart(*id));
+    }
+
+    /// Stops a follower and then the leader with SIGTERM, unless that is the guest.
+    fn terminate(&mut self, supervisor: &Supervisor<'_>, victims: &[NodeId]) {
+        for (is_leader, effect) in [
+            (false, "followers stopped with SIGTERM"),
+            (true, "leaders stopped with SIGTERM"),
+        ] {
+            let leader = eventually(WITHIN, "a leader", || supervisor.leader()).id;
+            if let Some(&id) = victims.iter().find(|id| (**id == leader) == is_leader) {
+                supervisor.end(id, "TERM");
+                wait_for_commits(supervisor, ENTRIES / 2);
+                supervisor.restart(id);
+                self.count(effect);
+            }
+        }
+    }
+
+    fn wipe(&mut self, supervisor: &Supervisor<'_>, id: NodeId) {
+        supervisor.end(id, "KILL");
+        for file in fs::read_dir(self.deployment.config.folder_of(id)).unwrap() {
+            let path = file.unwrap().path();
+            fs::remove_file(&path).or_else(|_| fs::remove_dir_all(&path)).unwrap();
+        }
+        supervisor.restart(id);
+        eventually(WITHIN, &format!("{id} is admitted"), || {
+            self.deployment.log(id).contains("May vote again").then_some(())
+        });
+        self.count("wiped nodes that a leader admitted");
+    }
+
+    fn advance_guest(&mut self, supervisor: &Supervisor<'_>) {
+        if let Some(guest) = self.guest.take_if(|guest| guest.has_moved) {
+            guest.remove(supervisor);
+            self.count("leaders that were removed");
+        } else if let Some(guest) = &mut self.guest {
+            guest.relocate(supervisor);
+            self.count("members whose new address was committed");
+        } else {
+            self.guest = Some(Guest::join(self.deployment, supervisor));
+            self.count("nodes that joined as voters");
+        }
     }
 
     fn fill_disk(&mut self, supervisor: &Supervisor<'_>, id: NodeId) {

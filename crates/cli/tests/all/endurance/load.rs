@@ -30,7 +30,7 @@ const QUEUE_LENGTH: usize = 1_000;
 /// One in so many pushes over HTTPS is repeated at another node, as if its answer was lost.
 const REPEATED: u32 = 10;
 
-/// The clients of one half of the run.
+/// The clients of one part of the run.
 pub(super) struct Load<'a> {
     deployment: &'a Deployment,
     client: ClusterClient,

@@ -12,7 +12,7 @@ const SAMPLE_INTERVAL: Duration = Duration::from_millis(20);
 /// The number of seconds between two lines about the progress.
 const PROGRESS_SECONDS: usize = 30;
 
-/// The measurements of one half of the run.
+/// The measurements of one part of the run.
 #[derive(Default)]
 pub(super) struct Measurements {
     pub(super) time: Duration,
