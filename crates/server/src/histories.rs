@@ -20,7 +20,8 @@ const OTHER_NAME: &str = "in another history than this node, because their clust
 
 /// The same for logs in memory.
 const OTHER_IN_MEMORY: &str = "in another history than this node, because the cluster has continued by itself without the log of one of them. \
-    They ignore each other. Restart the node that has no leader; this discards its log";
+    They ignore each other. Restart the nodes of the history that you do not want, which discards their logs. Usually, these are the \
+    nodes that were paused or cut off";
 
 /// Why a client does not use a node, and what helps.
 const NOT_CHOSEN: &str = "in another history than the one that this program uses, because its cluster was founded or restored separately. \
@@ -82,7 +83,8 @@ impl Histories {
             OwnHistory::Unread => return Err("not asked, because this node still reads its data".to_owned()),
             OwnHistory::Known(ours) => epochs::compare(ours.epoch, claim.history.epoch)
                 .err()
-                .or_else(|| (!ours.matches(&claim.history)).then(|| OTHER_NAME.to_owned())),
+                .or_else(|| (!ours.matches(&claim.history)).then(|| OTHER_NAME.to_owned()))
+                .map(|why| self.for_storage(&why).to_owned()),
         };
         match &why {
             Some(why) => self.record(node, why),
@@ -93,7 +95,7 @@ impl Histories {
 
     /// Records that a node is in another history. Logs a warning if this is new.
     pub(crate) fn record(&self, node: NodeId, why: &str) {
-        let why = if self.met().is_in_memory { OTHER_IN_MEMORY } else { why };
+        let why = self.for_storage(why);
         let before = self.met().others.insert(node, (why.to_owned(), Instant::now()));
         if before.is_none_or(|(before, _)| before != why) {
             tracing::warn!("{node} is {why}");
@@ -115,6 +117,11 @@ impl Histories {
         let met = self.met();
         let recent = met.others.iter().filter(|(_, (_, at))| at.elapsed() < REMEMBERED);
         recent.map(|(node, (why, _))| (*node, why.clone())).collect()
+    }
+
+    /// Replaces an advice if the logs are in memory, because no command restores or recovers them.
+    fn for_storage<'a>(&self, why: &'a str) -> &'a str {
+        if self.met().is_in_memory { OTHER_IN_MEMORY } else { why }
     }
 
     fn met(&self) -> MutexGuard<'_, Met> {

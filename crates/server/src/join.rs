@@ -150,8 +150,11 @@ impl Join {
         let roster = admin::ask_contact(book, &self.contact()).await;
         check_founders(&book.config, &roster.map_err(|why| self.failed(&why))?)?;
         let mut search = Search::default();
-        if let Some((_, roster)) = search.find_leader(book).await {
-            return Ok(roster);
+        // A search that waits for a hanging leader can miss the election of the next one.
+        for _ in 0..2 {
+            if let Some((_, roster)) = search.find_leader(book).await {
+                return Ok(roster);
+            }
         }
         let why = search.upgrade_advice().unwrap_or_else(|| {
             "no leader answers. If the voters with data are no majority, stop all nodes and run `ftq store recover`"

@@ -331,6 +331,7 @@ fn start_node(
         term = recovery.hard_state.term.0,
         last_index = recovery.last_index.0,
         bytes = recovery.bytes,
+        dropped_bytes = recovery.dropped_bytes,
         ms = recovery.wall_ms.round(),
         "{id} has recovered"
     );

@@ -159,6 +159,45 @@ fn the_only_intact_database_is_recovered_on_several_machines() {
     assert_has_items(&servers);
 }
 
+#[test]
+fn a_node_that_is_recovered_again_into_a_running_epoch_waits_for_a_leader() {
+    let servers = stopped(StorageKind::Sqlite);
+    let copies = servers.folder().join("copies");
+    copy_folder(&servers.folder().join("node-1"), &copies.join("node-1"));
+    let recover = |servers: &Servers, data: &Path, id, more: &[&str]| {
+        let folders = ["--from", copies.to_str().unwrap(), "--data", data.to_str().unwrap()];
+        let printed = servers.store(&[&["recover", "--yes", "--id", id][..], &folders, more].concat());
+        assert_says(&printed, 0, &["recovered 1 node"]);
+        printed.1
+    };
+    let machines = ["1", "2", "3"].map(|node| (node, servers.folder().join(format!("machine-{node}"))));
+    machines.iter().for_each(|(_, data)| fs::create_dir(data).unwrap());
+    let printed = recover(&servers, &machines[0].1, "1", &[]);
+    let epoch = ["--epoch", printed.split_once("with --epoch ").unwrap().1.trim()];
+    for (id, data) in &machines[1..] {
+        recover(&servers, data, id, &epoch);
+    }
+    let file = servers.file();
+    let start = |place: usize| {
+        let (id, data) = &machines[place];
+        Node::start(&file, &["--id", id, "--data", data.to_str().unwrap()])
+    };
+    let [first, third] = [0, 2].map(start);
+    ask(&servers, "push 1 4");
+    let second = start(1);
+    servers.wait_until_ready(2);
+    drop(third);
+    ask(&servers, "push 1 5");
+    drop((first, second));
+
+    fs::remove_dir_all(machines[1].1.join("node-2")).unwrap();
+    recover(&servers, &machines[1].1, "2", &epoch);
+    let [second, _third] = [1, 2].map(start);
+    second.says("does not vote until a leader has sent it the log");
+    let _first = start(0);
+    assert_eq!(ask(&servers, "qsize 1"), Answer::Size(5));
+}
+
 /// The founder was removed, so its data and its backups lack the items. It was down then, so only the others know of its removal.
 #[test]
 fn only_the_data_of_a_joined_node_is_current() {

@@ -4,7 +4,7 @@ use ftqueue::{Command, HistoryId};
 use raft_core::{Input, LogIndex, Role};
 
 use super::{Node, NodeOutbox};
-use crate::history::{self, Mark, Naming, Verdict};
+use crate::history::{self, Mark, Naming, Verdict, epochs};
 use crate::host::{DropReason, Fact};
 use crate::inbound_queue::Due;
 
@@ -75,6 +75,10 @@ impl Node {
         let is_other_name = ours.map(|mark| mark.id) != due.mark.map(|mark| mark.id);
         if is_other_name && !self.admits(ours, &due, out) {
             return;
+        }
+        // Only servers have names, and only they are restored machine by machine.
+        if due.mark.is_some() && epochs::began_without(&self.view(), &due.frame) {
+            self.step_core(Input::Rejoin, out);
         }
         self.report_builder
             .add(self.now, Fact::Received { message: due.message });

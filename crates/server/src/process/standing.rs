@@ -26,7 +26,8 @@ const WAITS_TO_REJOIN: &str = "this node started without data, so it does not vo
     start it with --new instead";
 /// The same for logs in memory, which nobody can recover.
 const WAITS_IN_MEMORY: &str = "this node started without data, so it does not vote until a leader has sent it the log, or the cluster has \
-    recovered by itself. That needs a majority of the voters to run. Start the other nodes. Only if this node has never run before, you can start it with --new instead";
+    recovered by itself. That needs a majority of the voters to run. Start the other nodes. If they run, restart each learner, and each \
+    node of another history; this discards their logs. Only if this node has never run before, you can start it with --new instead";
 
 /// Starts the thread that stores the addresses of the members, and notices when the node was removed.
 pub(super) fn watch(directory: Arc<Directory>) -> Result<(), String> {
