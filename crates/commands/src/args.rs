@@ -443,6 +443,9 @@ pub(crate) enum Measured {
     /// Both flush a write on two disks before they answer it. The command measures writes a second, their
     /// latency, and the memory of idle processes. For FTQueue, it also measures the memory and the start
     /// with a million items, and how long the cluster does not answer after its leader is killed.
+    ///
+    /// The clients use etcd's JSON gateway. If the program `ftq-peers` is installed, they also use its faster gRPC
+    /// interface.
     Servers(BenchServers),
 }
 

@@ -1,6 +1,7 @@
 //! `ftq bench`: measures FTQueue next to other programs, in one run on one machine.
 
 mod consensus;
+mod peers;
 mod servers;
 
 use crate::args::{Bench, Measured};

@@ -1,20 +1,29 @@
-//! `ftq-peers`: runs the benchmark of `ftq bench core` with OmniPaxos as the third core.
+//! `ftq-peers`: the parts of `ftq bench` that need the libraries of other systems. `ftq` starts this program, and reads its lines of JSON.
 //!
-//! `ftq bench core --peers` starts this program, and reads one line of JSON for each case from it.
+//! - Without arguments, it runs the benchmark of `ftq bench core` with OmniPaxos as the third core, and prints a line for each case.
+//! - `ftq-peers etcd HOST:PORT CLIENTS SECONDS` writes to etcd over gRPC, and prints the latencies in microseconds.
 
+mod etcd;
 mod omni_paxos;
 
 use std::io::{Write as _, stdout};
 use std::process::ExitCode;
+use std::time::Duration;
 
 use core_bench::{Case, Core, OURS, RAFT_RS, measure};
 
 const CORES: [Core; 3] = [OURS, RAFT_RS, Core::of::<omni_paxos::Cluster>()];
 
 fn main() -> ExitCode {
-    let done = match std::env::args_os().nth(1) {
-        Some(_) => Err("this program has no options. Run it with `ftq bench core --peers`".to_owned()),
-        None => Case::all().try_for_each(print_case),
+    let arguments: Vec<_> = std::env::args_os().skip(1).collect();
+    let done = match arguments
+        .iter()
+        .map(|it| it.to_str().unwrap_or_default())
+        .collect::<Vec<_>>()[..]
+    {
+        [] => Case::all().try_for_each(print_case),
+        ["etcd", address, clients, seconds] => print_latencies(address, clients, seconds),
+        _ => Err("this program has no options. Run it with `ftq bench core --peers` or `ftq bench servers`".to_owned()),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
@@ -28,6 +37,13 @@ fn main() -> ExitCode {
 fn print_case(case: Case) -> Result<(), String> {
     let line = serde_json::to_string(&measure(case, &CORES, || false)?).map_err(|error| error.to_string())?;
     writeln!(stdout(), "{line}").map_err(|error| error.to_string())
+}
+
+fn print_latencies(address: &str, clients: &str, seconds: &str) -> Result<(), String> {
+    let number = |text: &str| text.parse::<u16>().map_err(|error| format!("{text}: {error}"));
+    let (clients, time) = (number(clients)?.into(), Duration::from_secs(number(seconds)?.into()));
+    let latencies = etcd::run(address, clients, time).map_err(|error| format!("{address}: {error}"))?;
+    writeln!(stdout(), "{}", serde_json::Value::from(latencies)).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]

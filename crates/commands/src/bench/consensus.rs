@@ -1,20 +1,16 @@
 //! `ftq bench core`: prints the commits a second of FTQueue's Raft core, of raft-rs, and with `--peers` of OmniPaxos.
 
-use std::io::{BufRead as _, BufReader, ErrorKind};
-use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::io::{BufRead as _, BufReader};
 
 use core_bench::{Case, Cell, OURS, RAFT_RS};
 use serde_json::{Value, json};
 
+use super::peers::{self, PEERS};
 use crate::args::BenchCore;
 use crate::exit::Exit;
 use crate::out;
 use crate::progress::Line;
 use crate::signals::Signals;
-
-/// The program that measures OmniPaxos, too.
-const PEERS: &str = "ftq-peers";
 
 /// Runs the command.
 ///
@@ -63,18 +59,7 @@ fn collect(
 
 /// Lets `ftq-peers` measure all three cores, so that they take turns in one process.
 fn measure_with_peers(signals: &Signals) -> Result<Vec<Cell>, String> {
-    let beside = std::env::current_exe().map(|ftq| ftq.with_file_name(PEERS));
-    let program = beside.ok().filter(|path| path.is_file());
-    let started = Command::new(program.unwrap_or(PathBuf::from(PEERS)))
-        .stdout(Stdio::piped())
-        .spawn();
-    let mut child = started.map_err(|error| match error.kind() {
-        ErrorKind::NotFound => format!(
-            "--peers needs the program {PEERS}, in the folder of ftq or on the PATH. In a clone of FTQueue, install it with \
-             `cargo install --path crates/peers`"
-        ),
-        _ => format!("{PEERS} cannot be started: {error}"),
-    })?;
+    let mut child = peers::start(&[]).map_err(|why| format!("--peers {why}"))?;
     let output = child.stdout.take().into_iter();
     let mut lines = output.flat_map(|output| BufReader::new(output).lines());
     let cells = collect(signals, |case| {

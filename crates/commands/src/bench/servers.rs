@@ -2,6 +2,8 @@
 //!
 //! Both answer a write when two of three nodes have flushed it. The same clients write to both. The clusters take turns, so a machine that becomes slower
 //! affects both. Each client has one connection to the leader, and one write in progress.
+//!
+//! Over HTTP, etcd translates each request to gRPC first. So `ftq-peers` also measures it over gRPC, with shared connections.
 
 mod etcd;
 mod full;
@@ -9,7 +11,6 @@ mod load;
 mod ours;
 
 use std::fs;
-use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -17,10 +18,10 @@ use serde_json::{Value, json};
 use server::config::StorageKind;
 use tempfile::TempDir;
 
-use self::etcd::Etcd;
+use self::etcd::{Etcd, Interface};
 use self::full::Full;
-use self::load::Writes;
 use self::ours::Ours;
+use super::peers;
 use crate::args::BenchServers;
 use crate::exit::Exit;
 use crate::memory::resident_bytes;
@@ -41,13 +42,13 @@ const IDLE: Duration = Duration::from_secs(2);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Target {
     Ours(StorageKind),
-    Etcd,
+    Etcd(Interface),
 }
 
 /// A running cluster. It stops when it is dropped.
 trait Cluster {
-    /// Returns the writes that each client sends to the leader.
-    fn writes(&self) -> Result<Arc<Writes>, String>;
+    /// Lets clients write to the leader for `time`. Returns the latency of each write, in microseconds.
+    fn load(&self, clients: usize, time: Duration, signals: &Signals) -> Result<Vec<u32>, String>;
     /// Returns the process ids of its nodes.
     fn processes(&self) -> Vec<u32>;
 }
@@ -68,9 +69,16 @@ pub(crate) fn bench(args: &BenchServers) -> Result<Exit, String> {
     let signals = Signals::listen()?;
     let mut line = Line::new();
     let mut targets = vec![Target::Ours(StorageKind::Sqlite), Target::Ours(StorageKind::Log)];
-    match etcd::check(&args.etcd) {
-        Ok(()) => targets.push(Target::Etcd),
-        Err(why) => out::warn(&format!("etcd is not measured: {why}")),
+    let version = etcd::version(&args.etcd).inspect_err(|why| out::warn(&format!("etcd is not measured: {why}")));
+    let version = version.ok();
+    if version.is_some() {
+        targets.push(Target::Etcd(Interface::Json));
+        match peers::check() {
+            Ok(()) => targets.push(Target::Etcd(Interface::Grpc)),
+            Err(why) => out::warn(&format!(
+                "etcd is measured only through its slower JSON gateway: gRPC {why}"
+            )),
+        }
     }
     // Ctrl-C also ends the nodes. The errors that follow from this must not hide what is already measured.
     let unless_interrupted = |result: Result<(), String>| if signals.received() { Ok(()) } else { result };
@@ -104,13 +112,16 @@ pub(crate) fn bench(args: &BenchServers) -> Result<Exit, String> {
     if args.json {
         out::print_json(json!({
             "targets": rows.iter().map(Row::to_json).collect::<Vec<_>>(),
+            "etcd_version": version,
             "full": full,
             "outage_ms": outages,
             "binary_bytes": size,
             "interrupted": signals.received(),
         }))?;
     } else {
-        out::print(&text_of(&rows, &full, &outages, size))?;
+        let etcd =
+            version.map(|version| format!("The version of etcd is {version}. The row \"etcd\" is its JSON gateway.\n"));
+        out::print(&(text_of(&rows, &full, &outages, size) + &etcd.unwrap_or_default()))?;
     }
     Ok(signals.exit_code().map_or(Exit::Clean, Exit::Interrupted))
 }
@@ -135,7 +146,8 @@ impl Row {
     fn name(&self) -> String {
         match self.target {
             Target::Ours(storage) => format!("ftq, {storage}"),
-            Target::Etcd => "etcd".to_owned(),
+            Target::Etcd(Interface::Json) => "etcd".to_owned(),
+            Target::Etcd(Interface::Grpc) => "etcd, gRPC".to_owned(),
         }
     }
 
@@ -144,16 +156,15 @@ impl Row {
         let folder = TempDir::new_in(&args.dir).map_err(|error| format!("{}: {error}", args.dir.display()))?;
         let cluster: Box<dyn Cluster> = match self.target {
             Target::Ours(storage) => Box::new(Ours::start(folder.path(), storage, signals)?),
-            Target::Etcd => Box::new(Etcd::start(&args.etcd, folder.path())?),
+            Target::Etcd(interface) => Box::new(Etcd::start(&args.etcd, folder.path(), interface)?),
         };
         thread::sleep(IDLE);
         let processes = cluster.processes().into_iter();
         self.idle_bytes
             .extend(processes.filter_map(|process| resident_bytes(&process.to_string())));
-        let writes = cluster.writes()?;
         for (cell, clients) in self.cells.iter_mut().zip(CLIENTS) {
             let (began, time) = (Instant::now(), Duration::from_secs(args.seconds.into()));
-            cell.latencies.extend(load::run(&writes, clients, time, signals)?);
+            cell.latencies.extend(cluster.load(clients, time, signals)?);
             cell.took += began.elapsed();
         }
         Ok(())

@@ -93,15 +93,16 @@ fn sizes(figures: &Figures) -> Result<Vec<(String, f64, f64)>> {
 
 /// Returns the list for the README.
 pub(super) fn headlines(figures: &Figures) -> Result<String> {
-    let [ours, etcd] = ours_and_etcd(figures, 1)?;
+    let [ours, etcd, _] = ours_and_etcd(figures, 1)?;
     Ok(format!(
         "- On a static host, a visitor loads {} kB until the first screen is whole, and {} kB in all. After that, the page works offline.\n\
-         - Three servers answer {} writes a second from 256 clients, {:.1} times as many as etcd on the same machine.\n\
+         - Three servers answer {} writes a second from 256 clients, {:.1} times as many as etcd {} over gRPC on the same machine.\n\
          - The simulator runs and checks {} events a second, with five nodes under every fault.\n",
         short(named(&figures.page, "simple_layout_kb")?),
         short(named(&figures.page, "whole_site_kb")?),
         short(ours.per_second),
         ours.per_second / etcd.per_second,
+        etcd_version(figures),
         short(figures.events_a_second.here),
     ))
 }
@@ -158,16 +159,20 @@ fn servers(figures: &Figures) -> Result<Vec<Row>> {
     };
     let cases = [
         ("1 client", "1.5 × etcd, p99 below its"),
-        ("256 clients", "4 × etcd, p99 below a third of its"),
+        ("256 clients", "2.5 × etcd over gRPC"),
     ];
     let mut rows = Vec::new();
     for (cell, (clients, aim)) in cases.into_iter().enumerate() {
-        let [ours, etcd] = ours_and_etcd(figures, cell)?;
-        let ratio = ours.per_second / etcd.per_second;
+        let [ours, etcd, gateway] = ours_and_etcd(figures, cell)?;
+        let [ratio, to_gateway] = [&etcd, &gateway].map(|etcd| ours.per_second / etcd.per_second);
         rows.push(row([
             &format!("3 servers, SQLite, {clients}"),
             &text(&ours),
-            &format!("{ratio:.2} × etcd, which has {}", text(&etcd)),
+            &format!(
+                "{ratio:.2} × etcd {} over gRPC, which has {}; {to_gateway:.2} × its JSON gateway",
+                etcd_version(figures),
+                text(&etcd)
+            ),
             aim,
             COMMAND,
         ]));
@@ -278,7 +283,12 @@ fn row(cells: [&str; 5]) -> Row {
     cells.map(str::to_owned)
 }
 
-fn ours_and_etcd(figures: &Figures, cell: usize) -> Result<[Writes; 2]> {
+fn etcd_version(figures: &Figures) -> &str {
+    figures.servers["etcd_version"].as_str().unwrap_or_default()
+}
+
+/// Returns the writes of FTQueue, of etcd over gRPC, and of etcd through its JSON gateway.
+fn ours_and_etcd(figures: &Figures, cell: usize) -> Result<[Writes; 3]> {
     let writes = |name| -> Result<Writes> {
         let cell = &target(figures, name)?["cells"][cell];
         Ok(Writes {
@@ -287,7 +297,7 @@ fn ours_and_etcd(figures: &Figures, cell: usize) -> Result<[Writes; 2]> {
             p99_ms: number(cell, "p99_ms")?,
         })
     };
-    Ok([writes("ftq, sqlite")?, writes("etcd")?])
+    Ok([writes("ftq, sqlite")?, writes("etcd, gRPC")?, writes("etcd")?])
 }
 
 fn target<'a>(figures: &'a Figures, name: &str) -> Result<&'a Value> {

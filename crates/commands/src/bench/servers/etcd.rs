@@ -3,31 +3,41 @@
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use super::load::{ANSWER_MAX, Writes};
+use super::load::{self, ANSWER_MAX, Writes};
 use super::{Cluster, START_MAX};
+use crate::bench::peers::{self, PEERS};
+use crate::signals::Signals;
 
 const NODES: usize = 3;
 
+/// The interface that the clients use.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Interface {
+    Json,
+    Grpc,
+}
+
 pub(super) struct Etcd {
+    interface: Interface,
     nodes: Vec<Child>,
     leader: String,
 }
 
-/// Checks whether the program can be run.
+/// Returns the version of the program.
 ///
 /// # Errors
 /// It cannot be run. The error names it.
-pub(super) fn check(program: &Path) -> Result<(), String> {
+pub(super) fn version(program: &Path) -> Result<String, String> {
     let output = Command::new(program).arg("--version").output();
-    output
-        .map(drop)
-        .map_err(|error| format!("{}: {error}", program.display()))
+    let output = output.map_err(|error| format!("{}: {error}", program.display()))?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    let version = text.lines().find_map(|line| line.strip_prefix("etcd Version: "));
+    Ok(version.unwrap_or("unknown").to_owned())
 }
 
 impl Etcd {
@@ -35,7 +45,7 @@ impl Etcd {
     ///
     /// # Errors
     /// A process cannot be started, or there is no leader in time.
-    pub(super) fn start(program: &Path, folder: &Path) -> Result<Etcd, String> {
+    pub(super) fn start(program: &Path, folder: &Path, interface: Interface) -> Result<Etcd, String> {
         let ports = free_ports(2 * NODES).map_err(|error| error.to_string())?;
         let address = |port: u16| format!("http://127.0.0.1:{port}");
         let (peers, clients) = ports.split_at(NODES);
@@ -43,6 +53,7 @@ impl Etcd {
             .map(|node| format!("n{node}={}", address(peers[node])))
             .collect();
         let mut etcd = Etcd {
+            interface,
             nodes: Vec::new(),
             leader: String::new(),
         };
@@ -98,10 +109,25 @@ fn free_ports(count: usize) -> std::io::Result<Vec<u16>> {
 }
 
 impl Cluster for Etcd {
-    fn writes(&self) -> Result<Arc<Writes>, String> {
+    fn load(&self, clients: usize, time: Duration, signals: &Signals) -> Result<Vec<u32>, String> {
+        let address = self.leader.replace("http://", "");
+        if self.interface == Interface::Grpc {
+            let started = peers::start(&["etcd", &address, &clients.to_string(), &time.as_secs().to_string()]);
+            let output = started.map_err(|why| format!("gRPC {why}"))?.wait_with_output();
+            let latencies = output
+                .ok()
+                .and_then(|output| serde_json::from_slice(&output.stdout).ok());
+            return latencies
+                .ok_or_else(|| format!("{PEERS} printed no result for etcd. Install it from the same version as ftq"));
+        }
         // The key "items" and the value "42", in Base64.
         let body = json!({ "key": "aXRlbXM=", "value": "NDI=" });
-        Writes::new(self.leader.replace("http://", ""), [("/v3/kv/put".to_owned(), body)])
+        load::run(
+            &Writes::new(address, [("/v3/kv/put".to_owned(), body)])?,
+            clients,
+            time,
+            signals,
+        )
     }
 
     fn processes(&self) -> Vec<u32> {

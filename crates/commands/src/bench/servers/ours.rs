@@ -14,7 +14,7 @@ use server::config::{ClusterConfig, StorageKind};
 use server::supervisor::Supervisor;
 use tempfile::TempDir;
 
-use super::load::Writes;
+use super::load::{self, Writes};
 use super::{Cluster, START_MAX};
 use crate::args::BenchServers;
 use crate::servers;
@@ -103,12 +103,13 @@ impl Ours {
 }
 
 impl Cluster for Ours {
-    fn writes(&self) -> Result<Arc<Writes>, String> {
+    fn load(&self, clients: usize, time: Duration, signals: &Signals) -> Result<Vec<u32>, String> {
         let leader = self.config.nodes.iter().find(|node| node.id == self.leader);
         let address = leader.map_or_else(String::new, |node| format!("{}:{}", node.host, node.port));
         let path = |action| format!("/v1/queues/{}/{action}", self.queue.0);
         let (push, pop) = ((path("items"), json!({ "items": [42] })), (path("pop"), json!({})));
-        Writes::new(address, [vec![push; PUSHES], vec![pop; PUSHES]].concat())
+        let writes = Writes::new(address, [vec![push; PUSHES], vec![pop; PUSHES]].concat())?;
+        load::run(&writes, clients, time, signals)
     }
 
     fn processes(&self) -> Vec<u32> {
