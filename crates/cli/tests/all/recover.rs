@@ -192,7 +192,10 @@ fn a_node_that_is_recovered_again_into_a_running_epoch_waits_for_a_leader() {
 
     fs::remove_dir_all(machines[1].1.join("node-2")).unwrap();
     recover(&servers, &machines[1].1, "2", &epoch);
-    let [second, _third] = [1, 2].map(start);
+    // Node 2 starts first, so Node 3 often refuses it before it asks itself.
+    let second = start(1);
+    second.says("Node 2 runs");
+    let _third = start(2);
     second.says("does not vote until a leader has sent it the log");
     let _first = start(0);
     assert_eq!(ask(&servers, "qsize 1"), Answer::Size(5));
