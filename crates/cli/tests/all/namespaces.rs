@@ -105,11 +105,11 @@ fn pulling_the_cable_of_the_leader_loses_nothing() {
         for _ in 0..2 {
             progress.more(400);
             let leader = servers.leader_within(WITHIN);
-            let other = servers.config.members().into_iter().find(|id| *id != leader).unwrap();
-            let noticed = |servers: &Servers| {
-                let text = fs::read_to_string(servers.config.folder.join(format!("debug/node-{}.err", other.0)));
+            // The node that was cut off before may not have connected again yet. But one follower has, or the leader could not commit.
+            let noticed = |servers: &Servers| -> usize {
                 let says = format!("no connection to {leader}: the other end does not answer");
-                text.unwrap().matches(&says).count()
+                let log = |id| fs::read_to_string(servers.config.folder.join(format!("debug/node-{id}.err")));
+                (1..=3).map(|id| log(id).unwrap().matches(&says).count()).sum()
             };
             let before = noticed(servers);
             network.set_cut(leader, true);
