@@ -9,8 +9,10 @@ use prost::Message;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// The number of connections that the clients share. With more, etcd is slower.
-const CONNECTIONS: usize = 1;
+/// The number of connections that the clients share. With 4 or 16, etcd is slower.
+const CONNECTIONS: usize = 2;
+/// The memory for answers that wait to be read, in bytes. With its default, `h2` takes 256 small answers at once for a flood.
+const WAITING_ANSWERS_BYTES: usize = 1 << 20;
 /// The longest time for a write.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 
@@ -52,7 +54,9 @@ pub(crate) fn run(address: &str, clients: usize, time: Duration) -> Result<Vec<u
 async fn connect(address: &str) -> Result<SendRequest<Bytes>, Error> {
     let stream = TcpStream::connect(address).await?;
     stream.set_nodelay(true)?;
-    let (sender, connection) = h2::client::handshake(stream).await?;
+    let mut builder = h2::client::Builder::new();
+    builder.data_frame_budget(WAITING_ANSWERS_BYTES);
+    let (sender, connection) = builder.handshake(stream).await?;
     tokio::spawn(connection);
     Ok(sender)
 }
