@@ -34,6 +34,10 @@ fn a_click_twice_deletes_no_branch_and_what_is_deleted_comes_back() {
         look(page, then);
         page.choose(1, "Crash");
         eventually(10.0, "a branch", || runs(page).contains("Branch 1").then_some(()));
+        // The list has the branch before the page shows it, and a click on a disabled button is lost.
+        eventually(10.0, "the buttons of the branch", || {
+            (page.text("[data-do='compare 0']:enabled") == "Compare").then_some(())
+        });
         let shown = past(page);
         stays_under_the_pointer(page, "[data-do='compare 0']", || {
             page.click("[data-do='compare 0']");
