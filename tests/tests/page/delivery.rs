@@ -44,7 +44,6 @@ fn an_open_page_goes_on_with_its_own_build_after_a_deploy() {
         is_kept(page);
         let old = build_of(page);
         let new = site.deploy();
-        starts_anew(page, 1);
         page.in_another_tab(&format!("{}?nodes=3", page.address()), || {
             page.wait();
             assert_eq!(build_of(page), new);
@@ -82,6 +81,10 @@ fn an_open_page_goes_on_with_its_own_build_after_a_deploy() {
         eventually(10.0, "the old build is deleted", || {
             (kept(page) == [new.as_str()]).then_some(())
         });
+        // A node also starts before any tab has the next build. This comes last, because Chromium then checks for
+        // updates at a time of its own choice, and a registration would wait behind that.
+        site.deploy();
+        starts_anew(page, 1);
     });
 }
 
