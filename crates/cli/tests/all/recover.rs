@@ -102,7 +102,13 @@ fn logs_that_are_all_damaged_are_merged() {
         "{printed}"
     );
     let plan = ["Node 3: damaged", "the intact records of all copies"];
-    assert_says(&servers.store(&["recover", "--dry-run"]), 0, &plan);
+    let printed = servers.store(&["recover", "--dry-run"]);
+    assert_says(&printed, 0, &plan);
+    assert_eq!(
+        printed.1.matches("no log file has lost its end").count(),
+        1,
+        "{printed:?}"
+    );
     assert_says(&servers.store(&["recover"]), 2, &["add --yes"]);
     assert_eq!(read(), damaged);
     assert_says(&servers.store(&["recover", "--yes"]), 0, &["recovered 3 nodes"]);

@@ -195,9 +195,6 @@ fn plan_text(store: Store<'_>, survey: &Survey, plan: &Plan) -> String {
     if !plan.may_lose && store.config.storage == StorageKind::Log {
         text += "This assumes that no log file has lost its end, which looks like a write that was never finished\n";
     }
-    if !plan.may_lose && store.config.storage == StorageKind::Log {
-        text += "This assumes that no log file has lost its end, which looks like a write that was never finished\n";
-    }
     if plan.can_elect && survey.source == Source::Nodes {
         text += "The intact nodes are a majority, so you need no recovery: start them, and then the others\n";
     }
