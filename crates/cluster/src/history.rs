@@ -7,10 +7,11 @@
 //! command after the name shows this, too, even after a restart: no node has acknowledged data of a named history without a settled name.
 //!
 //! `verdict` decides which frames a node accepts, and [`Choice`] which nodes a client uses. [`epochs`] keeps the times before and after
-//! a restore apart.
+//! a restore apart, and `restored` decides when a restored node must rejoin.
 
 mod choice;
 pub mod epochs;
+pub(crate) mod restored;
 mod verdict;
 
 use ftqueue::{Command, HistoryId};

@@ -11,7 +11,6 @@ mod page;
 mod prepare;
 mod refusal;
 mod repair;
-mod restored;
 mod standing;
 mod stop;
 mod superseded;
@@ -412,7 +411,7 @@ impl Process<'_> {
             witness = witness.filter(|_| view.is_rejoining && view.configuration_index == LogIndex::ZERO);
             witness = witness.filter(|witness| witness.may_have_data(directory));
             waiting.extend(witness.as_mut().and_then(Witness::reminder));
-            let (term, mut epoch) = (view.term, EpochGuard::new(view.term, view.last_index()));
+            let mut epoch = EpochGuard::new(view.term, view.last_index());
             // Takes everything that has arrived: one turn needs one flush.
             for arrival in first.into_iter().chain(arrivals.try_iter().take(ARRIVALS_MAX)) {
                 match arrival {
@@ -433,7 +432,6 @@ impl Process<'_> {
                         },
                     },
                     Arrival::Frame(peer, frame) if !self.is_in_epoch(&mut epoch, peer, &frame) => {}
-                    Arrival::Frame(_, frame) if restored::is_early_refusal(term, &frame) => {}
                     // An attached page shows the timeouts of the paper.
                     Arrival::Closed(_) if !self.config.fast_failover || self.stream.borrow().sends_output() => {}
                     arrival => waiting.push(arrival),

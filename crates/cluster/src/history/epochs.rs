@@ -7,10 +7,9 @@
 //! A restore draws its epoch at random, because the disks that knew the earlier epochs may be lost. The epoch also contains a checksum of the restored
 //! log, so a machine with another backup cannot join it.
 
-use ftqueue::Command;
-use raft_core::{LogIndex, Message, Term, View};
+use raft_core::{LogIndex, Term};
 
-use crate::{Replica, codec};
+use crate::codec;
 
 /// The number of epochs. With more, a term would not be exact in JavaScript.
 const EPOCHS: u64 = 1 << 21;
@@ -25,24 +24,6 @@ pub fn drawn(random: u64, checksum: u32) -> u64 {
 /// Reports whether an epoch can have been drawn for a log with this checksum.
 pub fn fits(epoch: u64, checksum: u32) -> bool {
     (CHECKSUMS..EPOCHS).contains(&epoch) && epoch % CHECKSUMS == u64::from(checksum) % CHECKSUMS
-}
-
-/// Reports whether a node is still as its restore has left it, and a message shows that the epoch has had a leader.
-///
-/// The node must then rejoin, like an empty founder that hears of data: it may have run in this epoch, lost its disk, and been restored again.
-/// The voters of the first leader are in a later term, so a majority remains.
-pub(crate) fn began_without(view: &View<'_, Replica>, message: &Message<Command>) -> bool {
-    let first = Term::first_of_epoch(view.term.epoch());
-    if view.term != first || first == Term(0) {
-        return false;
-    }
-    match message {
-        Message::PreVote(request) => request.last_log_term > first,
-        Message::RequestVote(request) | Message::RequestVoteNow(request) => request.last_log_term > first,
-        Message::AppendEntries(append) => append.prev_log_term > first || append.leader_commit > view.last_index(),
-        Message::InstallSnapshot(part) => part.last_included_term > first,
-        _ => false,
-    }
 }
 
 /// Decides which frames reach a node in one turn.

@@ -4,7 +4,8 @@ use ftqueue::{Command, HistoryId};
 use raft_core::{Input, LogIndex, Role};
 
 use super::{Node, NodeOutbox};
-use crate::history::{self, Mark, Naming, Verdict, epochs};
+use crate::history::restored::{self, Reaction};
+use crate::history::{self, Mark, Naming, Verdict};
 use crate::host::{DropReason, Fact};
 use crate::inbound_queue::Due;
 
@@ -76,12 +77,17 @@ impl Node {
         if is_other_name && !self.admits(ours, &due, out) {
             return;
         }
-        // Only servers have names, and only they are restored machine by machine.
-        if due.mark.is_some() && epochs::began_without(&self.view(), &due.frame) {
-            self.step_core(Input::Rejoin, out);
-        }
         self.report_builder
             .add(self.now, Fact::Received { message: due.message });
+        // Only servers have names, and only they are restored machine by machine.
+        if due.mark.is_some() {
+            let view = self.view();
+            match restored::reaction(view.term, view.last_index(), &due.frame) {
+                Reaction::Accept => {}
+                Reaction::Rejoin => self.step_core(Input::Rejoin, out),
+                Reaction::Ignore => return,
+            }
+        }
         let (from, message) = (due.from, due.frame);
         self.step_core(Input::Receive { from, message }, out);
         if is_other_name && due.mark.is_some() {
