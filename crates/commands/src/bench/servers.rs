@@ -73,8 +73,8 @@ pub(crate) fn bench(args: &BenchServers) -> Result<Exit, String> {
     let version = version.ok();
     if version.is_some() {
         targets.push(Target::Etcd(Interface::Json));
-        match peers::check() {
-            Ok(()) => targets.push(Target::Etcd(Interface::Grpc)),
+        match peers::find() {
+            Ok(_) => targets.push(Target::Etcd(Interface::Grpc)),
             Err(why) => out::warn(&format!(
                 "etcd is measured only through its slower JSON gateway: gRPC {why}"
             )),
