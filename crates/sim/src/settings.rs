@@ -335,7 +335,7 @@ pub struct Settings {
 /// How founders boot, and what keeps their histories apart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Histories {
-    /// As on the page: each node is told whether it is new or was wiped, so there is only one history.
+    /// The host tells each node whether it is new or was wiped, as the page does. So no node founds a second history.
     #[default]
     One,
     /// As on servers: founders start late, lose their whole folders, and get those of other clusters. Leaders name their histories.
