@@ -3,7 +3,19 @@
 use tests::{Page, Site, drive, drive_site, eventually};
 
 use crate::fitting::is_whole;
+use crate::learning::says;
 use crate::opening::recorder_is_there;
+
+/// Pushes 99, and waits until Node 1 has it.
+fn push_to_first_node(page: &Page) {
+    recorder_is_there(page);
+    page.value_of("create_queue 7");
+    page.value_of("push 1 99");
+    eventually(20.0, "Node 1 has the push", || {
+        let status = page.status();
+        (status.node(1).commit_index == status.commit_index).then_some(())
+    });
+}
 
 fn is_checked(page: &Page) {
     eventually(30.0, "the recorder checks all nodes and the calls", || {
@@ -72,13 +84,7 @@ fn a_lost_push_is_red_and_names_the_wiped_disk() {
 #[test]
 fn a_cluster_with_two_wiped_disks_of_three_waits_until_a_person_recovers_it() {
     drive("?view=simple&nodes=3", |page| {
-        recorder_is_there(page);
-        page.value_of("create_queue 7");
-        page.value_of("push 1 99");
-        eventually(20.0, "Node 1 has the push", || {
-            let status = page.status();
-            (status.node(1).commit_index == status.commit_index).then_some(())
-        });
+        push_to_first_node(page);
         page.crash(3);
         for id in [2, 3] {
             page.right_click(&format!("[aria-label^='Node {id},']"));
@@ -90,6 +96,10 @@ fn a_cluster_with_two_wiped_disks_of_three_waits_until_a_person_recovers_it() {
         }
         let shows = |text: &str| eventually(30.0, text, || page.text(".offers").contains(text).then_some(()));
         shows("Voters without their data: 2 of 3");
+        eventually(20.0, "Node 1 asks for votes in vain", || {
+            (page.status().node(1).role == "pre-candidate").then_some(())
+        });
+        says(page, ".headline", "too few nodes have their data");
         page.eval("await ftqueue.timings()");
         page.click("[data-do=recover]");
         shows("All nodes will start again with the log of Node 1");
@@ -107,13 +117,7 @@ fn a_cluster_with_two_wiped_disks_of_three_waits_until_a_person_recovers_it() {
 #[test]
 fn logs_in_memory_are_recovered_without_a_question() {
     drive_site(&Site::over_plain_http(), "?nodes=3", |page| {
-        recorder_is_there(page);
-        page.value_of("create_queue 7");
-        page.value_of("push 1 99");
-        eventually(20.0, "Node 1 has the push", || {
-            let status = page.status();
-            (status.node(1).commit_index == status.commit_index).then_some(())
-        });
+        push_to_first_node(page);
         page.crash(2);
         page.crash(3);
         page.restart(2);

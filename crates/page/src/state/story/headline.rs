@@ -28,7 +28,7 @@ pub enum Headline {
     OutOfReach(NodeId),
     /// A majority can work together, but has no leader and runs no election yet.
     NoLeader,
-    /// All members work, but those that have kept their data are no majority. No election runs yet.
+    /// A majority works, but the nodes that have kept their data are no majority.
     LacksData,
     /// No majority can work together.
     NoMajority(Shortage),
@@ -69,13 +69,16 @@ pub fn headline(cluster: &Cluster) -> Headline {
             all: tally.all,
         };
     }
+    // A node can ask for votes then, but the others have none to give.
+    if lacks_data(cluster) {
+        return Headline::LacksData;
+    }
     let stands = |node: &&Node| {
         matches!(node.role(), Some(Role::Candidate | Role::PreCandidate)) && reaches_majority(cluster, node)
     };
     let candidates = cluster.nodes().filter(stands);
     match candidates.max_by_key(|node| (node.term(), node.role() == Some(Role::Candidate))) {
         Some(candidate) => Headline::Election(candidate.id),
-        None if lacks_data(cluster) => Headline::LacksData,
         None => (cluster.leader())
             .filter(|leader| !reaches_majority(cluster, leader))
             .map_or(Headline::NoLeader, |leader| Headline::OutOfReach(leader.id)),
