@@ -64,20 +64,3 @@ impl Config {
         self.members.len() / 2 + 1
     }
 }
-
-/// A revision of the core's behaviour. All revisions are safe and work together, but they can send other messages for the same inputs. A
-/// recorded run must therefore be replayed with the revision that recorded it. A node that boots or is deserialized has the latest.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Revision {
-    /// The behaviour of release e68f273.
-    First,
-    /// A follower that has acknowledged all entries of a snapshot receives only its first part, until it confirms that it needs the rest.
-    OnePartFirst,
-    /// A node with a large machine takes its next snapshot sooner if the entries are large.
-    SnapshotsBySize,
-    /// A leader sends a snapshot in small parts, and a follower keeps them for the next term of this leader.
-    SmallSnapshotParts,
-    /// With stretched timeouts, a follower ignores an append that a later one has overtaken.
-    #[default]
-    IgnoresOvertakenAppends,
-}

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Duration, LogIndex, NodeId, ReadRound, Term};
 
-pub use leadership::*;
-pub use membership::*;
+pub use leadership::{Delay, LeadershipEvent, TransferReason};
+pub use membership::{ChangeHold, MembershipEvent, RejoinEnd};
 
 /// A decision of the core, with its reason.
 ///

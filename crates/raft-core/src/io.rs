@@ -163,12 +163,7 @@ pub enum Outcome<O> {
 
 impl<C, O> Default for Outbox<C, O> {
     fn default() -> Self {
-        Outbox {
-            persist: Vec::new(),
-            messages: Vec::new(),
-            outcomes: Vec::new(),
-            events: Vec::new(),
-        }
+        Outbox { persist: Vec::new(), messages: Vec::new(), outcomes: Vec::new(), events: Vec::new() }
     }
 }
 

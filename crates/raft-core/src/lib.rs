@@ -1,6 +1,8 @@
 //! Raft consensus as a pure function: inputs and instants go in; messages, writes, answers and the reason for every
 //! decision come out.
 //!
+//! To use the crate, go to [How to drive it](#how-to-drive-it). To read its code, begin with `src/raft/figure2.rs`.
+//!
 //! # The protocol
 //!
 //! A cluster stores one log of commands on several nodes. Each node applies the log, in order, to its own copy of a
@@ -43,7 +45,7 @@
 //!
 //! # Extensions
 //!
-//! [`Raft::boot_with`] takes [`Options`] beside the [`Config`]. By default, they switch on all [`Features`]. [`Raft::boot`] uses none of
+//! [`Raft::new`] switches on all [`Features`]; [`NodeSettings::options`] can switch them off. [`Raft::boot`] uses none of
 //! them. Most come from Ongaro's dissertation, *Consensus: Bridging Theory and Practice*.
 //!
 //! **Leaders that stay (9.6, 6.2, 4.2.3).** Before a node starts a term, it asks whether a majority would vote for it. Nodes that hear a
@@ -59,7 +61,7 @@
 //!
 //! # How to drive it
 //!
-//! 1. [`Raft::boot`] creates a node from the contents of its disk.
+//! 1. [`Raft::new`] creates a node from its [`NodeSettings`], the contents of its disk, and a [`Machine`].
 //! 2. The host calls [`Raft::step`] for every input, with the current instant. When [`Raft::deadline`] is reached, the input
 //!    is [`Input::Tick`].
 //! 3. The host carries out what it finds in the [`Outbox`]: it starts the writes in their order, sends the messages, and
@@ -69,26 +71,27 @@
 //! A host with several inputs at hand calls [`Raft::take`] for each and [`Raft::flush`] once. They then share one write, and
 //! one message for each follower.
 //!
-//! The core has no clock, thread or I/O, and no randomness except from the seed in its [`Config`]: the same calls give the
+//! The core has no clock, thread or I/O, and no randomness except from the seed in its settings: the same calls give the
 //! same results on every platform. Instants decide when the core acts, never what is true. A wrong clock can cost the
 //! cluster its leader, but never an entry. No input makes the core panic, and it refuses messages that no correct node can
-//! have sent before they change anything. It reports each decision as an [`Event`] with its reason. [`Raft::view`] shows the
+//! have sent before they change anything. On request, it reports each decision as an [`Event`] with its reason. [`Raft::view`] shows the
 //! whole state.
 //!
-//! A cluster of one node, with a vector as its disk:
+//! A counter on three nodes, with disks and a network in memory:
 //!
 //! ```
-//! use raft_core::*;
+//! use std::collections::VecDeque;
 //!
-//! #[derive(Debug)]
-//! struct Sum(u64);
+//! use raft_core::{Input, Instant, LogIndex, Machine, NodeId, NodeSettings, Outbox, Outcome, Raft, Recovered, Role, Ticket};
 //!
-//! impl Machine for Sum {
-//!     type Command = u64;
-//!     type Output = u64;
+//! struct Counter(u64);
 //!
-//!     fn apply(&mut self, _: LogIndex, command: &u64) -> u64 {
-//!         self.0 += command;
+//! impl Machine for Counter {
+//!     type Command = u64; // The number to add.
+//!     type Output = u64; // The new sum.
+//!
+//!     fn apply(&mut self, _: LogIndex, number: &u64) -> u64 {
+//!         self.0 += number;
 //!         self.0
 //!     }
 //!
@@ -96,8 +99,8 @@
 //!         self.0.to_le_bytes().into()
 //!     }
 //!
-//!     fn restored(&self, snapshot: &[u8]) -> Option<Sum> {
-//!         snapshot.try_into().ok().map(|bytes| Sum(u64::from_le_bytes(bytes)))
+//!     fn restored(&self, snapshot: &[u8]) -> Option<Counter> {
+//!         Some(Counter(u64::from_le_bytes(snapshot.try_into().ok()?)))
 //!     }
 //!
 //!     fn wire_bytes(_: &u64) -> usize {
@@ -105,36 +108,64 @@
 //!     }
 //! }
 //!
-//! let id = NodeId(1);
-//! let config = Config {
-//!     id,
-//!     members: vec![id],
-//!     timing: Timing::default(),
-//!     seed: 1,
-//!     rules: Rules::default(),
-//!     compact_after: COMPACT_AFTER_ENTRIES,
-//! };
-//! let recovered = Recovered { hard_state: HardState::default(), snapshot: None, log: Vec::new() };
+//! let ids = [1, 2, 3].map(NodeId);
+//! let mut now = Instant(0); // In microseconds, from any start.
 //! let mut out = Outbox::default();
-//! let mut raft = Raft::boot(config, recovered, Sum(0), Instant(0), &mut out)?;
+//! let mut disks = ids.map(|_| Recovered::default());
+//! let mut nodes = Vec::new();
+//! for (id, disk) in ids.into_iter().zip(&disks) {
+//!     let settings = NodeSettings::new(id, ids, u64::from(id.0)); // A real host draws a random seed.
+//!     nodes.push(Raft::new(settings, disk.clone(), Counter(0), now, &mut out)?);
+//! }
 //!
-//! let mut disk = Vec::new();
-//! let mut write = |raft: &mut Raft<Sum>, out: &mut Outbox<u64, u64>| {
-//!     for persist in std::mem::take(&mut out.persist) {
-//!         disk.extend(persist.append);
-//!         raft.step(Instant(0), Input::Persisted(persist.id), out);
+//! let mut inputs = VecDeque::new();
+//! let mut has_proposed = false;
+//! while nodes.iter().any(|node| node.view().machine.0 != 42) {
+//!     let Some((id, input)) = inputs.pop_front() else {
+//!         // Nothing is on its way. The client asks the leader as soon as there is one; otherwise time passes until the next timer.
+//!         let leader = nodes.iter().find(|node| node.view().role == Role::Leader);
+//!         if let Some(leader) = leader.filter(|_| !has_proposed) {
+//!             has_proposed = true;
+//!             inputs.push_back((leader.view().id, Input::Propose { ticket: Ticket(7), command: 42 }));
+//!         } else {
+//!             now = nodes.iter().map(Raft::deadline).min().unwrap();
+//!             inputs.extend(ids.map(|id| (id, Input::Tick)));
+//!         }
+//!         continue;
+//!     };
+//!     let position = usize::from(id.0) - 1;
+//!     nodes[position].step(now, input, &mut out);
+//!     for write in out.persist.drain(..) {
+//!         let done = Input::Persisted(write.id);
+//!         disks[position].store(write);
+//!         inputs.push_back((id, done));
 //!     }
-//! };
-//! raft.step(raft.deadline(), Input::Tick, &mut out); // The election timeout: the node votes for itself.
-//! write(&mut raft, &mut out); // Its vote is durable. It is a majority of one, so the node becomes leader.
-//! write(&mut raft, &mut out); // The no-op that starts its term is durable, and so committed.
-//! raft.step(Instant(0), Input::Propose { ticket: Ticket(7), command: 42 }, &mut out);
-//! write(&mut raft, &mut out);
-//! let applied = Outcome::Applied { index: LogIndex(2), output: 42 };
-//! assert_eq!(out.outcomes.last(), Some(&(Ticket(7), applied)));
-//! assert_eq!(disk.len(), 2);
-//! # Ok::<(), BootError>(())
+//!     for (to, message) in out.messages.drain(..) {
+//!         inputs.push_back((to, Input::Receive { from: id, message }));
+//!     }
+//! }
+//! assert!(matches!(out.outcomes.last(), Some((Ticket(7), Outcome::Applied { output: 42, .. }))));
+//! # Ok::<(), raft_core::BootError>(())
 //! ```
+//!
+//! To restart a node, call [`Raft::new`] with its disk and a new machine, and drop the writes of the old node that have not finished. The
+//! crate's `examples/kv.rs` does that, and also shows a read, a snapshot and a client that retries.
+//!
+//! # If no leader is elected
+//!
+//! - Report each finished write with [`Input::Persisted`]. A node neither asks for votes nor gives one before that.
+//! - List every founder in [`NodeSettings::founders`], the node itself too.
+//! - Give each node another seed.
+//! - Switch on [`NodeSettings::reports_events`]: the events give the reason for each decision.
+//!
+//! # Types that grow
+//!
+//! A new feature can add variants to [`Payload`], [`Message`], [`Input`], [`Outcome`], [`EmptyDisk`], [`Role`], [`Event`], and to the enums
+//! of reasons, rules and errors. So give each `match` on them a `_` arm. They are not marked `#[non_exhaustive]`, because this would break the
+//! programs that match them completely today.
+//!
+//! [`Config`], [`Options`], [`Recovered`] and [`Timing`] get no further fields, so a program can write them as literals. New settings go into
+//! [`NodeSettings`]. [`Rules`], [`Features`] and [`View`] can get fields.
 //!
 //! # Caveats
 //!
@@ -151,31 +182,47 @@
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
+mod compat;
 mod config;
-mod configuration;
 mod event;
 mod ids;
 mod io;
 mod machine;
+mod membership;
 mod message;
 mod options;
 mod raft;
+mod recovered;
 mod rules;
+mod settings;
 mod snapshot;
 mod text;
 mod timing;
 mod view;
 
-pub use config::*;
-pub use configuration::*;
-pub use event::*;
-pub use ids::*;
-pub use io::*;
-pub use machine::*;
-pub use message::*;
-pub use options::*;
-pub use raft::*;
-pub use rules::*;
-pub use snapshot::*;
-pub use timing::*;
-pub use view::*;
+pub use compat::{ExtendedConfig, Revision};
+pub use config::{
+    APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, APPLY_ENTRIES_MAX, COMPACT_AFTER_ENTRIES, Config, INFLIGHT_APPENDS_MAX,
+    INFLIGHT_BYTES_MAX, KEPT_FOR_TRANSFER, KEPT_FOR_TRANSFER_ENTRIES_MAX, MEMBERS_MAX, PENDING_REQUESTS_MAX,
+    SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES, SNAPSHOT_PART_BYTES_MAX, SNAPSHOT_PARTS_INFLIGHT_MAX,
+};
+pub use event::{
+    AppendRefusal, ChangeHold, CommitHold, Delay, Event, FollowReason, IgnoreReason, LeadershipEvent, Malformed,
+    MembershipEvent, RejoinEnd, TransferReason, VoteRefusal,
+};
+pub use ids::{Duration, Instant, LogIndex, NodeId, Term};
+pub use io::{HardState, Input, Outbox, Outcome, Persist, PersistId, Ticket};
+pub use machine::Machine;
+pub use membership::{ADDRESS_BYTES_MAX, Change, Configuration, Member, Refusal, Standing};
+pub use message::{
+    AppendEntries, AppendEntriesReply, AppendOutcome, Entry, InstallOutcome, InstallSnapshot, InstallSnapshotReply,
+    Message, Payload, PreVote, PreVoteReply, ReadRound, Rejoin, RejoinReply, RequestVote, RequestVoteReply,
+};
+pub use options::{EmptyDisk, Feature, Features, Options, PRIORITY_DEFAULT, PRIORITY_MAX};
+pub use raft::{BootError, Raft, STRETCH_TENTHS_MAX, STRETCH_TENTHS_MIN};
+pub use recovered::Recovered;
+pub use rules::{Rule, Rules};
+pub use settings::NodeSettings;
+pub use snapshot::{Snapshot, SnapshotContents};
+pub use timing::{TIMEOUT_MAX, Timing, TimingError, TimingWarning};
+pub use view::{Progress, Role, View};

@@ -1,12 +1,8 @@
-//! The choices of a node beside its [`Config`]: which extensions of the paper's Raft it uses.
+//! The choices of a node beside its [`crate::Config`]: which extensions of the paper's Raft it uses.
 
-use std::fmt;
-use std::marker::PhantomData;
+use serde::{Deserialize, Serialize};
 
-use serde::de::{Error, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-use crate::{Config, NodeId};
+use crate::NodeId;
 
 /// The highest priority of a node.
 pub const PRIORITY_MAX: u8 = 100;
@@ -17,8 +13,7 @@ macro_rules! features {
     ($( $(#[doc = $doc:literal])+ $field:ident, $variant:ident; )+) => {
         /// The extensions of the paper's Raft that a node uses; by default all. Unlike a [`crate::Rule`], each can be off in a correct
         /// cluster.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-        #[serde(try_from = "StoredFeatures", into = "StoredFeatures")]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub struct Features { $( $(#[doc = $doc])+ pub $field: bool, )+ }
 
         /// One of the [`Features`].
@@ -80,39 +75,9 @@ features! {
     quiet_commit, QuietCommit;
 }
 
-/// [`Features`] as runs store them. Runs of earlier releases have six bytes of 0 or 1, and must replay without `quiet_commit`. So this
-/// feature is the second bit of the first byte.
-#[derive(Serialize, Deserialize)]
-struct StoredFeatures(u8, [bool; 5]);
-
-impl From<Features> for StoredFeatures {
-    fn from(features: Features) -> StoredFeatures {
-        let first = u8::from(features.pre_vote) | u8::from(features.quiet_commit) << 1;
-        StoredFeatures(
-            first,
-            std::array::from_fn(|place| features.has(Feature::ALL[place + 1])),
-        )
-    }
-}
-
-impl TryFrom<StoredFeatures> for Features {
-    type Error = &'static str;
-
-    fn try_from(StoredFeatures(first, rest): StoredFeatures) -> Result<Features, Self::Error> {
-        if first > 0b11 {
-            return Err("an unknown extension");
-        }
-        let features = Features {
-            pre_vote: first & 1 != 0,
-            quiet_commit: first & 2 != 0,
-            ..Features::NONE
-        };
-        let rest = Feature::ALL[1..].iter().zip(rest);
-        Ok(rest.fold(features, |features, (feature, is_on)| features.with(*feature, is_on)))
-    }
-}
-
-/// The choices of a node beside its [`Config`], for [`crate::Raft::boot_with`] and [`crate::Raft::set_options`].
+/// The choices of a node beside its [`crate::Config`], for [`crate::Raft::boot_with`] and [`crate::Raft::set_options`].
+///
+/// The default has [`EmptyDisk::New`], which is safe only if no node ever loses its disk. [`crate::NodeSettings::new`] chooses a safe value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Options {
     /// The extensions that the node uses.
@@ -178,12 +143,7 @@ impl Options {
 
     /// Returns the options of a new node with these features.
     pub const fn of(features: Features) -> Options {
-        Options {
-            features,
-            priorities: Vec::new(),
-            basic_peers: Vec::new(),
-            empty_disk: EmptyDisk::New,
-        }
+        Options { features, priorities: Vec::new(), basic_peers: Vec::new(), empty_disk: EmptyDisk::New }
     }
 
     /// Returns the priority of a node.
@@ -198,67 +158,5 @@ impl Options {
         if priority != PRIORITY_DEFAULT {
             self.priorities.push((node, priority));
         }
-    }
-}
-
-/// A [`Config`] with further data, for serialization. Without further data, it has the same bytes in postcard as the `Config` alone. So
-/// stored data that starts with a `Config` stays readable, and keeps its checksum.
-#[derive(Debug)]
-pub struct ExtendedConfig<E>(pub Config, pub Option<E>);
-
-/// Stands in the place of the node's id if further data follows.
-const EXTENDED: NodeId = NodeId(0);
-
-impl<E: Serialize> Serialize for ExtendedConfig<E> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let ExtendedConfig(config, extension) = self;
-        if extension.is_some() || config.id == EXTENDED {
-            return (EXTENDED, (config, extension)).serialize(serializer);
-        }
-        let rest = (
-            &config.members,
-            config.timing,
-            config.seed,
-            config.rules,
-            config.compact_after,
-        );
-        (config.id, rest).serialize(serializer)
-    }
-}
-
-impl<'de, E: Deserialize<'de>> Deserialize<'de> for ExtendedConfig<E> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_tuple(2, ConfigVisitor(PhantomData))
-    }
-}
-
-struct ConfigVisitor<E>(PhantomData<E>);
-
-impl<'de, E: Deserialize<'de>> Visitor<'de> for ConfigVisitor<E> {
-    type Value = ExtendedConfig<E>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("ExtendedConfig")
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<Self::Value, A::Error> {
-        let missing = || A::Error::invalid_length(0, &self);
-        let id = parts.next_element()?.ok_or_else(missing)?;
-        if id == EXTENDED {
-            let (config, extension) = parts.next_element()?.ok_or_else(missing)?;
-            return Ok(ExtendedConfig(config, extension));
-        }
-        let (members, timing, seed, rules, compact_after) = parts.next_element()?.ok_or_else(missing)?;
-        Ok(ExtendedConfig(
-            Config {
-                id,
-                members,
-                timing,
-                seed,
-                rules,
-                compact_after,
-            },
-            None,
-        ))
     }
 }

@@ -1,56 +1,63 @@
-//! The protocol: the state of a node, and the effect of each input on it.
+//! A node: its fields, and the way of each input to the code that handles it.
 //!
-//! Each part of the protocol has a module of its own. [`Raft::take`] gives an input to its module, and then draws the
-//! consequences in `settle`: votes, commits, applied entries, answered reads. [`Raft::flush`] does the work that several inputs can
-//! share: snapshots, the write, and the messages.
+//! | modules | content |
+//! |---|---|
+//! | `figure2` | the basic algorithm: **begin here** |
+//! | `snapshots`, `snapshot_transfer` | figure 13 |
+//! | `extensions` | pre-vote, check-quorum, reads, changes of the members, transfer of leadership |
+//! | `rejoin` | the repair of a node that has lost its disk |
+//! | `log`, `writes`, `timer`, `quorum`, `members`, `candidate`, `leader`, `proposals` | the bookkeeping below all of these |
+//! | `boot`, `serialize`, `validate_message`, `validate_state` | checks of everything that comes from outside |
+//! | `report`, `without_rules` | events, and the mistakes that can be switched on |
+//!
+//! [`Raft::take`] gives an input to its module, and then draws the consequences in `settle`: votes, commits, applied entries, answered reads.
+//! [`Raft::flush`] does the work that several inputs can share: snapshots, the write, and the messages.
 
-mod changes;
-mod contact;
-mod election;
-mod failover;
-mod follower;
-mod handover;
+mod boot;
+mod candidate;
+mod extensions;
+mod figure2;
 mod leader;
 mod log;
-mod malformed;
 mod members;
-mod persistence;
-mod pre_vote;
 mod proposals;
 mod quorum;
-mod reads;
 mod rejoin;
-mod replication;
-mod saved;
+mod report;
+mod serialize;
+mod snapshot_transfer;
 mod snapshots;
-mod timeouts;
-mod transfer;
-mod validate;
+mod timer;
+mod validate_message;
+mod validate_state;
+mod without_rules;
+mod writes;
 
 use std::collections::VecDeque;
 
-use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    AppendEntries, Config, Configuration, Delay, Duration, EmptyDisk, Entry, Event, FollowReason, HardState,
-    IgnoreReason, Input, InstallSnapshot, Instant, LogIndex, MEMBERS_MAX, Machine, Message, NodeId, Options, Outbox,
-    Revision, Role, Rules, Snapshot, Term, Timing, TimingError, View,
+    Config, Duration, EmptyDisk, HardState, Input, Instant, LogIndex, Machine, Message, NodeId, Options, Outbox,
+    Revision, Role, Rules, Snapshot, Term, View,
 };
-use election::{Candidate, Timer};
-use handover::Handover;
+use candidate::Candidate;
+use extensions::leader_transfer::LeaderTransfer;
+use extensions::pre_vote::PreCandidate;
+use extensions::timeouts::Delays;
 use leader::Leader;
 use log::Log;
 use members::Members;
-use persistence::{Disk, Withheld};
-use pre_vote::PreCandidate;
 use proposals::Proposal;
 use rejoin::Rejoining;
+use report::Reporter;
 use snapshots::Incoming;
-use timeouts::Delays;
+use timer::Timer;
+use writes::{DiskState, Withheld};
 
-pub use timeouts::{STRETCH_TENTHS_MAX, STRETCH_TENTHS_MIN};
+pub use boot::BootError;
+pub use extensions::timeouts::{STRETCH_TENTHS_MAX, STRETCH_TENTHS_MIN};
 
 /// The highest term of a node, so that the next term is still a number.
 const TERM_MAX: Term = Term(u64::MAX - 1);
@@ -59,7 +66,7 @@ const SNAPSHOT_INDEX_MAX: LogIndex = LogIndex(u64::MAX / 2);
 
 /// A member of a Raft cluster.
 ///
-/// Create it with [`Raft::boot`], give it every input with [`Raft::step`], and carry out what it puts into the [`Outbox`]. The
+/// Create it with [`Raft::new`], give it every input with [`Raft::step`], and carry out what it puts into the [`Outbox`]. The
 /// documentation of the crate explains the protocol and these steps.
 ///
 /// With all [`crate::Rules`] on, these invariants hold for any inputs:
@@ -93,20 +100,21 @@ pub struct Raft<M: Machine> {
     leader: Option<NodeId>,
     timer: Timer,
     delays: Delays,
-    handover: Handover,
+    leader_transfer: LeaderTransfer,
     /// Present while the node may have lost its disk, and has not caught up.
     rejoining: Option<Box<Rejoining>>,
     commit_index: LogIndex,
     last_applied: LogIndex,
-    disk: Disk,
+    disk: DiskState,
     /// Messages that depend on unfinished writes.
     withheld: Vec<Withheld<M::Command>>,
     /// Messages that the next flush sends, because they depend on no unfinished write.
     released: Vec<(NodeId, Message<M::Command>)>,
     /// Proposals of this node's clients, in the order of the log.
     proposals: VecDeque<Proposal>,
-    /// Not serialized, so that the bytes of a state do not depend on it.
+    /// These two are not serialized, so that the bytes of a state do not depend on them.
     revision: Revision,
+    reporter: Reporter,
 }
 
 /// The role of a node, with the state that it needs only in this role.
@@ -121,121 +129,7 @@ enum RoleState {
 /// The outbox for a machine.
 type Out<M> = Outbox<<M as Machine>::Command, <M as Machine>::Output>;
 
-/// The contents of a node's disk, for [`Raft::boot`]. Everything in it must be durable.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Recovered<C> {
-    /// The term and vote.
-    pub hard_state: HardState,
-    /// The snapshot that replaces the beginning of the log.
-    pub snapshot: Option<Snapshot>,
-    /// The entries after the snapshot; without a snapshot, the first entry has index 1.
-    pub log: Vec<Entry<C>>,
-}
-
-/// The reason why a node cannot boot.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum BootError {
-    /// The list of members is empty, too long, not in ascending order, or lacks this node.
-    Members,
-    /// With these timers, the cluster cannot elect a leader.
-    Timing(TimingError),
-    /// The terms in the log decrease, are 0, or exceed the node's own term.
-    Log,
-    /// The snapshot contains no valid state of the machine.
-    Snapshot,
-}
-
 impl<M: Machine> Raft<M> {
-    /// Boots a node from the contents of its disk and a new machine. It runs the paper's Raft, without any of the [`crate::Features`].
-    ///
-    /// The commit index starts at the snapshot, or at 0 without one. The node learns the current commit index from the leader.
-    ///
-    /// # Errors
-    /// Returns what is wrong with the configuration, the snapshot or the log.
-    pub fn boot(
-        config: Config,
-        recovered: Recovered<M::Command>,
-        machine: M,
-        now: Instant,
-        out: &mut Outbox<M::Command, M::Output>,
-    ) -> Result<Raft<M>, BootError> {
-        Raft::boot_with(config, Options::BASIC, recovered, machine, now, out)
-    }
-
-    /// Boots a node like [`Raft::boot`], with options. If members can change, the node need not be a founder.
-    ///
-    /// # Errors
-    /// Returns what is wrong with the configuration, the snapshot or the log.
-    pub fn boot_with(
-        config: Config,
-        options: Options,
-        recovered: Recovered<M::Command>,
-        machine: M,
-        now: Instant,
-        out: &mut Outbox<M::Command, M::Output>,
-    ) -> Result<Raft<M>, BootError> {
-        let members = &config.members;
-        let rising = members.windows(2).all(|pair| pair[0] < pair[1]);
-        if members.is_empty() || members.len() > MEMBERS_MAX || !rising {
-            return Err(BootError::Members);
-        }
-        config.timing.check().map_err(BootError::Timing)?;
-        // A run without one of the rules may leave any log behind, and must still be able to continue.
-        if config.rules.ablated().is_empty() && !log_is_sound(&recovered) {
-            return Err(BootError::Log);
-        }
-        let mut configurations = recovered.log.iter().filter_map(Entry::configuration).peekable();
-        let has_changed = configurations.peek().is_some();
-        if !configurations.all(Configuration::is_sound) {
-            return Err(BootError::Log);
-        }
-        let (base, base_term) = recovered.base();
-        let (included, machine) = match &recovered.snapshot {
-            Some(snapshot) => snapshots::unpack(snapshot, &machine).ok_or(BootError::Snapshot)?,
-            None => (None, machine),
-        };
-        if !(members.contains(&config.id) || options.features.change_members || has_changed || included.is_some()) {
-            return Err(BootError::Members);
-        }
-        let log = Log::new(base, base_term, recovered.log);
-        let mut raft = Raft {
-            machine,
-            now,
-            rng: ChaCha8Rng::seed_from_u64(config.seed),
-            hard_state: recovered.hard_state,
-            role: RoleState::Follower,
-            leader: None,
-            timer: Timer::default(),
-            commit_index: base,
-            last_applied: base,
-            snapshot: recovered.snapshot,
-            next_snapshot: None,
-            incoming: None,
-            disk: Disk::new(recovered.hard_state, log.last_index()),
-            withheld: Vec::new(),
-            released: Vec::new(),
-            proposals: VecDeque::new(),
-            revision: Revision::default(),
-            members: Members::founded_by(members),
-            delays: Delays::default(),
-            handover: Handover::default(),
-            rejoining: None,
-            options,
-            log,
-            config,
-        };
-        let term = raft.hard_state.term;
-        out.events.push(Event::BecameFollower {
-            term,
-            leader: None,
-            reason: FollowReason::Booted,
-        });
-        raft.follow_snapshot(included, out);
-        raft.rejoin_if_needed(out);
-        raft.start_election_timer(out);
-        Ok(raft)
-    }
-
     /// Returns the revision of the core that this node behaves like.
     pub fn revision(&self) -> Revision {
         self.revision
@@ -324,11 +218,11 @@ impl<M: Machine> Raft<M> {
         if let RoleState::Leader(leader) = &self.role {
             if leader.is_leaving {
                 self.leave_when_removed(out);
-            } else if self.handover.is_running() {
+            } else if self.leader_transfer.is_running() {
                 self.prompt_successor();
             }
             self.send_appends(out);
-            self.explain_hold(out);
+            self.report_missing_copies(out);
         }
         self.release_withheld(out);
     }
@@ -339,7 +233,7 @@ impl<M: Machine> Raft<M> {
         if self.last_applied < self.commit_index {
             self.now
         } else {
-            self.timer.deadline.min(self.handover.deadline())
+            self.timer.deadline.min(self.leader_transfer.deadline())
         }
     }
 
@@ -371,7 +265,7 @@ impl<M: Machine> Raft<M> {
             configuration_index: self.members.index,
             is_rejoining: self.rejoining.is_some(),
             stretch_tenths: self.delays.tenths,
-            transfer_to: self.handover.successor(),
+            transfer_to: self.leader_transfer.successor(),
             progress: match &self.role {
                 RoleState::Leader(leader) => &leader.progress,
                 _ => &[],
@@ -406,133 +300,6 @@ impl<M: Machine> Raft<M> {
         }
     }
 
-    #[inline(never)]
-    fn timer_ended(&mut self, out: &mut Out<M>) {
-        let (early, late) = (self.timer.deadline.since(self.now), self.now.since(self.timer.deadline));
-        self.measured(Delay::LateTimer, late, out);
-        if matches!(self.role, RoleState::Leader(_)) {
-            self.heartbeat_timed_out(Duration(self.timer.timeout.0.saturating_sub(early.0)), out);
-        } else if !self.waits_after_waking(late, out) {
-            self.election_timed_out(out);
-        }
-    }
-
-    #[inline(never)]
-    fn receive(&mut self, from: NodeId, message: Message<M::Command>, out: &mut Out<M>) {
-        if !self.admit_message(from, &message, out) {
-            return;
-        }
-        match message {
-            Message::AppendEntries(append) => self.append_entries(from, append, out),
-            Message::AppendEntriesReply(reply) => self.append_entries_reply(from, &reply, out),
-            Message::RequestVote(request) | Message::RequestVoteNow(request) => self.request_vote(from, &request, out),
-            Message::RequestVoteReply(reply) => self.request_vote_reply(from, &reply, out),
-            Message::InstallSnapshot(part) => self.install_snapshot(from, part, out),
-            Message::InstallSnapshotReply(reply) => self.install_snapshot_reply(from, &reply, out),
-            Message::PreVote(request) => self.pre_vote(from, request, out),
-            Message::PreVoteReply(reply) => self.pre_vote_reply(from, reply, out),
-            Message::TimeoutNow { term } => self.timeout_now(from, term, out),
-            Message::Rejoin(request) => self.rejoin(from, request, out),
-            Message::RejoinReply(reply) => self.rejoin_reply(from, *reply, out),
-        }
-    }
-
-    /// Adopts the term of a message if that is due, or ignores the message with a reason. Returns whether the node handles it.
-    #[inline]
-    fn admit_message(&mut self, from: NodeId, message: &Message<M::Command>, out: &mut Out<M>) -> bool {
-        let refusal = match self.message_refusal(from, message) {
-            None if message.term() > self.hard_state.term => self.meet_higher_term(from, message, out),
-            refusal => refusal,
-        };
-        refusal.map(|reason| self.ignore(from, reason, out)).is_none()
-    }
-
-    /// Returns the reason why a message must not change anything.
-    #[inline]
-    fn message_refusal(&self, from: NodeId, message: &Message<M::Command>) -> Option<IgnoreReason> {
-        if !self.accepts_sender(from) {
-            return Some(IgnoreReason::NotAMember);
-        }
-        if let Err(what) = self.check(from, message) {
-            return Some(IgnoreReason::Malformed { what });
-        }
-        if self.is_in_memory() && self.is_of_other_epoch(message) {
-            return Some(IgnoreReason::NotAMember);
-        }
-        let contradiction = match message {
-            Message::AppendEntries(append) => self.contradiction(append),
-            Message::InstallSnapshot(part) => self.snapshot_contradiction(part),
-            _ => None,
-        };
-        contradiction.map(|index| IgnoreReason::ContradictsCommitted { index })
-    }
-
-    /// Adopts the higher term of a message, except in the cases of the extensions. Returns the reason if the node ignores the message.
-    #[cold]
-    fn meet_higher_term(
-        &mut self,
-        from: NodeId,
-        message: &Message<M::Command>,
-        out: &mut Out<M>,
-    ) -> Option<IgnoreReason> {
-        let is_removed = self.members.in_force.member(from).is_none();
-        match message {
-            Message::PreVote(_) | Message::Rejoin(_) => {}
-            Message::RejoinReply(reply) if self.is_in_memory() && reply.term.epoch() > self.hard_state.term.epoch() => {
-            }
-            Message::RequestVote(_) if self.protected_leader().is_some() => {}
-            // A leader only informs a removed node, and does not step down for its answer.
-            Message::AppendEntriesReply(_) | Message::InstallSnapshotReply(_) if is_removed => {
-                return Some(IgnoreReason::NotAMember);
-            }
-            _ => self.adopt_term(message.term(), from, out),
-        }
-        None
-    }
-
-    /// Returns the index of the first committed entry that an append contradicts. This is checked before anything else, because a
-    /// node must not adopt the term of a sender that contradicts committed entries.
-    fn contradiction(&self, append: &AppendEntries<M::Command>) -> Option<LogIndex> {
-        if append.term < self.hard_state.term && self.config.rules.refuse_stale_append {
-            return None; // The node refuses it because of its term.
-        }
-        let differs = |index: LogIndex, term: Term| self.is_committed_otherwise(index, term);
-        if differs(append.prev_log_index, append.prev_log_term) {
-            return Some(append.prev_log_index);
-        }
-        let mut index = append.prev_log_index;
-        let committed = usize::try_from(self.commit_index.0.saturating_sub(index.0)).unwrap_or(usize::MAX);
-        append.entries.iter().take(committed).find_map(|entry| {
-            index = index.next();
-            differs(index, entry.term).then_some(index)
-        })
-    }
-
-    /// Returns the index of a snapshot's last entry, if another entry is committed at this index.
-    fn snapshot_contradiction(&self, part: &InstallSnapshot) -> Option<LogIndex> {
-        let (index, term) = (part.last_included_index, part.last_included_term);
-        let stale = part.term < self.hard_state.term;
-        (!stale && self.is_committed_otherwise(index, term)).then_some(index)
-    }
-
-    /// Reports whether an entry of another term is committed at `index`.
-    fn is_committed_otherwise(&self, index: LogIndex, term: Term) -> bool {
-        index <= self.commit_index && self.log.term_at(index).is_some_and(|ours| ours != term)
-    }
-
-    #[cold]
-    fn set_timing(&mut self, timing: Timing, out: &mut Out<M>) {
-        if timing.check().is_err() {
-            let what = crate::Malformed::Timing;
-            return self.ignore(self.config.id, IgnoreReason::Malformed { what }, out);
-        }
-        self.config.timing = timing;
-        match self.role {
-            RoleState::Leader(_) => self.start_heartbeat_timer(),
-            _ => self.start_election_timer(out),
-        }
-    }
-
     /// Carries out everything that an input has made possible: counts votes, commits and applies entries, answers reads.
     ///
     /// This runs after every input, and usually finds nothing to do. So it only checks, and the functions that it calls are not inlined.
@@ -547,48 +314,8 @@ impl<M: Machine> Raft<M> {
         if self.last_applied < self.commit_index {
             self.apply(out);
         }
-        if let RoleState::Leader(leader) = &self.role {
-            let has_reads = !leader.reads.is_empty();
-            if leader.awaits_rejoin {
-                self.count_rejoined();
-            }
-            if has_reads {
-                self.serve_reads(out);
-            }
-        } else if self.rejoining.is_some() {
-            self.settle_rejoin(out);
-        }
-        if !self.handover.is_idle() {
-            self.settle_handover(out);
-        }
-        if !self.members.in_log.is_empty() {
-            self.advance_change(out);
-        }
+        self.settle_extensions(out);
         debug_assert!(self.last_applied <= self.commit_index && self.commit_index <= self.log.last_index());
         debug_assert!(self.disk.durable_index <= self.log.last_index());
     }
-
-    #[cold]
-    fn ignore(&mut self, from: NodeId, reason: IgnoreReason, out: &mut Out<M>) {
-        out.events.push(Event::Ignored { from, reason });
-    }
-}
-
-impl<C> Recovered<C> {
-    /// Returns the index before the first entry of the log, and the term of the entry that was there.
-    fn base(&self) -> (LogIndex, Term) {
-        let included = |snapshot: &Snapshot| (snapshot.last_included_index, snapshot.last_included_term);
-        self.snapshot.as_ref().map_or((LogIndex::ZERO, Term(0)), included)
-    }
-}
-
-/// Reports whether a node that followed all rules can have written this state.
-fn log_is_sound<C>(recovered: &Recovered<C>) -> bool {
-    let (base, base_term) = recovered.base();
-    let terms = || std::iter::once(base_term).chain(recovered.log.iter().map(|entry| entry.term));
-    (base == LogIndex::ZERO) == (base_term == Term(0))
-        && base <= SNAPSHOT_INDEX_MAX
-        && terms().skip(1).all(|term| term > Term(0))
-        && terms().zip(terms().skip(1)).all(|(earlier, later)| earlier <= later)
-        && terms().next_back().is_none_or(|last| last <= recovered.hard_state.term)
 }

@@ -46,18 +46,10 @@ impl Snapshot {
             let (&[id, is_voter, goal, low, high], after) = rest.split_first_chunk()?;
             let (address, after) = after.split_at_checked(u16::from_le_bytes([low, high]).into())?;
             let goal = *[Standing::Voter, Standing::Learner, Standing::Outside].get(usize::from(goal))?;
-            members.push(Member {
-                id: NodeId(id),
-                is_voter: is_voter != 0,
-                goal,
-                address: address.to_vec(),
-            });
+            members.push(Member { id: NodeId(id), is_voter: is_voter != 0, goal, address: address.to_vec() });
             rest = after;
         }
-        let configuration = Configuration {
-            members,
-            is_joint: is_joint != 0,
-        };
+        let configuration = Configuration { members, is_joint: is_joint != 0 };
         (configuration.is_sound() && index <= self.last_included_index)
             .then(|| ((index > LogIndex::ZERO).then_some((index, configuration)), rest))
     }

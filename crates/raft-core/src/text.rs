@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// The index and term of an entry, formatted as `7@2`.
-struct Place(LogIndex, Term);
+struct EntryId(LogIndex, Term);
 
 /// A range of indexes, formatted as `7` or `7 to 9`.
 struct Span(LogIndex, LogIndex);
@@ -20,7 +20,7 @@ struct Span(LogIndex, LogIndex);
 /// Nodes, formatted as `Node 1, Node 2 and Node 5`.
 struct Nodes<'a>(&'a [NodeId]);
 
-impl Display for Place {
+impl Display for EntryId {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         write!(f, "{}@{}", self.0.0, self.1.0)
     }
@@ -38,10 +38,10 @@ impl Display for Span {
 
 impl Display for Nodes<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        for (place, node) in self.0.iter().enumerate() {
-            let before = match place {
+        for (position, node) in self.0.iter().enumerate() {
+            let before = match position {
                 0 => "",
-                _ if place + 1 == self.0.len() => " and ",
+                _ if position + 1 == self.0.len() => " and ",
                 _ => ", ",
             };
             write!(f, "{before}{node}")?;
@@ -107,7 +107,7 @@ impl<C> Display for Message<C> {
                 f,
                 "PreVote {}, log ends at {}",
                 m.term,
-                Place(m.last_log_index, m.last_log_term)
+                EntryId(m.last_log_index, m.last_log_term)
             ),
             Message::PreVoteReply(m) => write!(
                 f,
@@ -123,7 +123,7 @@ impl<C> Display for Message<C> {
                     f,
                     "Rejoin reply {}: log ends at {}",
                     m.term,
-                    Place(m.last_log_index, m.last_log_term)
+                    EntryId(m.last_log_index, m.last_log_term)
                 ),
             },
             Message::RequestVote(m) | Message::RequestVoteNow(m) => {
@@ -131,7 +131,7 @@ impl<C> Display for Message<C> {
                     f,
                     "RequestVote {}, log ends at {}",
                     m.term,
-                    Place(m.last_log_index, m.last_log_term)
+                    EntryId(m.last_log_index, m.last_log_term)
                 )
             }
             Message::RequestVoteReply(m) => {
@@ -143,7 +143,7 @@ impl<C> Display for Message<C> {
                 )
             }
             Message::AppendEntries(m) => {
-                let prev = Place(m.prev_log_index, m.prev_log_term);
+                let prev = EntryId(m.prev_log_index, m.prev_log_term);
                 if m.entries.is_empty() {
                     write!(f, "Heartbeat {}, after {prev}", m.term)?;
                 } else {
@@ -159,8 +159,8 @@ impl<C> Display for Message<C> {
                 write_round(f, m.read_round)
             }
             Message::InstallSnapshot(m) => {
-                let place = Place(m.last_included_index, m.last_included_term);
-                write!(f, "InstallSnapshot {}, up to {place}, ", m.term)?;
+                let entry = EntryId(m.last_included_index, m.last_included_term);
+                write!(f, "InstallSnapshot {}, up to {entry}, ", m.term)?;
                 match m.offset.saturating_add(m.data.len() as u64) {
                     from if m.data.is_empty() && !m.done => write!(f, "asks how much arrived after byte {from}")?,
                     to => write!(
@@ -197,18 +197,10 @@ impl Display for AppendOutcome {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
             AppendOutcome::Matched { match_index } => write!(f, "matched up to {match_index}"),
-            AppendOutcome::Conflict {
-                prev_log_index,
-                conflict_term: Some(term),
-                conflict_index,
-            } => {
+            AppendOutcome::Conflict { prev_log_index, conflict_term: Some(term), conflict_index } => {
                 write!(f, "conflict at {prev_log_index}, {term} begins at {conflict_index}")
             }
-            AppendOutcome::Conflict {
-                prev_log_index,
-                conflict_term: None,
-                conflict_index,
-            } => {
+            AppendOutcome::Conflict { prev_log_index, conflict_term: None, conflict_index } => {
                 write!(f, "no entry at {prev_log_index}, retry from {conflict_index}")
             }
             AppendOutcome::StaleTerm => f.write_str("stale term"),
@@ -219,7 +211,7 @@ impl Display for AppendOutcome {
 impl<O: Display> Display for Outcome<O> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
-            Outcome::Accepted { index, term } => write!(f, "accepted as {}", Place(*index, *term)),
+            Outcome::Accepted { index, term } => write!(f, "accepted as {}", EntryId(*index, *term)),
             Outcome::Applied { index, output } => write!(f, "applied at {index}: {output}"),
             Outcome::ReadReady { applied } => write!(f, "read ready, applied up to {applied}"),
             Outcome::NotLeader { leader: Some(leader) } => write!(f, "not the leader, {leader} is"),
@@ -238,17 +230,11 @@ impl Event {
     pub fn refusal(&self) -> Option<String> {
         match self {
             // The sender may have sent an append or a part of a snapshot.
-            Event::AppendRefused {
-                leader,
-                reason: reason @ AppendRefusal::StaleTerm { .. },
-            } => Some(format!("Refused {leader} as leader: {reason}")),
+            Event::AppendRefused { leader, reason: reason @ AppendRefusal::StaleTerm { .. } } => {
+                Some(format!("Refused {leader} as leader: {reason}"))
+            }
             Event::AppendRefused { leader, reason } => Some(format!("Refused an append from {leader}: {reason}")),
-            Event::Backtracked {
-                follower,
-                refused,
-                next_index,
-                conflict_term,
-            } => {
+            Event::Backtracked { follower, refused, next_index, conflict_term } => {
                 let has = match conflict_term {
                     Some(term) => format!("another entry {refused}, of {term}"),
                     None => format!("no entry {refused}"),
@@ -289,29 +275,13 @@ impl Display for Event {
                 write!(f, "Became leader of {term} with the votes of {}", Nodes(votes))
             }
             Event::VoteGranted { candidate, term } => write!(f, "Voted for {candidate} in {term}"),
-            Event::VoteRefused {
-                candidate,
-                term,
-                reason,
-            } => {
+            Event::VoteRefused { candidate, term, reason } => {
                 write!(f, "Refused its vote to {candidate} in {term}: {reason}")
             }
-            Event::VoteCounted {
-                voter,
-                term,
-                granted: true,
-                votes,
-                needed,
-            } => {
+            Event::VoteCounted { voter, term, granted: true, votes, needed } => {
                 write!(f, "Counted the vote of {voter} in {term}: {votes} of {needed} needed")
             }
-            Event::VoteCounted {
-                voter,
-                term,
-                granted: false,
-                votes,
-                needed,
-            } => {
+            Event::VoteCounted { voter, term, granted: false, votes, needed } => {
                 write!(
                     f,
                     "{voter} refused its vote in {term}: still {votes} of {needed} needed"
@@ -320,20 +290,10 @@ impl Display for Event {
             Event::Appended { first, last, term } => {
                 write!(f, "Appended {} of {term} to the log", entries(*first, *last))
             }
-            Event::Truncated {
-                from,
-                last,
-                our_term,
-                leader_term,
-            } if our_term == leader_term => {
+            Event::Truncated { from, last, our_term, leader_term } if our_term == leader_term => {
                 write!(f, "Dropped {} of {our_term} without a conflict", entries(*from, *last))
             }
-            Event::Truncated {
-                from,
-                last,
-                our_term,
-                leader_term,
-            } => {
+            Event::Truncated { from, last, our_term, leader_term } => {
                 let span = entries(*from, *last);
                 write!(
                     f,
@@ -352,39 +312,26 @@ impl Display for Event {
             }
             Event::CommitHeld { index, reason } => write!(f, "Entry {index} is not committed yet: {reason}"),
             Event::Applied { first, last } => write!(f, "Applied {}", entries(*first, *last)),
-            Event::SnapshotTaken {
-                last_included_index,
-                bytes,
-            } => write!(f, "Took a snapshot up to entry {last_included_index}: {bytes} bytes"),
+            Event::SnapshotTaken { last_included_index, bytes } => {
+                write!(f, "Took a snapshot up to entry {last_included_index}: {bytes} bytes")
+            }
             Event::Compacted { first, last } => {
                 write!(f, "Dropped {}, which the snapshot replaces", entries(*first, *last))
             }
-            Event::SnapshotNeeded {
-                follower,
-                next_index,
-                last_included_index,
-            } => write!(
+            Event::SnapshotNeeded { follower, next_index, last_included_index } => write!(
                 f,
                 "Sends {follower} the snapshot up to entry {last_included_index}: \
                  it needs entry {next_index}, which the log no longer has"
             ),
-            Event::SnapshotInstalled {
-                leader,
-                last_included_index,
-                last_included_term,
-                dropped_to,
-            } => {
-                let place = Place(*last_included_index, *last_included_term);
+            Event::SnapshotInstalled { leader, last_included_index, last_included_term, dropped_to } => {
+                let entry = EntryId(*last_included_index, *last_included_term);
                 write!(
                     f,
-                    "Installed the snapshot up to {place} from {leader}: it replaces the log up to {dropped_to}"
+                    "Installed the snapshot up to {entry} from {leader}: it replaces the log up to {dropped_to}"
                 )
             }
             Event::PersistRequested { sequence } => write!(f, "Requested write {sequence}"),
-            Event::PersistCompleted {
-                sequence,
-                durable_index,
-            } => {
+            Event::PersistCompleted { sequence, durable_index } => {
                 write!(
                     f,
                     "Write {sequence} finished: the log is durable up to entry {durable_index}"
@@ -411,12 +358,9 @@ impl Display for Event {
             Event::ReadConfirmed { round } => {
                 write!(f, "A majority confirmed {round}: this node was still the leader")
             }
-            Event::Ignored {
-                reason: IgnoreReason::Malformed {
-                    what: Malformed::Timing,
-                },
-                ..
-            } => write!(f, "Ignored the new timing: {}", Malformed::Timing),
+            Event::Ignored { reason: IgnoreReason::Malformed { what: Malformed::Timing }, .. } => {
+                write!(f, "Ignored the new timing: {}", Malformed::Timing)
+            }
             Event::Ignored {
                 reason: reason @ (IgnoreReason::UnknownWrite { sequence } | IgnoreReason::RepeatedWrite { sequence }),
                 ..
@@ -449,15 +393,10 @@ impl Display for VoteRefusal {
             VoteRefusal::Leading => f.write_str("this node is the leader of the term"),
             VoteRefusal::HearsLeader { leader } => write!(f, "the leader, {leader}, is alive"),
             VoteRefusal::Rejoining => f.write_str("this node has lost its disk, and has not caught up"),
-            VoteRefusal::LogBehind {
-                our_last_term,
-                our_last_index,
-                their_last_term,
-                their_last_index,
-            } => {
+            VoteRefusal::LogBehind { our_last_term, our_last_index, their_last_term, their_last_index } => {
                 let (ours, theirs) = (
-                    Place(*our_last_index, *our_last_term),
-                    Place(*their_last_index, *their_last_term),
+                    EntryId(*our_last_index, *our_last_term),
+                    EntryId(*their_last_index, *their_last_term),
                 );
                 let rule = if our_last_term > their_last_term {
                     "the later term wins"
@@ -477,20 +416,13 @@ impl Display for AppendRefusal {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
             AppendRefusal::StaleTerm { ours } => write!(f, "this node is in {ours} already"),
-            AppendRefusal::Gap {
-                prev_log_index,
-                last_index,
-            } => {
+            AppendRefusal::Gap { prev_log_index, last_index } => {
                 write!(
                     f,
                     "entry {prev_log_index} is missing, the log ends at entry {last_index}"
                 )
             }
-            AppendRefusal::Mismatch {
-                prev_log_index,
-                prev_log_term,
-                our_term,
-            } => {
+            AppendRefusal::Mismatch { prev_log_index, prev_log_term, our_term } => {
                 write!(
                     f,
                     "entry {prev_log_index} is of {our_term} here, of {prev_log_term} on the leader"

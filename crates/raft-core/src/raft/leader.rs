@@ -1,22 +1,29 @@
-//! The state that a node has only as leader: its votes, the progress of each follower, and the waiting reads.
+//! The state that a node has only as leader, and how much it sends to each follower at once.
+//!
+//! The leader *probes* each follower first: it sends one append at a time until it has found the last index at which the logs agree.
+//! Then it *pipelines*: it sends further appends without waiting, and assumes that the follower accepts the earlier ones. If the
+//! follower refuses one, the leader probes again.
+//!
+//! A heartbeat has the index of the last sent entry. If an append before it was lost, the follower refuses the heartbeat, and the
+//! leader sends the entries again. So no append needs a timer of its own.
 
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
-use super::changes::CatchUp;
-use super::contact::Contact;
+use super::extensions::check_quorum::Contact;
+use super::extensions::joint_consensus::CatchUp;
+use super::extensions::reads::PendingRead;
 use super::quorum::{Needed, Seats, reached};
-use super::transfer::Transfer;
-use super::{Out, Raft, RoleState};
+use super::snapshot_transfer::SnapshotTransfer;
 use crate::{
-    APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, CommitHold, Duration, Entry, Event, INFLIGHT_APPENDS_MAX, INFLIGHT_BYTES_MAX,
-    LogIndex, Machine, NodeId, Outbox, Payload, Progress, ReadRound, Snapshot, Ticket,
+    APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, CommitHold, Duration, Entry, INFLIGHT_APPENDS_MAX, INFLIGHT_BYTES_MAX,
+    LogIndex, Machine, NodeId, Progress, ReadRound, Snapshot,
 };
 
 /// The state of a leader.
 ///
-/// The module `saved` stores or rebuilds the fields that serde skips, here and in [`Peer`].
+/// The module `serialize` stores or rebuilds the fields that serde skips, here and in [`Peer`].
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Leader {
     /// The votes it was elected with.
@@ -43,7 +50,7 @@ pub(super) struct Leader {
     /// follower.
     pub(super) sending: Vec<Snapshot>,
     /// The last reported reason why an entry is not committed, with the entry's index.
-    explained: Option<(LogIndex, CommitHold)>,
+    pub(super) explained: Option<(LogIndex, CommitHold)>,
     /// The sizes of the majorities that a commit needs.
     #[serde(skip)]
     pub(super) needed: Needed,
@@ -63,16 +70,6 @@ pub(super) struct Leader {
     pub(super) catch_up: Option<CatchUp>,
 }
 
-/// A waiting read.
-#[derive(Debug, Serialize, Deserialize)]
-pub(super) struct PendingRead {
-    pub(super) ticket: Ticket,
-    /// The round that a majority must confirm.
-    pub(super) round: ReadRound,
-    /// The index of the last entry that the machine must have applied.
-    pub(super) read_index: LogIndex,
-}
-
 /// The sending state for one follower.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Peer {
@@ -80,7 +77,7 @@ pub(super) struct Peer {
     /// The appends in flight, oldest first: the index of the last entry of each, and its bytes. Empty while probing.
     inflight: VecDeque<(LogIndex, usize)>,
     /// The snapshot that the follower is receiving.
-    pub(super) transfer: Option<Transfer>,
+    pub(super) transfer: Option<SnapshotTransfer>,
     /// The number of questions about the progress of a snapshot in this term.
     pub(super) asked: u64,
     /// Whether the leader retains its log for this follower, which needs the entries after its snapshot.
@@ -106,55 +103,18 @@ enum Mode {
     Pipeline,
 }
 
-impl<M: Machine> Raft<M> {
-    /// Makes the node leader of the current term, and appends the no-op.
-    pub(super) fn start_leading(&mut self, votes: Vec<NodeId>, out: &mut Out<M>) {
-        let term_start = self.log.last_index().next();
-        self.role = RoleState::Leader(Leader {
-            votes,
-            term_start,
-            heartbeat_due: true,
-            ..Leader::default()
-        });
-        self.update_followers();
-        if self.config.rules.no_op_on_election {
-            self.append_own(Payload::NoOp, out);
-        }
-    }
-}
-
 impl Leader {
     /// Returns the position of a follower in `progress` and `peers`.
     #[inline]
-    pub(super) fn place(&self, id: NodeId) -> Option<usize> {
+    pub(super) fn position(&self, id: NodeId) -> Option<usize> {
         self.progress.iter().position(|progress| progress.id == id)
     }
 
-    /// Starts to send to a node, unless the leader already does.
-    pub(super) fn add_follower(&mut self, id: NodeId, next_index: LogIndex) {
-        if let Err(place) = self.progress.binary_search_by_key(&id, |progress| progress.id) {
-            self.progress.insert(
-                place,
-                Progress {
-                    id,
-                    next_index,
-                    match_index: LogIndex::ZERO,
-                    inflight_bytes: 0,
-                },
-            );
-            self.peers.insert(place, Peer::new());
-            self.heartbeat_due = true;
-        }
-    }
-
-    /// Forgets everything that the follower at `place` has acknowledged.
-    pub(super) fn forget_progress(&mut self, place: usize, next_index: LogIndex) {
-        let progress = &mut self.progress[place];
+    /// Forgets everything that the follower at `position` has acknowledged.
+    pub(super) fn forget_progress(&mut self, position: usize, next_index: LogIndex) {
+        let progress = &mut self.progress[position];
         (progress.next_index, progress.match_index, progress.inflight_bytes) = (next_index, LogIndex::ZERO, 0);
-        self.peers[place] = Peer {
-            asked: self.peers[place].asked,
-            ..Peer::new()
-        };
+        self.peers[position] = Peer { asked: self.peers[position].asked, ..Peer::new() };
     }
 
     /// Returns the index of the last entry that a majority has durably, but at least `committed`.
@@ -173,6 +133,20 @@ impl Leader {
         ))
     }
 
+    /// Starts the round for which reads wait, if there is one. Returns the round that appends carry now.
+    #[inline]
+    pub(super) fn start_read_round(&mut self, quiet_commit: bool) -> ReadRound {
+        if std::mem::take(&mut self.round_due) {
+            self.round = ReadRound(self.round.0.saturating_add(1));
+            self.heartbeat_due = true;
+        }
+        if quiet_commit && self.reads.is_empty() {
+            ReadRound::NONE
+        } else {
+            self.round
+        }
+    }
+
     /// Returns the latest round that a majority has answered. The leader answers its own rounds at once, also the next one.
     pub(super) fn confirmed_round(&self) -> ReadRound {
         let own = self.round.0.saturating_add(u64::from(self.round_due));
@@ -189,27 +163,20 @@ impl Leader {
         Duration(u64::MAX - reached(self.needed, 0, (self.own_seats, u64::MAX), others))
     }
 
-    /// Records that the follower at `place` has installed a snapshot up to `match_index`. Returns whether this is new. It cannot commit
+    /// Records that the follower at `position` has installed a snapshot up to `match_index`. Returns whether this is new. It cannot commit
     /// anything, because a snapshot contains only committed entries.
-    pub(super) fn record_installed(&mut self, place: usize, match_index: LogIndex) -> bool {
-        let (progress, peer) = (&mut self.progress[place], &mut self.peers[place]);
+    pub(super) fn record_installed(&mut self, position: usize, match_index: LogIndex) -> bool {
+        let (progress, peer) = (&mut self.progress[position], &mut self.peers[position]);
+        progress.next_index = progress.next_index.max(match_index.next());
         peer.note_matched(progress, match_index);
         let is_news = match_index > progress.match_index;
         progress.match_index = progress.match_index.max(match_index);
         is_news
     }
-
-    /// Reports why the entry at `index` is not committed, unless the last report was the same.
-    pub(super) fn explain<C, O>(&mut self, index: LogIndex, reason: CommitHold, out: &mut Outbox<C, O>) {
-        if self.explained != Some((index, reason)) {
-            self.explained = Some((index, reason));
-            out.events.push(Event::CommitHeld { index, reason });
-        }
-    }
 }
 
 impl Peer {
-    fn new() -> Peer {
+    pub(super) fn new() -> Peer {
         Peer {
             mode: Mode::Probe { sent: false },
             inflight: VecDeque::new(),
@@ -264,51 +231,55 @@ impl Peer {
         }
     }
 
-    /// Records that the follower has the log up to `match_index`. Returns whether this ended the probing.
+    /// Forgets the appends in flight up to `match_index`, which the follower has. Returns whether this ended the probing.
     #[inline]
     pub(super) fn note_matched(&mut self, progress: &mut Progress, match_index: LogIndex) -> bool {
         while let Some((_, bytes)) = self.inflight.pop_front_if(|&mut (last, _)| last <= match_index) {
             progress.inflight_bytes = progress.inflight_bytes.saturating_sub(bytes);
         }
-        let reached = match_index.next() >= progress.next_index;
-        progress.next_index = progress.next_index.max(match_index.next());
-        let resumed = reached && self.mode != Mode::Pipeline;
+        let resumed = match_index.next() >= progress.next_index && self.mode != Mode::Pipeline;
         if resumed {
             self.mode = Mode::Pipeline;
         }
         resumed
     }
 
-    /// Returns to an earlier entry, because the follower has refused an append after `refused`. Its log may agree at `retry_at`. Returns
-    /// the next index to send, or `None` if the refusal is outdated.
-    pub(super) fn backtrack(
-        &mut self,
-        progress: &mut Progress,
-        refused: LogIndex,
-        retry_at: LogIndex,
-    ) -> Option<LogIndex> {
+    /// Judges the follower's refusal of an append after `refused`. Returns the lowest index from which to send again, or `None` if the
+    /// refusal is outdated.
+    pub(super) fn lowest_retry(&self, progress: &mut Progress, refused: LogIndex) -> Option<LogIndex> {
         let outdated = match self.mode {
             Mode::Probe { .. } => refused.next() != progress.next_index,
             Mode::Pipeline => refused >= progress.next_index,
         };
-        if !outdated && refused <= progress.match_index && self.contact.is_rejoining() {
+        if outdated {
+            return None;
+        }
+        if refused <= progress.match_index && self.contact.is_rejoining() {
             // That acknowledgement was a late one, from before the follower lost its disk.
             progress.match_index = LogIndex::ZERO;
         }
         // A refusal of acknowledged entries is usually a late message. The leader believes it only if it has sent nothing after these
         // entries. In this way a follower whose disk was wiped, against all rules, receives its log again.
-        let denies_match = refused == progress.match_index && refused.next() == progress.next_index;
-        if outdated || (refused <= progress.match_index && !denies_match) {
-            return None;
+        if refused == progress.match_index && refused.next() == progress.next_index {
+            return Some(LogIndex(1));
         }
-        let floor = if denies_match {
-            LogIndex(1)
-        } else {
-            progress.match_index.next()
-        };
-        progress.next_index = retry_at.min(refused).max(floor);
-        self.probe(progress);
-        Some(progress.next_index)
+        (refused > progress.match_index).then_some(progress.match_index.next())
+    }
+
+    /// Records that the follower has answered a message of this round. Returns whether it is the first answer to the round.
+    ///
+    /// A reply that does not accept the leader answers a message of an older term. This may be an earlier term of the same leader, whose
+    /// rounds had the same numbers. So such a reply `confirms` nothing.
+    #[inline]
+    pub(super) fn note_answer(&mut self, round: ReadRound, confirms: bool) -> bool {
+        (self.heard, self.silent) = (true, false);
+        if !confirms {
+            return false;
+        }
+        self.contact.silence = Duration(0);
+        let is_first = round > self.answered_round;
+        self.answered_round = self.answered_round.max(round);
+        is_first
     }
 
     /// Forgets the appends in flight, and starts to probe where the logs agree.

@@ -31,12 +31,7 @@ impl fmt::Debug for Counted {
 
 impl<C> Log<C> {
     pub(super) fn new(base: LogIndex, base_term: Term, entries: Vec<Entry<C>>) -> Log<C> {
-        Log {
-            base,
-            base_term,
-            entries,
-            counted: Counted::default(),
-        }
+        Log { base, base_term, entries, counted: Counted::default() }
     }
 
     pub(super) fn base(&self) -> LogIndex {
@@ -77,13 +72,13 @@ impl<C> Log<C> {
 
     /// Returns the index of the first entry of `term` or a later term, or the index after the last entry if there is none.
     pub(super) fn first_of_term(&self, term: Term) -> LogIndex {
-        self.place(self.entries.partition_point(|entry| entry.term < term))
+        self.index_at(self.entries.partition_point(|entry| entry.term < term))
     }
 
     /// Returns the index of the last entry of `term`, if there is one. No entry is of term 0.
     pub(super) fn last_of_term(&self, term: Term) -> Option<LogIndex> {
         let last = self
-            .place(self.entries.partition_point(|entry| entry.term <= term))
+            .index_at(self.entries.partition_point(|entry| entry.term <= term))
             .prev();
         (self.term_at(last) == Some(term)).then_some(last)
     }
@@ -136,8 +131,22 @@ impl<C> Log<C> {
     }
 
     /// Returns the index of the entry at this position in the vector.
-    fn place(&self, offset: usize) -> LogIndex {
+    fn index_at(&self, offset: usize) -> LogIndex {
         LogIndex(self.base.0 + offset as u64 + 1)
+    }
+
+    /// Returns the next index to try after a follower has refused an append after `refused` (§5.3): the one after the leader's last entry
+    /// of the conflicting term, or the follower's first entry of this term if the leader has none.
+    pub(super) fn retry_at(
+        &self,
+        refused: LogIndex,
+        conflict_term: Option<Term>,
+        conflict_index: LogIndex,
+    ) -> LogIndex {
+        let shared = conflict_term.and_then(|term| self.last_of_term(term));
+        shared
+            .map_or(conflict_index, |last| last.next().max(conflict_index))
+            .min(refused)
     }
 }
 
@@ -161,10 +170,7 @@ pub(super) fn copied<C: Clone>(entries: &[Entry<C>]) -> Vec<Entry<C>> {
         return entries.to_vec();
     }
     let copy = |entry: &Entry<C>| match &entry.payload {
-        Payload::Command(command) => Entry {
-            term: entry.term,
-            payload: Payload::Command(command.clone()),
-        },
+        Payload::Command(command) => Entry { term: entry.term, payload: Payload::Command(command.clone()) },
         _ => unreachable!("all entries are commands"),
     };
     entries.iter().map(copy).collect()

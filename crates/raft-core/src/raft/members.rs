@@ -18,11 +18,7 @@ pub(super) struct Members {
 
 impl Members {
     pub(super) fn founded_by(founders: &[NodeId]) -> Members {
-        Members {
-            in_log: Vec::new(),
-            in_force: Configuration::of_voters(founders),
-            index: LogIndex::ZERO,
-        }
+        Members { in_log: Vec::new(), in_force: Configuration::of_voters(founders), index: LogIndex::ZERO }
     }
 
     /// Returns the last configuration up to `index`, unless that is the founders'.
@@ -100,12 +96,14 @@ impl<M: Machine> Raft<M> {
         if index == self.members.index && configuration == self.members.in_force {
             return;
         }
-        out.events
-            .push(Event::Membership(MembershipEvent::ConfigurationAdopted {
+        self.reporter.report(
+            out,
+            Event::Membership(MembershipEvent::ConfigurationAdopted {
                 index,
                 configuration: Box::new(configuration.clone()),
                 went_back: index < self.members.index,
-            }));
+            }),
+        );
         (self.members.index, self.members.in_force) = (index, configuration);
         self.update_followers();
     }

@@ -35,10 +35,7 @@ impl Tally {
         } else {
             (old, needed[0])
         };
-        Tally {
-            count: count as u8,
-            needed: needed as u8,
-        }
+        Tally { count: count as u8, needed: needed as u8 }
     }
 
     pub(super) fn is_enough(self) -> bool {
@@ -95,22 +92,15 @@ impl<M: Machine> Raft<M> {
     /// Returns the sizes of the majorities that a decision needs.
     pub(super) fn needed(&self, decision: Decision) -> Needed {
         let (configuration, rules) = (&self.members.in_force, &self.config.rules);
-        let majority = |voters: usize| {
-            if rules.full_majority {
-                voters / 2 + 1
-            } else {
-                (voters / 2).max(1)
-            }
-        };
         let needs_both = configuration.is_joint
             && match decision {
                 Decision::Election => rules.elect_by_both_majorities,
                 Decision::Commit => rules.commit_by_both_majorities,
             };
         [
-            majority(configuration.voters().count()),
+            self.majority_of(configuration.voters().count()),
             if needs_both {
-                majority(configuration.next_voters().count())
+                self.majority_of(configuration.next_voters().count())
             } else {
                 0
             },
@@ -145,6 +135,6 @@ impl<M: Machine> Raft<M> {
 pub(super) fn insert(nodes: &mut Vec<NodeId>, id: NodeId) -> bool {
     nodes
         .binary_search(&id)
-        .map_err(|place| nodes.insert(place, id))
+        .map_err(|position| nodes.insert(position, id))
         .is_err()
 }

@@ -101,7 +101,8 @@ impl<M: Machine> Raft<M> {
             has_waited: false,
             rounds: 0,
         }));
-        out.events.push(Event::Membership(MembershipEvent::RejoinStarted));
+        self.reporter
+            .report(out, Event::Membership(MembershipEvent::RejoinStarted));
         self.ask_to_rejoin();
     }
 
@@ -155,31 +156,37 @@ impl<M: Machine> Raft<M> {
         }
     }
 
-    /// Asks the leader for admission, in place of an answer to its message.
-    #[cold]
-    pub(super) fn ask_leader(&mut self, leader: NodeId) {
-        // Every leader has at least its no-op.
-        self.note_log_of_other(LogIndex(1));
-        self.send_rejoin(leader);
+    /// Asks the leader for admission, if the node awaits it. Returns whether it did. It then must not answer the leader's message, because
+    /// the leader would count the answer.
+    #[inline]
+    pub(super) fn asks_for_admission(&mut self, leader: NodeId) -> bool {
+        let is_unknown = |rejoining: &Rejoining| !rejoining.knows_all && self.admitted_at().is_none();
+        let asks = self.rejoining.as_deref().is_some_and(is_unknown);
+        if asks {
+            // Every leader has at least its no-op.
+            self.note_log_of_other(LogIndex(1));
+            self.send_rejoin(leader);
+        }
+        asks
+    }
+
+    /// Reports whether the node rejoins, and must not vote for a candidate whose log ends with this entry.
+    pub(super) fn must_rejoin_before_voting(&self, last_term: Term, last_index: LogIndex) -> bool {
+        let end = (last_term, last_index);
+        let waits = self
+            .rejoining
+            .as_ref()
+            .is_some_and(|rejoining| !rejoining.may_vote_for(end));
+        waits && !self.is_recovery_by_best_log(end)
     }
 
     /// Sends Rejoin to one node, if this node rejoins.
     fn send_rejoin(&mut self, to: NodeId) {
         if let Some(rejoining) = self.rejoining.as_ref().filter(|_| to != self.config.id) {
-            let request = Rejoin {
-                term: self.hard_state.term,
-                nonce: rejoining.nonce,
-                needs_admission: !rejoining.knows_all,
-            };
+            let request =
+                Rejoin { term: self.hard_state.term, nonce: rejoining.nonce, needs_admission: !rejoining.knows_all };
             self.released.push((to, Message::Rejoin(request)));
         }
-    }
-
-    /// Reports whether the node must not answer its leader, which would count the answer.
-    pub(super) fn awaits_admission(&self) -> bool {
-        self.rejoining
-            .as_ref()
-            .is_some_and(|rejoining| !rejoining.knows_all && self.admitted_at().is_none())
     }
 
     /// Returns the entry that the node needs, if the leader of its term has admitted it. Only this leader is known not to count it.
@@ -220,10 +227,7 @@ impl<M: Machine> Raft<M> {
         } else {
             None
         };
-        let reply = RejoinReply {
-            admitted_at,
-            ..self.own_answer(request.nonce)
-        };
+        let reply = RejoinReply { admitted_at, ..self.own_answer(request.nonce) };
         self.released.push((from, Message::RejoinReply(Box::new(reply))));
     }
 
@@ -244,8 +248,8 @@ impl<M: Machine> Raft<M> {
         let RoleState::Leader(leader) = &mut self.role else {
             return None;
         };
-        let place = leader.place(node)?;
-        if let Some((_, index)) = leader.peers[place]
+        let position = leader.position(node)?;
+        if let Some((_, index)) = leader.peers[position]
             .contact
             .admission
             .filter(|(known, _)| *known == nonce)
@@ -253,11 +257,11 @@ impl<M: Machine> Raft<M> {
             return Some(index);
         }
         let index = self.log.last_index().next();
-        leader.forget_progress(place, index);
-        leader.peers[place].contact.admission = Some((nonce, index));
+        leader.forget_progress(position, index);
+        leader.peers[position].contact.admission = Some((nonce, index));
         self.assign_seats();
-        out.events
-            .push(Event::Membership(MembershipEvent::RejoinAdmitted { node, index }));
+        self.reporter
+            .report(out, Event::Membership(MembershipEvent::RejoinAdmitted { node, index }));
         Some(self.append_own(Payload::NoOp, out))
     }
 
@@ -306,7 +310,8 @@ impl<M: Machine> Raft<M> {
             self.rejoining = None;
             // The node may have voted in this term before it lost its disk, so it gives no other vote.
             self.hard_state.voted_for = self.hard_state.voted_for.or(self.leader);
-            out.events.push(Event::Membership(MembershipEvent::RejoinEnded(reason)));
+            self.reporter
+                .report(out, Event::Membership(MembershipEvent::RejoinEnded(reason)));
         } else if self.options.empty_disk.guesses() && self.starts_to_guess(out) {
             self.settle_rejoin(out);
         }

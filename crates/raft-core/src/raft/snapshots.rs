@@ -19,7 +19,8 @@ use serde::{Deserialize, Serialize};
 
 use super::leader::Leader;
 use super::log::Log;
-use super::transfer::{Parts, Transfer};
+use super::report::Reporter;
+use super::snapshot_transfer::{Parts, SnapshotTransfer};
 use super::{Out, Raft, RoleState};
 use crate::{
     AppendRefusal, Configuration, Event, IgnoreReason, InstallOutcome, InstallSnapshot, InstallSnapshotReply,
@@ -67,10 +68,8 @@ impl<M: Machine> Raft<M> {
         self.log
             .compact(snapshot.last_included_index, snapshot.last_included_term);
         self.members.compact(snapshot.last_included_index);
-        out.events.push(Event::Compacted {
-            first,
-            last: snapshot.last_included_index,
-        });
+        self.reporter
+            .report(out, Event::Compacted { first, last: snapshot.last_included_index });
         let before = self.snapshot.replace(snapshot);
         self.disk.snapshot_due = true;
         if let RoleState::Leader(leader) = &mut self.role {
@@ -133,15 +132,11 @@ impl<M: Machine> Raft<M> {
         if data.len() > SNAPSHOT_BYTES_MAX {
             return; // The node retains its log instead.
         }
-        out.events.push(Event::SnapshotTaken {
-            last_included_index: index,
-            bytes: data.len() as u64,
-        });
-        self.next_snapshot = Some(Snapshot {
-            last_included_index: index,
-            last_included_term: term,
-            data,
-        });
+        self.reporter.report(
+            out,
+            Event::SnapshotTaken { last_included_index: index, bytes: data.len() as u64 },
+        );
+        self.next_snapshot = Some(Snapshot { last_included_index: index, last_included_term: term, data });
     }
 
     /// Handles a part of a leader's snapshot, or the question how much of it has arrived.
@@ -150,11 +145,12 @@ impl<M: Machine> Raft<M> {
         let ours = self.hard_state.term;
         let (term, last_included_index, read_round) = (part.term, part.last_included_index, part.read_round);
         let question = part.question;
+        // Figure 13, step 1: refuse a leader of an older term, as for an append.
         let outcome = if term < ours && self.config.rules.refuse_stale_append {
-            out.events.push(Event::AppendRefused {
-                leader: from,
-                reason: AppendRefusal::StaleTerm { ours },
-            });
+            self.reporter.report(
+                out,
+                Event::AppendRefused { leader: from, reason: AppendRefusal::StaleTerm { ours } },
+            );
             InstallOutcome::StaleTerm
         } else {
             if !self.accept_leader(from, term, out) {
@@ -162,6 +158,7 @@ impl<M: Machine> Raft<M> {
             }
             self.receive_part(from, part, out)
         };
+
         if outcome == InstallOutcome::Installed && self.acknowledged_of(last_included_index) < last_included_index {
             return; // The leader asks again with its next heartbeat.
         }
@@ -185,6 +182,7 @@ impl<M: Machine> Raft<M> {
             self.incoming = None;
             return InstallOutcome::Installed; // All its entries are committed on this node.
         }
+        // Figure 13, steps 2 and 3: begin a new snapshot or continue ours, and put the part at its offset.
         let mut incoming = match self.incoming.take() {
             Some(begun) if begun.is_of(from, &part, self.revision) => begun,
             _ => Incoming {
@@ -198,11 +196,13 @@ impl<M: Machine> Raft<M> {
             },
         };
         incoming.add(part, Parts::of(self.revision).window);
+        // Figure 13, step 4: while parts are missing, say how much has arrived.
         if !incoming.is_whole() {
             let bytes = incoming.data.len() as u64;
             self.incoming = Some(incoming);
             return InstallOutcome::Received { bytes };
         }
+
         let snapshot = Snapshot {
             last_included_index: incoming.last_included_index,
             last_included_term: incoming.last_included_term,
@@ -219,33 +219,42 @@ impl<M: Machine> Raft<M> {
     /// Replaces the machine and the log with a snapshot. If the log already has all entries of the snapshot, only commits them.
     fn install(&mut self, leader: NodeId, snapshot: Snapshot, (configuration, machine): Unpacked<M>, out: &mut Out<M>) {
         let (index, term) = (snapshot.last_included_index, snapshot.last_included_term);
+        // Figure 13, step 6: our log has the snapshot's last entry, and so all before it. We keep the log, because we may have
+        // acknowledged the later entries.
         if self.log.term_at(index) == Some(term) && index > self.commit_index {
-            out.events.push(Event::CommitAdvanced {
-                from: self.commit_index,
-                to: index,
-                copies: Vec::new(),
-            });
+            self.reporter.report(
+                out,
+                Event::CommitAdvanced { from: self.commit_index, to: index, copies: Vec::new() },
+            );
             self.commit_index = index;
             return;
         }
-        out.events.push(Event::SnapshotInstalled {
-            leader,
-            last_included_index: index,
-            last_included_term: term,
-            dropped_to: self.log.last_index(),
-        });
+
+        self.reporter.report(
+            out,
+            Event::SnapshotInstalled {
+                leader,
+                last_included_index: index,
+                last_included_term: term,
+                dropped_to: self.log.last_index(),
+            },
+        );
+        // Figure 13, step 7: drop the whole log. It is too short, or continues an entry that was never committed.
         let tail = if self.config.rules.drop_log_behind_snapshot {
             Vec::new()
         } else {
             self.log.split_off(index.next())
         };
         self.log = Log::new(index, term, tail);
+        // Figure 13, step 8: take the machine from the snapshot.
         self.machine = machine;
         (self.commit_index, self.last_applied) = (index, index);
+        // Figure 13, step 5: the snapshot replaces older ones. The next flush writes it, and the reply waits for that.
         self.snapshot = Some(snapshot);
         self.next_snapshot = None;
         self.disk.snapshot_due = true;
         self.disk.log_changed(LogIndex(1));
+
         self.fail_overwritten(LogIndex(1), out);
         self.follow_snapshot(configuration, out);
     }
@@ -254,7 +263,7 @@ impl<M: Machine> Raft<M> {
     #[cold]
     pub(super) fn install_snapshot_reply(&mut self, from: NodeId, reply: &InstallSnapshotReply, out: &mut Out<M>) {
         let accepts_leader = reply.outcome.accepts_leader();
-        let Some((place, _)) = self.record_reply(from, reply.term, reply.read_round, accepts_leader, out) else {
+        let Some((position, _)) = self.record_reply(from, reply.term, reply.read_round, accepts_leader, out) else {
             return;
         };
         let RoleState::Leader(leader) = &mut self.role else {
@@ -262,14 +271,14 @@ impl<M: Machine> Raft<M> {
         };
         match reply.outcome {
             InstallOutcome::Installed => {
-                let advanced = leader.record_installed(place, reply.last_included_index);
-                out.events.extend(advanced.then_some(Event::Matched {
-                    follower: from,
-                    match_index: reply.last_included_index,
-                }));
+                let match_index = reply.last_included_index;
+                if leader.record_installed(position, match_index) {
+                    self.reporter
+                        .report(out, Event::Matched { follower: from, match_index });
+                }
             }
             InstallOutcome::Received { bytes } => {
-                let peer = &mut leader.peers[place];
+                let peer = &mut leader.peers[position];
                 if let Some(transfer) = &mut peer.transfer
                     && transfer.last_included_index == reply.last_included_index
                 {
@@ -321,25 +330,25 @@ impl Incoming {
 }
 
 impl Leader {
-    /// Reports whether the follower at `place` needs a snapshot. `newest` is the one that replaces the beginning of the leader's log.
-    pub(super) fn needs_snapshot(&self, place: usize, newest: &Snapshot) -> bool {
+    /// Reports whether the follower at `position` needs a snapshot. `newest` is the one that replaces the beginning of the leader's log.
+    pub(super) fn needs_snapshot(&self, position: usize, newest: &Snapshot) -> bool {
         // A transfer in progress is of `newest` or of an older snapshot, so this is also true during it.
-        self.progress[place].next_index <= newest.last_included_index
+        self.progress[position].next_index <= newest.last_included_index
     }
 
-    /// Sends the follower at `place` the next parts of its snapshot, within the limits. If there are none and a message is due, asks how much
+    /// Sends the follower at `position` the next parts of its snapshot, within the limits. If there are none and a message is due, asks how much
     /// has arrived.
     #[cold]
     pub(super) fn send_parts<C, O>(
         &mut self,
-        place: usize,
+        position: usize,
         newest: &Snapshot,
         term: Term,
         message_due: bool,
-        revision: Revision,
+        (revision, reporter): (Revision, Reporter),
         out: &mut Outbox<C, O>,
     ) {
-        let (progress, peer) = (&mut self.progress[place], &mut self.peers[place]);
+        let (progress, peer) = (&mut self.progress[position], &mut self.peers[position]);
         let next_index = progress.next_index;
         let begun = peer.transfer.take().and_then(|transfer| {
             let index = transfer.last_included_index;
@@ -352,13 +361,17 @@ impl Leader {
         let (mut transfer, snapshot) = begun.unwrap_or_else(|| {
             peer.probe(progress);
             peer.log_is_kept = true;
-            out.events.push(Event::SnapshotNeeded {
-                follower: progress.id,
-                next_index,
-                last_included_index: newest.last_included_index,
-            });
-            (Transfer::new(newest.last_included_index), newest)
+            reporter.report(
+                out,
+                Event::SnapshotNeeded {
+                    follower: progress.id,
+                    next_index,
+                    last_included_index: newest.last_included_index,
+                },
+            );
+            (SnapshotTransfer::new(newest.last_included_index), newest)
         });
+        // Figure 13: each part names the last entry that the snapshot replaces, so the next append can continue there.
         let mut send = |question: u64, offset: usize, data: &[u8], done: bool| {
             let part = InstallSnapshot {
                 term,
@@ -372,6 +385,7 @@ impl Leader {
             };
             out.messages.push((progress.id, Message::InstallSnapshot(part)));
         };
+
         let data = &snapshot.data[..];
         // A follower that refuses what it has acknowledged has lost its disk. Far more often, the refusal is the late copy of an old message.
         let may_have_it = revision >= Revision::OnePartFirst
@@ -424,10 +438,11 @@ impl Leader {
     }
 
     /// Drops the old snapshots that no follower is receiving any more.
+    #[inline]
     pub(super) fn drop_finished_snapshots(&mut self) {
         let peers = &self.peers;
         self.sending.retain(|snapshot| {
-            let is_this = |transfer: &Transfer| transfer.last_included_index == snapshot.last_included_index;
+            let is_this = |transfer: &SnapshotTransfer| transfer.last_included_index == snapshot.last_included_index;
             peers.iter().filter_map(|peer| peer.transfer.as_ref()).any(is_this)
         });
     }

@@ -7,25 +7,14 @@ use crate::{Delay, LeadershipEvent, TransferReason};
 impl Display for LeadershipEvent {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match *self {
-            LeadershipEvent::PreVoteAnswered {
-                candidate,
-                refusal: None,
-            } => write!(f, "Would vote for {candidate}"),
-            LeadershipEvent::PreVoteAnswered {
-                candidate,
-                refusal: Some(reason),
-            } => write!(f, "Would not vote for {candidate}: {reason}"),
-            LeadershipEvent::PreVoteCounted {
-                voter,
-                granted: true,
-                votes,
-                needed,
-            } => {
+            LeadershipEvent::PreVoteAnswered { candidate, refusal: None } => write!(f, "Would vote for {candidate}"),
+            LeadershipEvent::PreVoteAnswered { candidate, refusal: Some(reason) } => {
+                write!(f, "Would not vote for {candidate}: {reason}")
+            }
+            LeadershipEvent::PreVoteCounted { voter, granted: true, votes, needed } => {
                 write!(f, "Counted the pre-vote of {voter}: {votes} of {needed} needed")
             }
-            LeadershipEvent::PreVoteCounted {
-                voter, votes, needed, ..
-            } => {
+            LeadershipEvent::PreVoteCounted { voter, votes, needed, .. } => {
                 write!(f, "{voter} refused its pre-vote: still {votes} of {needed} needed")
             }
             LeadershipEvent::TimeoutsStretched { tenths, cause } => {

@@ -49,8 +49,8 @@ impl Display for Change {
         if self.goals.is_empty() {
             return f.write_str("change addresses");
         }
-        for (place, (node, goal)) in self.goals.iter().enumerate() {
-            f.write_str(if place == 0 { "" } else { ", " })?;
+        for (position, (node, goal)) in self.goals.iter().enumerate() {
+            f.write_str(if position == 0 { "" } else { ", " })?;
             match goal {
                 Standing::Voter => write!(f, "make {node} a voter")?,
                 Standing::Learner => write!(f, "make {node} a learner")?,
@@ -101,19 +101,13 @@ impl Display for ChangeHold {
 impl Display for MembershipEvent {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
-            MembershipEvent::ConfigurationAdopted {
-                configuration,
-                went_back: true,
-                ..
-            } => {
+            MembershipEvent::ConfigurationAdopted { configuration, went_back: true, .. } => {
                 write!(
                     f,
                     "Returned to an earlier configuration, because the later one was dropped: {configuration}"
                 )
             }
-            MembershipEvent::ConfigurationAdopted {
-                index, configuration, ..
-            } => {
+            MembershipEvent::ConfigurationAdopted { index, configuration, .. } => {
                 write!(f, "Uses the configuration of entry {index}: {configuration}")
             }
             MembershipEvent::ChangeHeld(reason) => write!(f, "A change of the members waits: {reason}"),

@@ -15,15 +15,9 @@ fn boot(members: &[u8], timing: Timing, term: u64, log: &[u64]) -> Option<BootEr
         rules: Rules::default(),
         compact_after: u64::MAX,
     };
-    let entry = |term: &u64| Entry {
-        term: Term(*term),
-        payload: Payload::NoOp,
-    };
+    let entry = |term: &u64| Entry { term: Term(*term), payload: Payload::NoOp };
     let recovered = Recovered {
-        hard_state: HardState {
-            term: Term(term),
-            voted_for: None,
-        },
+        hard_state: HardState { term: Term(term), voted_for: None },
         snapshot: None,
         log: log.iter().map(entry).collect(),
     };
@@ -50,11 +44,7 @@ fn members_are_1_to_99_in_ascending_order_and_include_the_node() {
 }
 
 fn timing(heartbeat: u64, min: u64, max: u64) -> Timing {
-    Timing {
-        heartbeat: Duration(heartbeat),
-        election_min: Duration(min),
-        election_max: Duration(max),
-    }
+    Timing { heartbeat: Duration(heartbeat), election_min: Duration(min), election_max: Duration(max) }
 }
 
 /// A node does not boot with timers that never elect a leader. The error says what is wrong and what helps.

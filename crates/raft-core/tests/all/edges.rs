@@ -40,11 +40,7 @@ impl Node {
             Instant(0),
             &mut Outbox::default(),
         );
-        Node {
-            core: core.expect("it boots"),
-            disk_held: false,
-            writes: Vec::new(),
-        }
+        Node { core: core.expect("it boots"), disk_held: false, writes: Vec::new() }
     }
 
     /// Gives the node one input, and completes its writes.
@@ -69,10 +65,7 @@ impl Node {
     }
 
     fn receive(&mut self, from: u8, message: Message<String>) -> Out {
-        self.step(Input::Receive {
-            from: NodeId(from),
-            message,
-        })
+        self.step(Input::Receive { from: NodeId(from), message })
     }
 
     /// Makes the node candidate, then leader, with the votes of all other nodes.
@@ -105,19 +98,12 @@ impl Node {
     }
 
     fn answer(&mut self, from: u8, outcome: AppendOutcome) -> Out {
-        let reply = AppendEntriesReply {
-            term: self.core.view().term,
-            outcome,
-            read_round: ReadRound(0),
-        };
+        let reply = AppendEntriesReply { term: self.core.view().term, outcome, read_round: ReadRound(0) };
         self.receive(from, Message::AppendEntriesReply(reply))
     }
 
     fn propose(&mut self, ticket: u64, command: &str) -> Out {
-        self.step(Input::Propose {
-            ticket: Ticket(ticket),
-            command: command.into(),
-        })
+        self.step(Input::Propose { ticket: Ticket(ticket), command: command.into() })
     }
 
     fn next_index(&self, follower: u8) -> u64 {
@@ -128,10 +114,7 @@ impl Node {
 }
 
 fn entry(term: u64, command: &str) -> Entry<String> {
-    Entry {
-        term: Term(term),
-        payload: Payload::Command(command.into()),
-    }
+    Entry { term: Term(term), payload: Payload::Command(command.into()) }
 }
 
 fn append(term: u64, prev: (u64, u64), entries: Vec<Entry<String>>, commit: u64) -> Message<String> {
@@ -155,24 +138,13 @@ fn ask_vote(term: u64, last: (u64, u64)) -> Message<String> {
 
 fn malformed(out: &Out) -> Option<Malformed> {
     out.events.iter().find_map(|event| match event {
-        Event::Ignored {
-            reason: IgnoreReason::Malformed { what },
-            ..
-        } => Some(*what),
+        Event::Ignored { reason: IgnoreReason::Malformed { what }, .. } => Some(*what),
         _ => None,
     })
 }
 
 fn is_outdated(out: &Out) -> bool {
-    let outdated = |event: &Event| {
-        matches!(
-            event,
-            Event::Ignored {
-                reason: IgnoreReason::Outdated,
-                ..
-            }
-        )
-    };
+    let outdated = |event: &Event| matches!(event, Event::Ignored { reason: IgnoreReason::Outdated, .. });
     out.events.iter().any(outdated)
 }
 
@@ -196,13 +168,7 @@ fn an_append_that_contradicts_a_committed_entry_is_ignored_unless_its_term_is_ol
     assert_eq!(node.core.view().commit_index, LogIndex(2));
     let contradicts = node.receive(2, append(3, (1, 2), vec![entry(2, "y")], 2));
     let reason = IgnoreReason::ContradictsCommitted { index: LogIndex(1) };
-    assert_eq!(
-        contradicts.events,
-        [Event::Ignored {
-            from: NodeId(2),
-            reason
-        }]
-    );
+    assert_eq!(contradicts.events, [Event::Ignored { from: NodeId(2), reason }]);
     let stale = node.receive(3, append(2, (1, 2), vec![entry(2, "y")], 2));
     let [(_, Message::AppendEntriesReply(reply))] = &stale.messages[..] else {
         panic!("{stale:?}")
@@ -214,10 +180,7 @@ fn an_append_that_contradicts_a_committed_entry_is_ignored_unless_its_term_is_ol
 fn new_timing_restarts_the_heartbeat_timer_of_a_leader() {
     let mut node = Node::new(3, &[], Rules::default());
     node.lead(3);
-    let timing = Timing {
-        heartbeat: Duration(7_000),
-        ..Timing::default()
-    };
+    let timing = Timing { heartbeat: Duration(7_000), ..Timing::default() };
     node.step(Input::SetTiming(timing));
     assert_eq!(node.core.view().timeout, timing.heartbeat);
     let mut follower = Node::new(3, &[], Rules::default());
@@ -231,14 +194,7 @@ fn a_candidate_of_an_older_term_is_refused() {
     let out = node.receive(2, ask_vote(3, (9, 3)));
     let reason = VoteRefusal::StaleTerm { ours: Term(4) };
     let (candidate, term) = (NodeId(2), Term(3));
-    assert_eq!(
-        out.events,
-        [Event::VoteRefused {
-            candidate,
-            term,
-            reason
-        }]
-    );
+    assert_eq!(out.events, [Event::VoteRefused { candidate, term, reason }]);
     assert!(matches!(
         node.receive(2, ask_vote(4, (9, 4))).events[0],
         Event::VoteGranted { term: Term(4), .. }
@@ -261,12 +217,7 @@ fn without_terms_logs_are_compared_by_length() {
 fn a_vote_counts_once() {
     let mut node = Node::new(5, &[], Rules::default());
     node.step(Input::Tick);
-    let vote = || {
-        Message::RequestVoteReply(RequestVoteReply {
-            term: Term(1),
-            granted: true,
-        })
-    };
+    let vote = || Message::RequestVoteReply(RequestVoteReply { term: Term(1), granted: true });
     assert!(!is_outdated(&node.receive(2, vote())));
     assert!(is_outdated(&node.receive(2, vote())));
     assert_eq!(node.core.view().votes, [NodeId(1), NodeId(2)]);
@@ -355,22 +306,10 @@ fn a_write_before_what_was_overwritten_still_counts() {
             .find(|event| matches!(event, Event::PersistCompleted { .. } | Event::PersistStale { .. }))
     };
     let durable_index = LogIndex(2);
-    assert_eq!(
-        done(0),
-        Some(Event::PersistCompleted {
-            sequence: 1,
-            durable_index
-        })
-    );
+    assert_eq!(done(0), Some(Event::PersistCompleted { sequence: 1, durable_index }));
     assert_eq!(done(1), Some(Event::PersistStale { sequence: 2 }));
     let durable_index = LogIndex(3);
-    assert_eq!(
-        done(2),
-        Some(Event::PersistCompleted {
-            sequence: 3,
-            durable_index
-        })
-    );
+    assert_eq!(done(2), Some(Event::PersistCompleted { sequence: 3, durable_index }));
 }
 
 /// Otherwise the replies that wait for a disk that stands still would fill the memory.
@@ -559,12 +498,7 @@ fn every_event_has_a_text_and_a_section_of_the_paper() {
     let mut node = Node::new(3, &[1], Rules::default());
     let mut events = node.lead(3).events;
     events.extend(node.matched(2, 2).events);
-    events.push(Event::Truncated {
-        from: LogIndex(2),
-        last: LogIndex(3),
-        our_term: Term(2),
-        leader_term: Term(2),
-    });
+    events.push(Event::Truncated { from: LogIndex(2), last: LogIndex(3), our_term: Term(2), leader_term: Term(2) });
     events.push(Event::BecameFollower {
         term: Term(3),
         leader: None,
@@ -580,11 +514,7 @@ fn every_event_has_a_text_and_a_section_of_the_paper() {
     assert_eq!(events[events.len() - 1].paper(), "§5.1");
     assert_eq!(entry(1, "push").to_string(), "push");
     assert_eq!(
-        Entry::<String> {
-            term: Term(1),
-            payload: Payload::NoOp
-        }
-        .to_string(),
+        Entry::<String> { term: Term(1), payload: Payload::NoOp }.to_string(),
         "no-op"
     );
     let errors = [
@@ -672,13 +602,7 @@ fn a_leader_ignores_other_leaders_of_any_term() {
     node.lead(3);
     let out = node.receive(2, append(2, (1, 2), vec![entry(2, "old")], 0));
     let reason = IgnoreReason::SecondLeader { leader: NodeId(1) };
-    assert_eq!(
-        out.events,
-        [Event::Ignored {
-            from: NodeId(2),
-            reason
-        }]
-    );
+    assert_eq!(out.events, [Event::Ignored { from: NodeId(2), reason }]);
 }
 
 #[test]
@@ -960,19 +884,10 @@ fn limits_have_their_documented_values() {
 fn a_snapshot_that_contradicts_a_committed_entry_is_ignored_unless_its_term_is_old() {
     let mut node = follower_with_snapshot();
     node.receive(2, append(3, (6, 3), vec![], 6));
-    let other = |term: u64| InstallSnapshot {
-        term: Term(term),
-        ..part((6, 2), 0, b"2 z\n", true)
-    };
+    let other = |term: u64| InstallSnapshot { term: Term(term), ..part((6, 2), 0, b"2 z\n", true) };
     let contradicts = node.receive(2, Message::InstallSnapshot(other(3)));
     let reason = IgnoreReason::ContradictsCommitted { index: LogIndex(6) };
-    assert_eq!(
-        contradicts.events,
-        [Event::Ignored {
-            from: NodeId(2),
-            reason
-        }]
-    );
+    assert_eq!(contradicts.events, [Event::Ignored { from: NodeId(2), reason }]);
     let stale = node.receive(3, Message::InstallSnapshot(other(2)));
     assert_eq!(install_outcome(&stale), Some(InstallOutcome::StaleTerm));
 }
@@ -1014,11 +929,7 @@ fn a_state_over_the_limit_gives_no_snapshot() {
             rules: Rules::default(),
             compact_after: 2,
         };
-        let nothing = Recovered {
-            hard_state: HardState::default(),
-            snapshot: None,
-            log: Vec::new(),
-        };
+        let nothing = Recovered { hard_state: HardState::default(), snapshot: None, log: Vec::new() };
         let mut node = Node {
             core: Raft::boot(config, nothing, Journal::default(), Instant(0), &mut Out::default()).unwrap(),
             disk_held: false,

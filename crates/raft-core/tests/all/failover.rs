@@ -50,10 +50,7 @@ fn an_overtaken_heartbeat_postpones_no_election() {
     let follower = others(&world, leader)[0];
     for (leader_commit, is_heard) in [(LogIndex::ZERO, false), (LogIndex(1), true)] {
         let before = world.core(follower).unwrap().deadline();
-        let message = Message::AppendEntries(AppendEntries {
-            leader_commit,
-            ..heartbeat.clone()
-        });
+        let message = Message::AppendEntries(AppendEntries { leader_commit, ..heartbeat.clone() });
         world
             .step(follower, vec![Input::Receive { from: leader, message }])
             .unwrap();
@@ -73,10 +70,8 @@ fn the_first_follower_takes_over_in_the_next_term() {
 
 #[test]
 fn priorities_give_the_order_and_a_node_that_is_down_costs_one_turn() {
-    let options = Options {
-        priorities: vec![(NodeId(3), 100), (NodeId(5), 90), (NodeId(4), 80)],
-        ..Options::default()
-    };
+    let options =
+        Options { priorities: vec![(NodeId(3), 100), (NodeId(5), 90), (NodeId(4), 80)], ..Options::default() };
     let (mut world, leader, _) = led(options.clone(), 1);
     assert_eq!(leaders_after_crash(&mut world, leader, 8), [NodeId(5)]);
     let (mut world, leader, _) = led(options, 1);

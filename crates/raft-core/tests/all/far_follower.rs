@@ -106,16 +106,9 @@ impl Far {
             rules: Rules::default(),
             compact_after: COMPACT_AFTER,
         };
-        let recovered = Recovered {
-            hard_state: raft_core::HardState::default(),
-            snapshot: None,
-            log: Vec::new(),
-        };
+        let recovered = Recovered { hard_state: raft_core::HardState::default(), snapshot: None, log: Vec::new() };
         // The last part is not full.
-        let machine = Large {
-            applied: 0,
-            bytes: self.blocks * BLOCK_BYTES - 100,
-        };
+        let machine = Large { applied: 0, bytes: self.blocks * BLOCK_BYTES - 100 };
         let raft = Raft::boot(config, recovered, machine, self.now, &mut Outbox::default());
         self.nodes.insert(id, raft.expect("it boots"));
     }
@@ -154,12 +147,8 @@ impl Far {
         }
         for event in &out.events {
             match event {
-                Event::SnapshotInstalled {
-                    last_included_index, ..
-                } => self.installed.push(*last_included_index),
-                Event::SnapshotNeeded {
-                    last_included_index, ..
-                } => self.needed.push(*last_included_index),
+                Event::SnapshotInstalled { last_included_index, .. } => self.installed.push(*last_included_index),
+                Event::SnapshotNeeded { last_included_index, .. } => self.needed.push(*last_included_index),
                 _ => {}
             }
         }
@@ -196,10 +185,7 @@ impl Far {
     /// Runs for some seconds, with this number of pushes a second.
     fn run(&mut self, seconds: u64, pushes: u64) {
         for _ in 0..seconds * 100 {
-            let proposals = (0..pushes / 100).map(|command| Input::Propose {
-                ticket: Ticket(0),
-                command,
-            });
+            let proposals = (0..pushes / 100).map(|command| Input::Propose { ticket: Ticket(0), command });
             self.step(LEADER, proposals.collect());
             while let Some(first) = self.arriving.first_entry().filter(|first| first.key().0 <= self.now) {
                 let (from, to, message) = first.remove();

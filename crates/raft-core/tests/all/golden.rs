@@ -91,10 +91,7 @@ impl Runner for Script {
 impl Script {
     /// Returns a runner that switches off this rule or feature in every script.
     pub(crate) fn without(name: &str) -> Script {
-        Script {
-            without: Some(name.to_owned()),
-            ..Script::default()
-        }
+        Script { without: Some(name.to_owned()), ..Script::default() }
     }
 
     fn perform(&mut self, command: &Command, lines: &mut Vec<String>) -> Outcome {
@@ -205,11 +202,7 @@ impl Script {
             }
             "timing" => {
                 let of = |key| arguments.number(key, 0).map(Duration::from_millis);
-                let timing = Timing {
-                    election_min: of("min")?,
-                    election_max: of("max")?,
-                    heartbeat: of("heartbeat")?,
-                };
+                let timing = Timing { election_min: of("min")?, election_max: of("max")?, heartbeat: of("heartbeat")? };
                 world.step(arguments.node()?, vec![Input::SetTiming(timing)])?;
             }
             "status" => lines.extend(world.members().into_iter().map(|id| status(world, id))),
@@ -246,11 +239,7 @@ fn cluster(arguments: &Arguments, without: Option<&str>) -> Result<World, Box<dy
             .last()
             .map_or(Term(0), |entry| entry.term)
             .max(Term(arguments.number("term", 0)?));
-        disks.push(Disk {
-            hard_state: HardState { term, voted_for: None },
-            snapshot: None,
-            log,
-        });
+        disks.push(Disk { hard_state: HardState { term, voted_for: None }, snapshot: None, log });
     }
     let mut world = World::with_disks(disks, rules, arguments.number("seed", 1)?);
     world.compact_after = arguments.number("compact", u64::MAX)?;
@@ -338,10 +327,7 @@ fn run_out(world: &mut World, id: NodeId, leads: bool) -> Outcome {
 fn propose(world: &mut World, id: NodeId, commands: Vec<String>) -> Outcome {
     let inputs = commands
         .into_iter()
-        .map(|command| Input::Propose {
-            ticket: world.ticket(&command),
-            command,
-        })
+        .map(|command| Input::Propose { ticket: world.ticket(&command), command })
         .collect();
     world.step(id, inputs)?;
     Ok(())
@@ -476,19 +462,9 @@ fn message(arguments: &Arguments) -> Result<Message<String>, Box<dyn Error>> {
         Some(None) => return Err("an entry must have the form 5@2: index and term".into()),
         None => (LogIndex(0), Term(0)),
     };
-    let reply = |outcome| {
-        Message::AppendEntriesReply(AppendEntriesReply {
-            term,
-            outcome,
-            read_round,
-        })
-    };
+    let reply = |outcome| Message::AppendEntriesReply(AppendEntriesReply { term, outcome, read_round });
     Ok(match kind {
-        "request-vote" => Message::RequestVote(RequestVote {
-            term,
-            last_log_index: place,
-            last_log_term: place_term,
-        }),
+        "request-vote" => Message::RequestVote(RequestVote { term, last_log_index: place, last_log_term: place_term }),
         "vote" => Message::RequestVoteReply(RequestVoteReply { term, granted: true }),
         "append" => Message::AppendEntries(AppendEntries {
             term,
@@ -512,9 +488,7 @@ fn message(arguments: &Arguments) -> Result<Message<String>, Box<dyn Error>> {
             question: 0,
             read_round,
         }),
-        "matched" => reply(AppendOutcome::Matched {
-            match_index: LogIndex(number("match")?),
-        }),
+        "matched" => reply(AppendOutcome::Matched { match_index: LogIndex(number("match")?) }),
         "conflict" => reply(AppendOutcome::Conflict {
             prev_log_index: LogIndex(number("refused")?),
             conflict_term: None,
@@ -529,10 +503,7 @@ fn entries(word: &str) -> Result<Vec<Entry<String>>, Box<dyn Error>> {
     let mut log = Vec::new();
     for part in word.split('.').filter(|part| *part != "-") {
         let (term, count) = part.split_once('x').unwrap_or((part, "1"));
-        let entry = Entry {
-            term: Term(parse(term)?),
-            payload: Payload::Command("x".into()),
-        };
+        let entry = Entry { term: Term(parse(term)?), payload: Payload::Command("x".into()) };
         log.extend(std::iter::repeat_n(entry, parse(count)? as usize));
     }
     Ok(log)

@@ -48,10 +48,8 @@ impl World {
     }
 
     fn ask_for(&mut self, goal: Standing, ids: &[u8]) -> Checked {
-        let change = Box::new(Change {
-            goals: ids.iter().map(|id| (NodeId(*id), goal)).collect(),
-            addresses: Vec::new(),
-        });
+        let change =
+            Box::new(Change { goals: ids.iter().map(|id| (NodeId(*id), goal)).collect(), addresses: Vec::new() });
         let ticket = self.ticket("change");
         self.step(self.leader(), vec![Input::ChangeMembers { ticket, change }])
             .map(drop)

@@ -49,12 +49,7 @@ impl Narrow {
             core.set_revision(revision);
         }
         let (queued, sent) = (VecDeque::new(), 0);
-        Narrow {
-            world,
-            now,
-            queued,
-            sent,
-        }
+        Narrow { world, now, queued, sent }
     }
 
     /// Runs for this time, or until the near node has committed its whole log in its own term. Returns whether it has.

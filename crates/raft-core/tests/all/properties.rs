@@ -64,13 +64,7 @@ pub(crate) fn check_liveness(world: &mut World) -> Result<(), Violation> {
         ))
     })?;
     let ticket = world.ticket("last");
-    let out = world.step(
-        leader,
-        vec![Input::Propose {
-            ticket,
-            command: "last".into(),
-        }],
-    )?;
+    let out = world.step(leader, vec![Input::Propose { ticket, command: "last".into() }])?;
     if !matches!(out.outcomes[..], [(_, Outcome::Accepted { .. })]) {
         return Err(not_live("the leader does not take a command"));
     }
@@ -91,10 +85,7 @@ pub(crate) fn check_liveness(world: &mut World) -> Result<(), Violation> {
 }
 
 fn not_live(detail: &str) -> Violation {
-    Violation {
-        property: "liveness",
-        detail: detail.into(),
-    }
+    Violation { property: "liveness", detail: detail.into() }
 }
 
 /// Runs random schedules without a rule until the checkers find a violation. Returns the number of schedules and the violation.

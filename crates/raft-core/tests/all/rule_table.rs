@@ -1,4 +1,4 @@
-//! Makes the table in `docs/rules.md` from `rules.txt`, and checks each of its rows against the code and the scripts.
+//! Makes the table in `docs/reference/rules.md` from `rules.txt`, and checks each of its rows against the code and the scripts.
 
 use std::fs;
 use std::panic::catch_unwind;
@@ -34,10 +34,10 @@ fn read(from_root: &str) -> String {
     fs::read_to_string(path(from_root)).unwrap_or_else(|error| panic!("{from_root}: {error}"))
 }
 
-/// Returns the link for `file::function`. A file without a folder is a module of the protocol.
+/// Returns the link for `file::function`. A file that is not below a crate's `src` is a module of the protocol.
 fn function_link(place: &str) -> Result<String, String> {
     let (file, function) = place.split_once("::").ok_or("a place needs the form file::function")?;
-    let file = if file.contains('/') {
+    let file = if file.contains("/src/") {
         format!("crates/{file}.rs")
     } else {
         format!("crates/raft-core/src/raft/{file}.rs")
@@ -47,14 +47,14 @@ fn function_link(place: &str) -> Result<String, String> {
         .iter()
         .any(|next| source.contains(&format!("fn {function}{next}")));
     exists
-        .then(|| format!("[`{function}`](../{file})"))
+        .then(|| format!("[`{function}`](../../{file})"))
         .ok_or(format!("{file} has no function {function}"))
 }
 
 /// Returns the link to a test, after checking that it depends on the rule.
 fn test_link(switch: &str, test: &str) -> Result<String, String> {
     if test == "ablations" {
-        let is_listed = read("docs/ablations.md").contains(&format!("`{switch}`"));
+        let is_listed = read("docs/reference/ablations.md").contains(&format!("`{switch}`"));
         return is_listed
             .then(|| "[`ftq ablations`](ablations.md)".to_owned())
             .ok_or("the ablations lack it".to_owned());
@@ -75,7 +75,7 @@ fn test_link(switch: &str, test: &str) -> Result<String, String> {
         output.ok().flatten().as_ref() != Some(&script)
     };
     depends
-        .then(|| format!("[{}](../{file})", name.replace('_', " ")))
+        .then(|| format!("[{}](../../{file})", name.replace('_', " ")))
         .ok_or(format!("{name} passes without the rule"))
 }
 
@@ -116,10 +116,10 @@ fn every_rule_has_its_code_and_a_test_that_fails_without_it() {
     );
     assert!(faults.is_empty(), "{}", faults.join("\n"));
     if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
-        fs::write(path("docs/rules.md"), &table).unwrap();
+        fs::write(path("docs/reference/rules.md"), &table).unwrap();
     }
     assert!(
-        read("docs/rules.md") == table,
-        "docs/rules.md is out of date: run the command at its top"
+        read("docs/reference/rules.md") == table,
+        "docs/reference/rules.md is out of date: run the command at its top"
     );
 }

@@ -283,17 +283,11 @@ fn after_a_slow_append(then: Input<String>) -> (World, Out) {
         term: Term(1),
         prev_log_index: LogIndex(0),
         prev_log_term: Term(0),
-        entries: vec![Entry {
-            term: Term(1),
-            payload: Payload::NoOp,
-        }],
+        entries: vec![Entry { term: Term(1), payload: Payload::NoOp }],
         leader_commit: LogIndex(0),
         read_round: ReadRound(0),
     };
-    let append = Input::Receive {
-        from: leader,
-        message: Message::AppendEntries(append),
-    };
+    let append = Input::Receive { from: leader, message: Message::AppendEntries(append) };
     let out = world.step(follower, vec![append]).expect("no violation");
     assert_eq!(out.messages, [], "nothing is durable yet");
     let write = out.persist[0].clone();
@@ -307,9 +301,7 @@ fn after_a_slow_append(then: Input<String>) -> (World, Out) {
 fn acknowledges_the_append(out: &Out) -> bool {
     out.messages.iter().any(|(to, message)| match message {
         Message::AppendEntriesReply(reply) => {
-            let matched = AppendOutcome::Matched {
-                match_index: LogIndex(1),
-            };
+            let matched = AppendOutcome::Matched { match_index: LogIndex(1) };
             (*to, reply.term, reply.outcome) == (NodeId(1), Term(1), matched)
         }
         _ => false,
@@ -327,15 +319,8 @@ fn a_follower_does_not_time_out_because_its_host_was_deaf_during_a_write() {
 
 #[test]
 fn a_durable_acknowledgement_is_sent_although_the_term_changes_in_the_same_step() {
-    let request = RequestVote {
-        term: Term(2),
-        last_log_index: LogIndex(1),
-        last_log_term: Term(1),
-    };
-    let (world, out) = after_a_slow_append(Input::Receive {
-        from: NodeId(3),
-        message: Message::RequestVote(request),
-    });
+    let request = RequestVote { term: Term(2), last_log_index: LogIndex(1), last_log_term: Term(1) };
+    let (world, out) = after_a_slow_append(Input::Receive { from: NodeId(3), message: Message::RequestVote(request) });
     assert!(acknowledges_the_append(&out), "{out:?}");
     let view = world.core(NodeId(2)).expect("up").view();
     assert_eq!((view.term, view.voted_for), (Term(2), Some(NodeId(3))));
@@ -371,10 +356,7 @@ fn a_vote_that_is_not_durable_when_the_term_changes_is_never_sent() {
 fn stretched_timeouts_elect_and_keep_a_leader_although_all_flushes_outlast_the_timers() {
     for (seed, deaf) in (0..6).flat_map(|seed| [(seed << 8, false), (seed << 8, true)]) {
         let slow = || Timed::new(3, &[1, 2, 3], Duration::from_millis(320), deaf, seed);
-        let mut fixed = slow().with(Features {
-            stretch_timeouts: false,
-            ..Features::default()
-        });
+        let mut fixed = slow().with(Features { stretch_timeouts: false, ..Features::default() });
         fixed.run_until(5_000);
         assert_eq!(fixed.committed(NodeId(1)), LogIndex::ZERO, "seed {seed}, deaf {deaf}");
 
@@ -401,10 +383,7 @@ fn timeouts_stretch_at_most_tenfold() {
 #[test]
 fn followers_that_wake_before_their_leader_wait_for_it() {
     for stretch_timeouts in [true, false] {
-        let mut timed = Timed::new(3, &[], FAST, true, 1).with(Features {
-            stretch_timeouts,
-            ..Features::default()
-        });
+        let mut timed = Timed::new(3, &[], FAST, true, 1).with(Features { stretch_timeouts, ..Features::default() });
         timed.run_until(1_000);
         timed.arriving.clear();
         // The machine stands still for half a second, and then runs one node after the other.

@@ -40,18 +40,11 @@ fn intervals(revision: Revision, bytes: usize) -> Vec<u64> {
         rules: Rules::default(),
         compact_after: COMPACT_AFTER,
     };
-    let empty = Recovered {
-        hard_state: HardState::default(),
-        snapshot: None,
-        log: Vec::new(),
-    };
+    let empty = Recovered { hard_state: HardState::default(), snapshot: None, log: Vec::new() };
     let mut out = Outbox::default();
     let mut core = Raft::boot(config, empty, Full, Instant(0), &mut out).unwrap();
     core.set_revision(revision);
-    let proposals = (0..4_000).map(|ticket| Input::Propose {
-        ticket: Ticket(ticket),
-        command: bytes,
-    });
+    let proposals = (0..4_000).map(|ticket| Input::Propose { ticket: Ticket(ticket), command: bytes });
     for input in [Input::Expire].into_iter().chain(proposals) {
         core.step(Instant(0), input, &mut out);
         while !out.persist.is_empty() {
@@ -60,9 +53,7 @@ fn intervals(revision: Revision, bytes: usize) -> Vec<u64> {
         }
     }
     let taken = out.events.iter().filter_map(|event| match event {
-        Event::SnapshotTaken {
-            last_included_index, ..
-        } => Some(last_included_index.0),
+        Event::SnapshotTaken { last_included_index, .. } => Some(last_included_index.0),
         _ => None,
     });
     let taken: Vec<u64> = taken.collect();

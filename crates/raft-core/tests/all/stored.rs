@@ -49,11 +49,7 @@ fn a_config_without_an_extension_keeps_its_bytes() {
 
 #[test]
 fn a_snapshot_returns_what_was_packed_even_if_the_state_looks_like_a_configuration() {
-    let snapshot = |data| Snapshot {
-        last_included_index: LogIndex(9),
-        last_included_term: Term(1),
-        data,
-    };
+    let snapshot = |data| Snapshot { last_included_index: LogIndex(9), last_included_term: Term(1), data };
     let mut configuration = Configuration::of_voters(&[NodeId(1), NodeId(7)]);
     (configuration.is_joint, configuration.members[0].goal) = (true, Standing::Outside);
     configuration.members[1].address = vec![0xff; ADDRESS_BYTES_MAX];

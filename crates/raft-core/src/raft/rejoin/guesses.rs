@@ -17,7 +17,7 @@ const SOLE_FOUNDER_TIMEOUTS: u8 = 24;
 
 impl Rejoining {
     /// Reports whether the node may vote for a candidate whose log ends at this term and index.
-    pub(in crate::raft) fn may_vote_for(&self, end: (Term, LogIndex)) -> bool {
+    pub(crate) fn may_vote_for(&self, end: (Term, LogIndex)) -> bool {
         // A learner can be ahead of all voters, and never stands. Its log matters only if no voter has kept its data.
         let has_data = |id| self.answer_of(id).is_some_and(|answer| !answer.is_rejoining);
         let voters_suffice = self
@@ -48,7 +48,8 @@ impl<M: Machine> Raft<M> {
             return false;
         }
         // The node has adopted the terms of all answers. In the next one, it has not voted, and no leader has stopped counting it.
-        out.events.push(Event::Membership(MembershipEvent::RejoinWithoutLeader));
+        self.reporter
+            .report(out, Event::Membership(MembershipEvent::RejoinWithoutLeader));
         self.skip_to_term(self.hard_state.term.next(), out);
         if let Some(rejoining) = &mut self.rejoining {
             rejoining.knows_all = true;

@@ -177,10 +177,7 @@ fn perform(world: &mut World, action: &Action) -> Result<(), Violation> {
         Action::Propose(n, count) => {
             let inputs = (0..count).map(|_| {
                 let ticket = world.ticket("");
-                Input::Propose {
-                    ticket,
-                    command: format!("c{}", ticket.0),
-                }
+                Input::Propose { ticket, command: format!("c{}", ticket.0) }
             });
             let inputs = inputs.collect();
             let to = pick_leader(world, n).unwrap_or(NodeId(n % world.members().len() as u8 + 1));
@@ -212,10 +209,7 @@ fn perform(world: &mut World, action: &Action) -> Result<(), Violation> {
             let goals = goals.iter().map(|(n, goal)| (node(*n), *goal)).collect();
             let (leader, change) = (
                 pick_leader(world, n).unwrap_or(node(n)),
-                Box::new(Change {
-                    goals,
-                    addresses: Vec::new(),
-                }),
+                Box::new(Change { goals, addresses: Vec::new() }),
             );
             let ticket = world.ticket("");
             world.step(leader, vec![Input::ChangeMembers { ticket, change }])?;

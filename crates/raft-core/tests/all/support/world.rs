@@ -153,10 +153,7 @@ impl World {
     /// Creates a cluster whose nodes have these disks and are down.
     pub fn with_disks(disks: Vec<Disk>, rules: Rules, seed: u64) -> World {
         let members: Vec<NodeId> = (1..=disks.len() as u8).map(NodeId).collect();
-        let host = |disk| Host {
-            disk,
-            ..Host::default()
-        };
+        let host = |disk| Host { disk, ..Host::default() };
         World {
             hosts: members.iter().copied().zip(disks.into_iter().map(host)).collect(),
             network: VecDeque::new(),
@@ -238,10 +235,7 @@ impl World {
             snapshot: host.disk.snapshot.clone(),
             log: host.disk.entries().to_vec(),
         };
-        let options = Options {
-            empty_disk: host.empty_disk,
-            ..self.options.clone()
-        };
+        let options = Options { empty_disk: host.empty_disk, ..self.options.clone() };
         let core = Raft::boot_with(config, options, recovered, Journal::default(), host.now, &mut out);
         host.core = Some(core.expect("a disk that a core has written boots"));
         self.checker.booted(id);
@@ -304,10 +298,7 @@ impl World {
         }
         self.step(
             packet.to,
-            vec![Input::Receive {
-                from: packet.from,
-                message: packet.message,
-            }],
+            vec![Input::Receive { from: packet.from, message: packet.message }],
         )
     }
 

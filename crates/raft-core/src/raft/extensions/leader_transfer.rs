@@ -8,8 +8,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::quorum::Tally;
-use super::{Out, Raft, RoleState};
+use crate::raft::quorum::Tally;
+use crate::raft::{Out, Raft, RoleState};
 use crate::{
     Duration, Event, FollowReason, IgnoreReason, Instant, LeadershipEvent, Machine, Message, NodeId, Outcome,
     PENDING_REQUESTS_MAX, Refusal, Standing, Term, Ticket, TransferReason,
@@ -20,7 +20,7 @@ const RETRY_TIMEOUTS: u64 = 5;
 
 /// The transfer in progress, and the requests that wait for the next leader.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Handover {
+pub(crate) struct LeaderTransfer {
     attempt: Option<Attempt>,
     held: Vec<Ticket>,
     /// The earliest instant for the next transfer away from a stalled disk.
@@ -38,25 +38,25 @@ struct Attempt {
     was_sent: bool,
 }
 
-impl Handover {
-    pub(super) fn is_running(&self) -> bool {
+impl LeaderTransfer {
+    pub(crate) fn is_running(&self) -> bool {
         self.attempt.is_some()
     }
 
-    pub(super) fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.attempt.is_none() && self.held.is_empty()
     }
 
-    pub(super) fn successor(&self) -> Option<NodeId> {
+    pub(crate) fn successor(&self) -> Option<NodeId> {
         self.attempt.map(|attempt| attempt.to)
     }
 
-    pub(super) fn deadline(&self) -> Instant {
+    pub(crate) fn deadline(&self) -> Instant {
         self.attempt.map_or(Instant::NEVER, |attempt| attempt.deadline)
     }
 
     /// Holds back a request until the next leader is known. Returns `false` if too many wait already.
-    pub(super) fn hold(&mut self, ticket: Ticket) -> bool {
+    pub(crate) fn hold(&mut self, ticket: Ticket) -> bool {
         let has_room = self.held.len() < PENDING_REQUESTS_MAX;
         self.held.extend(has_room.then_some(ticket));
         has_room
@@ -66,7 +66,7 @@ impl Handover {
 impl<M: Machine> Raft<M> {
     /// Handles a request to make another node leader.
     #[cold]
-    pub(super) fn transfer_leadership(&mut self, ticket: Ticket, to: Option<NodeId>, out: &mut Out<M>) {
+    pub(crate) fn transfer_leadership(&mut self, ticket: Ticket, to: Option<NodeId>, out: &mut Out<M>) {
         if !self.admit_request(ticket, out) {
             return;
         }
@@ -77,24 +77,24 @@ impl<M: Machine> Raft<M> {
             _ => to.or_else(|| self.best_successor()).ok_or(Refusal::NoSuccessor),
         };
         match successor {
-            Ok(successor) => self.start_handover(successor, to.is_none(), Some(ticket), TransferReason::Requested, out),
+            Ok(successor) => self.start_transfer(successor, to.is_none(), Some(ticket), TransferReason::Requested, out),
             Err(refusal) => {
-                out.events
-                    .push(Event::Leadership(LeadershipEvent::TransferFailed(refusal)));
+                self.reporter
+                    .report(out, Event::Leadership(LeadershipEvent::TransferFailed(refusal)));
                 out.outcomes.push((ticket, Outcome::Refused(refusal)));
             }
         }
     }
 
     /// Starts a transfer if the leader's oldest write is overdue, while enough followers for an election have finished it.
-    pub(super) fn check_own_disk(&mut self, out: &mut Out<M>) {
+    pub(crate) fn check_own_disk(&mut self, out: &mut Out<M>) {
         let (Some(since), RoleState::Leader(leader)) = (self.disk.writing_since(), &self.role) else {
             return;
         };
         let (took, timeout) = (self.now.since(since), self.longest_timeout());
         let may_start = self.options.features.leave_stalled_disk
-            && !self.handover.is_running()
-            && self.now >= self.handover.retry_at;
+            && !self.leader_transfer.is_running()
+            && self.now >= self.leader_transfer.retry_at;
         if took < timeout || !may_start {
             return;
         }
@@ -105,12 +105,12 @@ impl<M: Machine> Raft<M> {
         if Tally::of(leader.needed, ahead.map(|(_, peer)| peer.seats)).is_enough()
             && let Some(to) = self.best_successor()
         {
-            self.handover.retry_at = self.now + Duration(timeout.0 * RETRY_TIMEOUTS);
-            self.start_handover(to, true, None, TransferReason::StalledDisk(took), out);
+            self.leader_transfer.retry_at = self.now + Duration(timeout.0 * RETRY_TIMEOUTS);
+            self.start_transfer(to, true, None, TransferReason::StalledDisk(took), out);
         }
     }
 
-    fn start_handover(
+    fn start_transfer(
         &mut self,
         to: NodeId,
         is_any: bool,
@@ -123,16 +123,10 @@ impl<M: Machine> Raft<M> {
         } else {
             Instant::NEVER
         };
-        self.handover.attempt = Some(Attempt {
-            to,
-            is_any,
-            term: self.hard_state.term,
-            deadline,
-            ticket,
-            was_sent: false,
-        });
-        out.events
-            .push(Event::Leadership(LeadershipEvent::TransferStarted { to, reason }));
+        self.leader_transfer.attempt =
+            Some(Attempt { to, is_any, term: self.hard_state.term, deadline, ticket, was_sent: false });
+        self.reporter
+            .report(out, Event::Leadership(LeadershipEvent::TransferStarted { to, reason }));
     }
 
     fn can_succeed(&self, id: NodeId) -> bool {
@@ -140,8 +134,8 @@ impl<M: Machine> Raft<M> {
             return false;
         };
         leader
-            .place(id)
-            .is_some_and(|place| !leader.peers[place].contact.is_rejoining())
+            .position(id)
+            .is_some_and(|position| !leader.peers[position].contact.is_rejoining())
             && self.members.in_force.standing(id) == Standing::Voter
             && !self.options.basic_peers.contains(&id)
     }
@@ -158,7 +152,7 @@ impl<M: Machine> Raft<M> {
                 (
                     peer.contact.silence.0 <= leader.silence.0.saturating_add(self.config.timing.heartbeat.0),
                     self.members.in_force.goal(progress.id) == Standing::Voter,
-                    Some(progress.id) == self.handover.successor(),
+                    Some(progress.id) == self.leader_transfer.successor(),
                     progress.match_index >= self.commit_index,
                     self.options.priority(progress.id),
                     progress.match_index,
@@ -169,17 +163,17 @@ impl<M: Machine> Raft<M> {
 
     /// Sends TimeoutNow when the successor has the whole log, and again with each heartbeat.
     #[cold]
-    pub(super) fn prompt_successor(&mut self) {
+    pub(crate) fn prompt_successor(&mut self) {
         let best = self.best_successor();
-        let (Some(attempt), RoleState::Leader(leader)) = (&mut self.handover.attempt, &self.role) else {
+        let (Some(attempt), RoleState::Leader(leader)) = (&mut self.leader_transfer.attempt, &self.role) else {
             return;
         };
         if let Some(best) = best.filter(|best| attempt.is_any && *best != attempt.to) {
             (attempt.to, attempt.was_sent) = (best, false);
         }
         let has_log = leader
-            .place(attempt.to)
-            .is_some_and(|place| leader.progress[place].match_index >= self.log.last_index());
+            .position(attempt.to)
+            .is_some_and(|position| leader.progress[position].match_index >= self.log.last_index());
         if has_log && (!attempt.was_sent || leader.heartbeat_due) {
             attempt.was_sent = true;
             self.released
@@ -189,8 +183,8 @@ impl<M: Machine> Raft<M> {
 
     /// Ends the transfer when a later term has a leader, or at its deadline. Then answers the requests that have waited.
     #[cold]
-    pub(super) fn settle_handover(&mut self, out: &mut Out<M>) {
-        if let Some(attempt) = self.handover.attempt {
+    pub(crate) fn settle_transfer(&mut self, out: &mut Out<M>) {
+        if let Some(attempt) = self.leader_transfer.attempt {
             let next = self.leader.filter(|_| self.hard_state.term > attempt.term);
             let (event, outcome) = match next {
                 None if self.now < attempt.deadline => return,
@@ -202,8 +196,8 @@ impl<M: Machine> Raft<M> {
                     (LeadershipEvent::TransferFailed(refusal), Outcome::Refused(refusal))
                 }
             };
-            self.handover.attempt = None;
-            out.events.push(Event::Leadership(event));
+            self.leader_transfer.attempt = None;
+            self.reporter.report(out, Event::Leadership(event));
             out.outcomes.extend(attempt.ticket.map(|ticket| (ticket, outcome)));
         }
         match &self.role {
@@ -214,7 +208,7 @@ impl<M: Machine> Raft<M> {
     }
 
     fn answer_held(&mut self, outcome: &Outcome<M::Output>, out: &mut Out<M>) {
-        for ticket in std::mem::take(&mut self.handover.held) {
+        for ticket in std::mem::take(&mut self.leader_transfer.held) {
             out.outcomes.push((ticket, outcome.clone()));
         }
     }
@@ -222,24 +216,23 @@ impl<M: Machine> Raft<M> {
     /// Makes a leader step down when the configuration without it is committed (dissertation 4.2.2). It first announces the commit and
     /// names a successor, so that nobody waits for a timeout.
     #[cold]
-    pub(super) fn leave_when_removed(&mut self, out: &mut Out<M>) {
+    pub(crate) fn leave_when_removed(&mut self, out: &mut Out<M>) {
+        let is_in_memory = self.is_in_memory();
         match &mut self.role {
+            // A learner leads a recovery, and the voters do not have its log yet.
+            RoleState::Leader(leader) if is_in_memory && self.commit_index < leader.term_start => return,
             RoleState::Leader(leader) if self.commit_index >= self.members.index => leader.heartbeat_due = true,
             _ => return,
         }
         self.send_appends(out);
         let leader = self.best_successor();
         if let Some(to) = leader {
-            out.events.push(Event::Leadership(LeadershipEvent::TransferStarted {
-                to,
-                reason: TransferReason::Removed,
-            }));
-            self.released.push((
-                to,
-                Message::TimeoutNow {
-                    term: self.hard_state.term,
-                },
-            ));
+            self.reporter.report(
+                out,
+                Event::Leadership(LeadershipEvent::TransferStarted { to, reason: TransferReason::Removed }),
+            );
+            self.released
+                .push((to, Message::TimeoutNow { term: self.hard_state.term }));
         }
         self.answer_held(&Outcome::NotLeader { leader }, out);
         self.step_down(FollowReason::Removed, out);
@@ -247,15 +240,15 @@ impl<M: Machine> Raft<M> {
 
     /// Handles TimeoutNow: starts an election without a pre-vote, in which nodes vote although they hear a leader.
     #[cold]
-    pub(super) fn timeout_now(&mut self, leader: NodeId, theirs: Term, out: &mut Out<M>) {
+    pub(crate) fn timeout_now(&mut self, leader: NodeId, theirs: Term, out: &mut Out<M>) {
         let ours = self.hard_state.term;
         if theirs < ours {
             self.ignore(leader, IgnoreReason::StaleTerm { theirs, ours }, out);
         } else if self.leader != Some(leader) || !self.may_stand() {
             self.ignore(leader, IgnoreReason::NotAsked, out);
         } else {
-            out.events
-                .push(Event::Leadership(LeadershipEvent::AskedToLead { leader }));
+            self.reporter
+                .report(out, Event::Leadership(LeadershipEvent::AskedToLead { leader }));
             self.campaign(Message::RequestVoteNow, out);
         }
     }

@@ -7,12 +7,12 @@ use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::changes::CatchUp;
-use super::contact::Contact;
-use super::handover::Handover;
+use super::extensions::check_quorum::Contact;
+use super::extensions::joint_consensus::CatchUp;
+use super::extensions::leader_transfer::LeaderTransfer;
+use super::extensions::timeouts::Delays;
 use super::members::Members;
 use super::rejoin::Rejoining;
-use super::timeouts::Delays;
 use super::{Raft, RoleState};
 use crate::{Config, Duration, ExtendedConfig, Machine, Options, Revision};
 
@@ -21,7 +21,7 @@ struct Extension {
     options: Options,
     members: Members,
     delays: Delays,
-    handover: Handover,
+    handover: LeaderTransfer,
     rejoining: Option<Box<Rejoining>>,
     /// Of a leader: the contact with each follower, unless there is nothing to say about any.
     contacts: Vec<Contact>,
@@ -35,7 +35,7 @@ impl Extension {
             options: Options::BASIC,
             members: Members::founded_by(&config.members),
             delays: Delays::default(),
-            handover: Handover::default(),
+            handover: LeaderTransfer::default(),
             rejoining: None,
             contacts: Vec::new(),
             catch_up: None,
@@ -58,7 +58,7 @@ impl Extension {
             options: raft.options.clone(),
             members: raft.members.clone(),
             delays: raft.delays,
-            handover: raft.handover.clone(),
+            handover: raft.leader_transfer.clone(),
             rejoining: raft.rejoining.clone(),
             contacts,
             catch_up: leader.and_then(|leader| leader.catch_up),
@@ -105,16 +105,8 @@ impl<'de, M: Machine<Command: Deserialize<'de>> + Deserialize<'de>> Deserialize<
             (mut role, leader, timer, commit_index, last_applied),
             (disk, withheld, released, proposals),
         ) = Deserialize::deserialize(deserializer)?;
-        let Extension {
-            options,
-            members,
-            delays,
-            handover,
-            rejoining,
-            contacts,
-            catch_up,
-            silence,
-        } = extension.unwrap_or_else(|| Extension::unused(&config));
+        let Extension { options, members, delays, handover, rejoining, contacts, catch_up, silence } =
+            extension.unwrap_or_else(|| Extension::unused(&config));
         if let RoleState::Leader(leader) = &mut role {
             (leader.catch_up, leader.silence) = (catch_up, silence);
             for (peer, contact) in leader.peers.iter_mut().zip(contacts) {
@@ -139,7 +131,7 @@ impl<'de, M: Machine<Command: Deserialize<'de>> + Deserialize<'de>> Deserialize<
             leader,
             timer,
             delays,
-            handover,
+            leader_transfer: handover,
             rejoining,
             commit_index,
             last_applied,
@@ -148,6 +140,7 @@ impl<'de, M: Machine<Command: Deserialize<'de>> + Deserialize<'de>> Deserialize<
             released,
             proposals,
             revision: Revision::default(),
+            reporter: Default::default(),
         };
         if raft.members.in_force.is_sound() {
             raft.assign_seats();

@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 
 use rand::RngExt;
 
-use super::{Out, Raft};
+use crate::raft::{Out, Raft};
 use crate::{Duration, Machine, NodeId};
 
 /// The range of the election timeouts has room for this many turns. A turn should suffice for a pre-vote and a vote.
@@ -15,7 +15,7 @@ const TURNS: u64 = 10;
 impl<M: Machine> Raft<M> {
     /// Handles a closed connection. The followers of this peer stop protecting it, and stand one after the other.
     #[cold]
-    pub(super) fn disconnected(&mut self, peer: NodeId, out: &mut Out<M>) {
+    pub(crate) fn disconnected(&mut self, peer: NodeId, out: &mut Out<M>) {
         // The pre-votes of basic peers are taken for granted, so they could not protect a leader that is alive.
         let can_ask = self.options.features.pre_vote && self.options.basic_peers.is_empty();
         if self.leader != Some(peer) || peer == self.config.id || !can_ask {
@@ -28,12 +28,12 @@ impl<M: Machine> Raft<M> {
         // All followers notice the closed connection at the same time. Without an order, they would often split their votes.
         let order = |id: NodeId| (Reverse(self.options.priority(id)), id);
         let is_before = |id: &NodeId| *id != peer && order(*id) < order(self.config.id);
-        let place = self.members.in_force.voters().filter(is_before).count() as u64;
+        let position = self.members.in_force.voters().filter(is_before).count() as u64;
         let timing = self.config.timing;
         let turn = (timing.election_max.0 - timing.election_min.0) / TURNS;
         // Even the first waits a moment, until the others have noticed it too.
         let timeout = turn
-            .saturating_mul(place)
+            .saturating_mul(position)
             .saturating_add(self.rng.random_range(turn / 5..=turn / 2));
         self.shorten_election_timer(Duration(timeout), out);
     }

@@ -33,12 +33,8 @@ fn goal() -> impl Strategy<Value = (NodeId, Standing)> {
 
 /// Any configuration, also without voters or with a member twice.
 fn configuration() -> BoxedStrategy<Configuration> {
-    let member = (goal(), any::<bool>()).prop_map(|((id, goal), is_voter)| Member {
-        id,
-        is_voter,
-        goal,
-        address: vec![id.0],
-    });
+    let member =
+        (goal(), any::<bool>()).prop_map(|((id, goal), is_voter)| Member { id, is_voter, goal, address: vec![id.0] });
     let configuration = (proptest::collection::vec(member, 0..4), any::<bool>()).prop_map(|(mut members, is_joint)| {
         members.sort_by_key(|member| member.id);
         Configuration { members, is_joint }
@@ -69,28 +65,11 @@ fn extended_message() -> BoxedStrategy<Message<String>> {
     let parts = (0..6, term(), index(), term(), number(), any::<bool>(), configuration());
     let message = parts.prop_map(
         |(kind, term, last_log_index, last_log_term, number, flag, configuration)| match kind {
-            0 => Message::PreVote(PreVote {
-                term,
-                last_log_index,
-                last_log_term,
-                asked_at: Instant(number),
-            }),
-            1 => Message::PreVoteReply(PreVoteReply {
-                term,
-                granted: flag,
-                asked_at: Instant(number),
-            }),
+            0 => Message::PreVote(PreVote { term, last_log_index, last_log_term, asked_at: Instant(number) }),
+            1 => Message::PreVoteReply(PreVoteReply { term, granted: flag, asked_at: Instant(number) }),
             2 => Message::TimeoutNow { term },
-            3 => Message::RequestVoteNow(RequestVote {
-                term,
-                last_log_index,
-                last_log_term,
-            }),
-            4 => Message::Rejoin(Rejoin {
-                term,
-                nonce: number,
-                needs_admission: flag,
-            }),
+            3 => Message::RequestVoteNow(RequestVote { term, last_log_index, last_log_term }),
+            4 => Message::Rejoin(Rejoin { term, nonce: number, needs_admission: flag }),
             _ => Message::RejoinReply(Box::new(RejoinReply {
                 term,
                 nonce: 0,
@@ -107,12 +86,7 @@ fn extended_message() -> BoxedStrategy<Message<String>> {
 
 fn extended_input() -> BoxedStrategy<Input<String>> {
     let ticket = Ticket(9);
-    let change = |goals| {
-        Box::new(Change {
-            goals,
-            addresses: Vec::new(),
-        })
-    };
+    let change = |goals| Box::new(Change { goals, addresses: Vec::new() });
     let input = prop_oneof![
         6 => (0_u8..5, extended_message()).prop_map(|(from, message)| Input::Receive { from: NodeId(from), message }),
         3 => proptest::collection::vec(goal(), 0..4).prop_map(move |goals| Input::ChangeMembers { ticket, change: change(goals) }),
@@ -170,33 +144,18 @@ fn message() -> BoxedStrategy<Message<String>> {
     ];
     prop_oneof![
         (term(), index(), term()).prop_map(|(term, last_log_index, last_log_term)| {
-            Message::RequestVote(RequestVote {
-                term,
-                last_log_index,
-                last_log_term,
-            })
+            Message::RequestVote(RequestVote { term, last_log_index, last_log_term })
         }),
         (term(), any::<bool>())
             .prop_map(|(term, granted)| Message::RequestVoteReply(RequestVoteReply { term, granted })),
         (term(), index(), term(), entries(), index(), round()).prop_map(
             |(term, prev_log_index, prev_log_term, entries, leader_commit, read_round)| {
-                let append = AppendEntries {
-                    term,
-                    prev_log_index,
-                    prev_log_term,
-                    entries,
-                    leader_commit,
-                    read_round,
-                };
+                let append = AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, read_round };
                 Message::AppendEntries(append)
             }
         ),
         (term(), outcome, round()).prop_map(|(term, outcome, read_round)| {
-            Message::AppendEntriesReply(AppendEntriesReply {
-                term,
-                outcome,
-                read_round,
-            })
+            Message::AppendEntriesReply(AppendEntriesReply { term, outcome, read_round })
         }),
         (
             term(),
@@ -308,11 +267,7 @@ fn play(
     };
     let hard_state = HardState { term, voted_for: None };
     let mut out: Out = Outbox::default();
-    let recovered = Recovered {
-        hard_state,
-        snapshot: None,
-        log: Vec::new(),
-    };
+    let recovered = Recovered { hard_state, snapshot: None, log: Vec::new() };
     let mut core =
         Raft::boot_with(config, options, recovered, Journal::default(), Instant(0), &mut out).expect("it boots");
     let mut writes = Vec::new();
@@ -323,11 +278,7 @@ fn play(
         let before = Progress::of(&core);
         out.clear();
         for mut input in inputs(&core, &writes, action) {
-            if let Input::Receive {
-                message: Message::RejoinReply(reply),
-                ..
-            } = &mut input
-            {
+            if let Input::Receive { message: Message::RejoinReply(reply), .. } = &mut input {
                 reply.nonce = nonce;
             }
             core.step(now, input, &mut out);
@@ -353,10 +304,7 @@ fn inputs(core: &Core, writes: &[PersistId], action: Action) -> Vec<Input<String
     let term = core.view().term;
     let from_others = |message: Message<String>| {
         (2..=3)
-            .map(move |id| Input::Receive {
-                from: NodeId(id),
-                message: message.clone(),
-            })
+            .map(move |id| Input::Receive { from: NodeId(id), message: message.clone() })
             .collect()
     };
     match action {
@@ -379,11 +327,7 @@ fn inputs(core: &Core, writes: &[PersistId], action: Action) -> Vec<Input<String
         }
         Action::Support if core.view().role == Role::PreCandidate => {
             let asked_at = Instant(core.view().deadline.0.saturating_sub(core.view().timeout.0));
-            from_others(Message::PreVoteReply(PreVoteReply {
-                term,
-                granted: true,
-                asked_at,
-            }))
+            from_others(Message::PreVoteReply(PreVoteReply { term, granted: true, asked_at }))
         }
         Action::Support => from_others(Message::RequestVoteReply(RequestVoteReply { term, granted: true })),
     }
@@ -407,10 +351,7 @@ impl Progress {
         let after = view.snapshot_index();
         let placed = view.log.iter().cloned().zip(after.0 + 1..);
         Progress {
-            hard_state: HardState {
-                term: view.term,
-                voted_for: view.voted_for,
-            },
+            hard_state: HardState { term: view.term, voted_for: view.voted_for },
             commit_index: view.commit_index,
             last_applied: view.last_applied,
             snapshot_index: after,
@@ -448,23 +389,10 @@ fn refused_messages_change_nothing() {
         compact_after: u64::MAX,
     };
     let log = vec![
-        Entry {
-            term: Term(1),
-            payload: Payload::NoOp,
-        },
-        Entry {
-            term: Term(2),
-            payload: Payload::NoOp,
-        },
+        Entry { term: Term(1), payload: Payload::NoOp },
+        Entry { term: Term(2), payload: Payload::NoOp },
     ];
-    let recovered = Recovered {
-        hard_state: HardState {
-            term: Term(2),
-            voted_for: None,
-        },
-        snapshot: None,
-        log,
-    };
+    let recovered = Recovered { hard_state: HardState { term: Term(2), voted_for: None }, snapshot: None, log };
     let mut out: Out = Outbox::default();
     let mut core = Raft::boot(config, recovered, Journal::default(), Instant(0), &mut out).expect("it boots");
     let mut refused = 0;
@@ -472,21 +400,8 @@ fn refused_messages_change_nothing() {
         let message = proptest::strategy::ValueTree::current(&message().new_tree(&mut runner).expect("a message"));
         let before = format!("{core:?}");
         out.clear();
-        core.step(
-            Instant(0),
-            Input::Receive {
-                from: NodeId(2),
-                message,
-            },
-            &mut out,
-        );
-        if let [
-            raft_core::Event::Ignored {
-                reason: raft_core::IgnoreReason::Malformed { .. },
-                ..
-            },
-        ] = out.events[..]
-        {
+        core.step(Instant(0), Input::Receive { from: NodeId(2), message }, &mut out);
+        if let [raft_core::Event::Ignored { reason: raft_core::IgnoreReason::Malformed { .. }, .. }] = out.events[..] {
             refused += 1;
             assert_eq!(before, format!("{core:?}"));
             assert!(out.messages.is_empty() && out.persist.is_empty() && out.outcomes.is_empty());

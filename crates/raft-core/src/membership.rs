@@ -81,26 +81,15 @@ pub enum Refusal {
 impl Change {
     /// Returns the change that gives one node a goal.
     pub fn of(node: NodeId, goal: Standing) -> Change {
-        Change {
-            goals: vec![(node, goal)],
-            addresses: Vec::new(),
-        }
+        Change { goals: vec![(node, goal)], addresses: Vec::new() }
     }
 }
 
 impl Configuration {
     /// Returns the configuration in which these nodes, in ascending order, are voters.
     pub fn of_voters(voters: &[NodeId]) -> Configuration {
-        let voter = |&id: &NodeId| Member {
-            id,
-            is_voter: true,
-            goal: Standing::Voter,
-            address: Vec::new(),
-        };
-        Configuration {
-            members: voters.iter().map(voter).collect(),
-            is_joint: false,
-        }
+        let voter = |&id: &NodeId| Member { id, is_voter: true, goal: Standing::Voter, address: Vec::new() };
+        Configuration { members: voters.iter().map(voter).collect(), is_joint: false }
     }
 
     /// Returns a member.
@@ -175,16 +164,10 @@ impl Configuration {
                 return Err(Refusal::BadMember(id));
             }
             match plan.members.binary_search_by_key(&id, |member| member.id) {
-                Ok(place) => plan.members[place].goal = goal,
-                Err(place) => plan.members.insert(
-                    place,
-                    Member {
-                        id,
-                        is_voter: false,
-                        goal,
-                        address: Vec::new(),
-                    },
-                ),
+                Ok(position) => plan.members[position].goal = goal,
+                Err(position) => plan
+                    .members
+                    .insert(position, Member { id, is_voter: false, goal, address: Vec::new() }),
             }
         }
         plan.members

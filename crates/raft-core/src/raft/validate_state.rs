@@ -1,7 +1,7 @@
 //! Checks a deserialized node. Data from outside is checked only here; the rest of the core relies on it.
 
-use super::{MEMBERS_MAX, Raft, RoleState, SNAPSHOT_INDEX_MAX, TERM_MAX};
-use crate::{Configuration, Entry, LogIndex, Machine, NodeId, STRETCH_TENTHS_MAX, STRETCH_TENTHS_MIN};
+use super::{Raft, RoleState, SNAPSHOT_INDEX_MAX, TERM_MAX};
+use crate::{Configuration, Entry, LogIndex, MEMBERS_MAX, Machine, NodeId, STRETCH_TENTHS_MAX, STRETCH_TENTHS_MIN};
 
 impl<M: Machine> Raft<M> {
     /// Reports whether the members, indexes and role of the node are consistent. It cannot check that the log and the votes come from a
@@ -53,18 +53,18 @@ impl<M: Machine> Raft<M> {
         let RoleState::Leader(leader) = &self.role else {
             return true;
         };
-        let places = leader.progress.iter().all(|progress| {
+        let indexes_fit = leader.progress.iter().all(|progress| {
             progress.match_index <= last
                 && (LogIndex(1)..=last.next()).contains(&progress.next_index)
                 && self.accepts_sender(progress.id)
         });
-        places
+        indexes_fit
             && leader.progress.windows(2).all(|pair| pair[0].id < pair[1].id)
             && self
                 .members
                 .in_force
                 .ids()
-                .all(|id| id == self.config.id || leader.place(id).is_some())
+                .all(|id| id == self.config.id || leader.position(id).is_some())
             && leader.peers.len() == leader.progress.len()
     }
 }

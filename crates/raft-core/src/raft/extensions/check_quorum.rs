@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::quorum::Decision;
-use super::{Out, Raft, RoleState};
+use crate::raft::quorum::Decision;
+use crate::raft::{Out, Raft, RoleState};
 use crate::{Delay, Duration, Features, FollowReason, LogIndex, Machine, NodeId};
 
 /// A leader stops sending to a removed node that has not answered for this many election timeouts.
@@ -11,38 +11,38 @@ const FAREWELL_TIMEOUTS: u64 = 4;
 
 /// A leader's contact with one follower.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Contact {
+pub(crate) struct Contact {
     /// The sum of the heartbeat intervals since the follower last answered. It does not grow while the leader itself is held up.
-    pub(super) silence: Duration,
+    pub(crate) silence: Duration,
     /// The nonce with which the follower last asked to rejoin, and the entry that it needs before it counts.
-    pub(super) admission: Option<(u64, LogIndex)>,
+    pub(crate) admission: Option<(u64, LogIndex)>,
     /// Whether it has this entry, and the entry is committed.
-    pub(super) has_rejoined: bool,
+    pub(crate) has_rejoined: bool,
     /// Whether the leader has sent a removed follower the commit of its removal.
     was_told: bool,
 }
 
 impl Contact {
-    pub(super) fn is_rejoining(&self) -> bool {
+    pub(crate) fn is_rejoining(&self) -> bool {
         self.admission.is_some() && !self.has_rejoined
     }
 }
 
 impl<M: Machine> Raft<M> {
     /// Makes a leader send to all members, and count them as its configuration says.
-    pub(super) fn update_followers(&mut self) {
+    pub(crate) fn update_followers(&mut self) {
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
         for id in self.members.in_force.ids().filter(|id| *id != self.config.id) {
-            leader.add_follower(id, self.log.last_index().next());
+            leader.add_follower(id, self.log.last_index());
         }
         leader.recount = true;
         self.assign_seats();
     }
 
     /// Stores with each follower in which majorities it counts, so that no count has to search the configuration.
-    pub(super) fn assign_seats(&mut self) {
+    pub(crate) fn assign_seats(&mut self) {
         let mut role = std::mem::replace(&mut self.role, RoleState::Follower);
         if let RoleState::Leader(leader) = &mut role {
             leader.needed = self.needed(Decision::Commit);
@@ -61,21 +61,24 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Makes a leader send its log to a node that asks for votes although it was removed. The node then learns of its removal, and stops asking.
-    pub(super) fn inform_removed(&mut self, id: NodeId) {
+    pub(crate) fn inform_removed(&mut self, id: NodeId) {
         if let RoleState::Leader(leader) = &mut self.role
             && !self.members.in_log.is_empty()
         {
-            leader.add_follower(id, self.log.last_index().next());
+            leader.add_follower(id, self.log.last_index());
         }
     }
 
-    /// Handles the end of a leader's heartbeat interval, of which `passed` has passed.
-    pub(super) fn heartbeat_timed_out(&mut self, passed: Duration, out: &mut Out<M>) {
-        self.start_heartbeat_timer();
+    /// Returns the leader for whose sake this node gives no vote. That needs check-quorum: otherwise a leader that receives nothing would stay.
+    pub(crate) fn protected_leader(&self) -> Option<NodeId> {
+        self.heard_leader().filter(|_| self.options.features.check_quorum)
+    }
+
+    /// Checks at each heartbeat who still answers. The last one was `passed` ago.
+    pub(crate) fn check_contact(&mut self, passed: Duration, out: &mut Out<M>) {
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
-        leader.heartbeat_due = true;
         if self.options.features == Features::NONE && self.members.in_log.is_empty() {
             return;
         }
@@ -108,13 +111,13 @@ impl<M: Machine> Raft<M> {
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
-        for place in (0..leader.peers.len()).rev() {
-            let (progress, contact) = (&leader.progress[place], &mut leader.peers[place].contact);
+        for position in (0..leader.peers.len()).rev() {
+            let (progress, contact) = (&leader.progress[position], &mut leader.peers[position].contact);
             if self.members.in_force.member(progress.id).is_some() {
                 contact.was_told = false;
             } else if contact.was_told || contact.silence > patience {
-                leader.progress.remove(place);
-                leader.peers.remove(place);
+                leader.progress.remove(position);
+                leader.peers.remove(position);
             } else {
                 contact.was_told = progress.match_index.min(self.commit_index) >= self.members.index;
             }

@@ -30,12 +30,7 @@ pub(super) struct Parts {
 impl Parts {
     pub(super) fn of(revision: Revision) -> Parts {
         if revision < Revision::SmallSnapshotParts {
-            return Parts {
-                bytes: SNAPSHOT_PART_BYTES_MAX,
-                window: 8,
-                first_window: 8,
-                repeated: 1,
-            };
+            return Parts { bytes: SNAPSHOT_PART_BYTES_MAX, window: 8, first_window: 8, repeated: 1 };
         }
         Parts {
             bytes: SNAPSHOT_PART_BYTES,
@@ -48,10 +43,10 @@ impl Parts {
 
 /// The transfer of a snapshot to a follower.
 ///
-/// Call [`Transfer::next_offset`] until it returns `None`, and send a part from each returned offset. Call [`Transfer::note_received`]
+/// Call [`SnapshotTransfer::next_offset`] until it returns `None`, and send a part from each returned offset. Call [`SnapshotTransfer::note_received`]
 /// for each reply.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Transfer {
+pub(super) struct SnapshotTransfer {
     pub(super) last_included_index: LogIndex,
     /// The number of bytes that the follower has received without a gap.
     pub(super) received: usize,
@@ -73,15 +68,9 @@ struct SentPart {
     lost: bool,
 }
 
-impl Transfer {
-    pub(super) fn new(last_included_index: LogIndex) -> Transfer {
-        Transfer {
-            last_included_index,
-            received: 0,
-            sent: 0,
-            parts: VecDeque::new(),
-            asked_before: 0,
-        }
+impl SnapshotTransfer {
+    pub(super) fn new(last_included_index: LogIndex) -> SnapshotTransfer {
+        SnapshotTransfer { last_included_index, received: 0, sent: 0, parts: VecDeque::new(), asked_before: 0 }
     }
 
     /// Records that the follower has this many bytes without a gap. It replied to this question, or to a part that was sent after it. `asked`
@@ -117,11 +106,8 @@ impl Transfer {
             return None;
         }
         self.sent = offset.saturating_add(part_bytes).min(length);
-        self.parts.push_back(SentPart {
-            offset,
-            asked_before: asked,
-            lost: false,
-        });
+        self.parts
+            .push_back(SentPart { offset, asked_before: asked, lost: false });
         Some(offset)
     }
 }

@@ -4,17 +4,17 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::quorum::insert;
-use super::{Out, Raft, RoleState};
+use crate::raft::quorum::insert;
+use crate::raft::{Out, Raft, RoleState};
 use crate::{
     Delay, Event, IgnoreReason, Instant, LeadershipEvent, Machine, Message, NodeId, PreVote, PreVoteReply, VoteRefusal,
 };
 
 /// The answers that a pre-candidate has received.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct PreCandidate {
+pub(crate) struct PreCandidate {
     /// The nodes that would vote for it, in ascending order.
-    pub(super) votes: Vec<NodeId>,
+    pub(crate) votes: Vec<NodeId>,
     /// When it became pre-candidate. Answers to earlier questions are about a leader that has come back since.
     since: Instant,
 }
@@ -22,7 +22,7 @@ pub(super) struct PreCandidate {
 impl<M: Machine> Raft<M> {
     /// Makes the node a pre-candidate, and asks all voters.
     #[cold]
-    pub(super) fn ask_for_pre_votes(&mut self, out: &mut Out<M>) {
+    pub(crate) fn ask_for_pre_votes(&mut self, out: &mut Out<M>) {
         let (mut votes, asked): (Vec<NodeId>, Vec<NodeId>) = self
             .other_voters()
             .into_iter()
@@ -38,7 +38,7 @@ impl<M: Machine> Raft<M> {
         self.role = RoleState::PreCandidate(PreCandidate { votes, since });
         self.leader = None;
         let term = self.hard_state.term;
-        out.events.push(Event::BecamePreCandidate { term });
+        self.reporter.report(out, Event::BecamePreCandidate { term });
         self.start_election_timer(out);
         let request = PreVote {
             term,
@@ -53,25 +53,22 @@ impl<M: Machine> Raft<M> {
 
     /// Answers whether the sender would get this node's vote in its next term.
     #[cold]
-    pub(super) fn pre_vote(&mut self, candidate: NodeId, request: PreVote, out: &mut Out<M>) {
+    pub(crate) fn pre_vote(&mut self, candidate: NodeId, request: PreVote, out: &mut Out<M>) {
         self.ask_stranger(candidate, request.last_log_index);
         let ours = self.hard_state.term;
         if request.term >= ours && !self.config.rules.pre_vote_keeps_term {
-            self.adopt_term(request.term.next().min(super::TERM_MAX), candidate, out);
+            self.adopt_term(request.term.next().min(crate::raft::TERM_MAX), candidate, out);
         }
         let refusal = (request.term < ours)
             .then_some(VoteRefusal::StaleTerm { ours })
             .or_else(|| self.heard_leader().map(|leader| VoteRefusal::HearsLeader { leader }))
             .or_else(|| self.log_refusal(request.last_log_index, request.last_log_term));
-        out.events.push(Event::Leadership(LeadershipEvent::PreVoteAnswered {
-            candidate,
-            refusal,
-        }));
-        let reply = PreVoteReply {
-            term: ours.max(request.term),
-            granted: refusal.is_none(),
-            asked_at: request.asked_at,
-        };
+        self.reporter.report(
+            out,
+            Event::Leadership(LeadershipEvent::PreVoteAnswered { candidate, refusal }),
+        );
+        let reply =
+            PreVoteReply { term: ours.max(request.term), granted: refusal.is_none(), asked_at: request.asked_at };
         self.released.push((candidate, Message::PreVoteReply(reply)));
         if request.term <= ours {
             self.inform_removed(candidate);
@@ -80,7 +77,7 @@ impl<M: Machine> Raft<M> {
 
     /// Counts an answer, and starts the election if a majority would vote for this node.
     #[cold]
-    pub(super) fn pre_vote_reply(&mut self, voter: NodeId, reply: PreVoteReply, out: &mut Out<M>) {
+    pub(crate) fn pre_vote_reply(&mut self, voter: NodeId, reply: PreVoteReply, out: &mut Out<M>) {
         let is_current = |asking: &PreCandidate| {
             (asking.since..=self.now).contains(&reply.asked_at) && reply.term == self.hard_state.term
         };
@@ -98,12 +95,10 @@ impl<M: Machine> Raft<M> {
         }
         let tally = self.tally_votes(self.votes());
         let (granted, votes, needed) = (reply.granted, tally.count, tally.needed);
-        out.events.push(Event::Leadership(LeadershipEvent::PreVoteCounted {
-            voter,
-            granted,
-            votes,
-            needed,
-        }));
+        self.reporter.report(
+            out,
+            Event::Leadership(LeadershipEvent::PreVoteCounted { voter, granted, votes, needed }),
+        );
         if tally.is_enough() {
             self.campaign(Message::RequestVote, out);
         }
@@ -112,7 +107,7 @@ impl<M: Machine> Raft<M> {
     /// Returns the leader that this node is, or that it has heard within the shortest election timeout (dissertation 4.2.3).
     ///
     /// That is the configured timeout, not the stretched one: no other node times out earlier, so the first candidate after a crash gets its votes.
-    pub(super) fn heard_leader(&self) -> Option<NodeId> {
+    pub(crate) fn heard_leader(&self) -> Option<NodeId> {
         let is_recent = |(term, at)| term == self.hard_state.term && self.now < at + self.config.timing.election_min;
         let is_heard = matches!(self.role, RoleState::Leader(_)) || self.delays.leader_heard.is_some_and(is_recent);
         self.leader.filter(|_| is_heard && self.config.rules.no_vote_while_led)

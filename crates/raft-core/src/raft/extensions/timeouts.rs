@@ -5,7 +5,7 @@
 use rand::RngExt;
 use serde::{Deserialize, Serialize};
 
-use super::{Out, Raft, RoleState};
+use crate::raft::{Out, Raft, RoleState};
 use crate::{AppendEntries, Delay, Duration, Event, Features, Instant, LeadershipEvent, Machine, Revision, Term};
 
 /// The factor of timeouts that are not stretched, in tenths.
@@ -23,15 +23,15 @@ const RANKED_TIMEOUTS_MAX: u64 = 5;
 
 /// The measurements of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Delays {
+pub(crate) struct Delays {
     /// The factor of election timeouts, in tenths.
-    pub(super) tenths: u8,
+    pub(crate) tenths: u8,
     /// When a delay last needed this factor, or the factor last fell.
     since: Instant,
     /// The term and the arrival of the last message from a leader.
-    pub(super) leader_heard: Option<(Term, Instant)>,
+    pub(crate) leader_heard: Option<(Term, Instant)>,
     /// The term in which the node last asked for votes, and when.
-    pub(super) votes_asked: Option<(Term, Instant)>,
+    votes_asked: Option<(Term, Instant)>,
     /// Whether the node has waited once more for this leader, because its own timer came late.
     woke_late: bool,
 }
@@ -51,15 +51,15 @@ impl Default for Delays {
 impl<M: Machine> Raft<M> {
     /// Draws an election timeout.
     #[inline]
-    pub(super) fn draw_timeout(&mut self) -> Duration {
+    pub(crate) fn draw_timeout(&mut self) -> Duration {
         let timing = self.config.timing;
         let drawn = self.rng.random_range(timing.election_min.0..=timing.election_max.0);
         if self.delays.tenths == STRETCH_TENTHS_MIN && self.options.priorities.is_empty() {
             return Duration(drawn);
         }
         // The ranges of two ranks do not overlap, and a heartbeat interval between them gives the earlier election its time.
-        let place = timing.election_max.0 - timing.election_min.0 + timing.heartbeat.0;
-        let wait = place * u64::from(self.rank());
+        let slot = timing.election_max.0 - timing.election_min.0 + timing.heartbeat.0;
+        let wait = slot * u64::from(self.rank());
         // A pre-vote disturbs nobody, and late answers count too. So a pre-candidate asks again at the configured pace.
         if matches!(self.role, RoleState::PreCandidate(_)) {
             return Duration(drawn + wait);
@@ -69,7 +69,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Returns the longest election timeout, stretched.
-    pub(super) fn longest_timeout(&self) -> Duration {
+    pub(crate) fn longest_timeout(&self) -> Duration {
         self.stretched(self.config.timing.election_max.0)
     }
 
@@ -88,7 +88,7 @@ impl<M: Machine> Raft<M> {
 
     /// Records that a message from the leader has arrived.
     #[inline]
-    pub(super) fn note_leader_heard(&mut self, out: &mut Out<M>) {
+    pub(crate) fn note_leader_heard(&mut self, out: &mut Out<M>) {
         if self.options.features == Features::NONE {
             return;
         }
@@ -107,23 +107,41 @@ impl<M: Machine> Raft<M> {
     /// Reports whether an append with an older commit index than the node's is only a late copy of what the same leader has said since.
     ///
     /// It does not show that the leader is still there. A trickle of such messages would stretch the timeouts, and then prevent every election.
-    #[cold]
-    pub(super) fn is_overtaken(&self, append: &AppendEntries<M::Command>) -> bool {
-        self.options.features.stretch_timeouts
+    #[inline]
+    pub(crate) fn is_overtaken(&self, append: &AppendEntries<M::Command>) -> bool {
+        append.leader_commit < self.commit_index
+            && self.options.features.stretch_timeouts
             && self.revision >= Revision::IgnoresOvertakenAppends
             && self.log.term_at(self.commit_index) == Some(append.term)
             && append.prev_log_index.0.saturating_add(append.entries.len() as u64) <= self.commit_index.0
     }
 
+    /// Records that a candidate sends its requests for votes.
+    pub(crate) fn note_votes_asked(&mut self) {
+        let is_measuring = self.options.features.stretch_timeouts;
+        self.delays.votes_asked = is_measuring.then_some((self.hard_state.term, self.now));
+    }
+
+    /// Measures how long a voter's answer of this term has taken.
+    pub(crate) fn measure_vote(&mut self, term: Term, out: &mut Out<M>) {
+        if let Some((asked_in, asked_at)) = self.delays.votes_asked
+            && asked_in == term
+            && self.leader.is_none()
+        {
+            self.measured(Delay::RoundTrip, self.now.since(asked_at), out);
+        }
+    }
+
     /// Restarts an election timer that ran out while the node itself was held up, once. Returns whether it did.
-    pub(super) fn waits_after_waking(&mut self, late: Duration, out: &mut Out<M>) -> bool {
+    pub(crate) fn waits_after_waking(&mut self, late: Duration, out: &mut Out<M>) -> bool {
         let waits = self.options.features.stretch_timeouts
             && late > self.config.timing.heartbeat
             && self.leader.is_some()
             && !self.delays.woke_late;
         if waits {
             self.delays.woke_late = true;
-            out.events.push(Event::Leadership(LeadershipEvent::WokeLate { late }));
+            self.reporter
+                .report(out, Event::Leadership(LeadershipEvent::WokeLate { late }));
             self.start_election_timer(out);
         }
         waits
@@ -131,7 +149,7 @@ impl<M: Machine> Raft<M> {
 
     /// Adjusts the factor of timeouts to a delay.
     #[inline]
-    pub(super) fn measured(&mut self, kind: Delay, took: Duration, out: &mut Out<M>) {
+    pub(crate) fn measured(&mut self, kind: Delay, took: Duration, out: &mut Out<M>) {
         if took.0.saturating_mul(MARGIN) > self.config.timing.election_min.0 || self.delays.tenths != STRETCH_TENTHS_MIN
         {
             self.adjust_stretch(kind, took, out);
@@ -167,10 +185,10 @@ impl<M: Machine> Raft<M> {
         }
         self.delays.tenths = tenths as u8;
         let cause = (tenths > before).then_some((kind, took));
-        out.events.push(Event::Leadership(LeadershipEvent::TimeoutsStretched {
-            tenths: tenths as u8,
-            cause,
-        }));
+        self.reporter.report(
+            out,
+            Event::Leadership(LeadershipEvent::TimeoutsStretched { tenths: tenths as u8, cause }),
+        );
         if tenths > before && kind != Delay::LateTimer && !matches!(self.role, RoleState::Leader(_)) {
             let more = self.draw_timeout().0.saturating_sub(self.timer.timeout.0);
             self.timer.timeout.0 += more;

@@ -1,7 +1,6 @@
-//! Requests writes, and withholds the messages that depend on them.
+//! Requests writes from the host, and tracks which of them have finished.
 //!
-//! The core continues to work during a write. A vote, an acknowledgement and the node's own copy of an entry count only when the host
-//! has reported their write as durable.
+//! The core continues to work during a write. `figure2::state` says what must wait for it.
 
 use std::collections::VecDeque;
 
@@ -19,7 +18,7 @@ const WRITES_UNDER_WAY_MAX: usize = 64;
 
 /// The node's knowledge of its disk.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Disk {
+pub(super) struct DiskState {
     /// The durable term and vote.
     pub(super) durable_hard_state: HardState,
     /// The index up to which the logs on the disk and in memory are equal.
@@ -40,7 +39,7 @@ pub(super) struct Disk {
     pub(super) last_took: Duration,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct Write {
     id: PersistId,
     /// The instant of the request.
@@ -55,14 +54,14 @@ struct Write {
 /// A message that the node sends as soon as its term and vote are durable, and its log up to `rests_on`.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Withheld<C> {
-    to: NodeId,
-    message: Message<C>,
-    rests_on: LogIndex,
+    pub(super) to: NodeId,
+    pub(super) message: Message<C>,
+    pub(super) rests_on: LogIndex,
 }
 
-impl Disk {
-    pub(super) fn new(hard_state: HardState, last_index: LogIndex) -> Disk {
-        Disk {
+impl DiskState {
+    pub(super) fn new(hard_state: HardState, last_index: LogIndex) -> DiskState {
+        DiskState {
             durable_hard_state: hard_state,
             durable_index: last_index,
             requested_hard_state: hard_state,
@@ -115,35 +114,37 @@ impl<M: Machine> Raft<M> {
         if self.disk.writes.len() >= WRITES_UNDER_WAY_MAX || replaces {
             return;
         }
-        if let Some(persist) = self.next_write() {
-            out.events.push(Event::PersistRequested {
-                sequence: persist.id.sequence,
-            });
-            out.persist.push(persist);
-        }
+        let (old_hard_state, old_last_index) = (self.disk.requested_hard_state, self.disk.requested_last_index);
+        let Some(write) = self.start_write() else { return };
+        let (snapshot, truncate_from, append_from) = if write.is_snapshot {
+            (self.snapshot.clone(), None, Some(self.log.base().next()))
+        } else {
+            (
+                None,
+                write.changes_from.filter(|&from| from <= old_last_index),
+                write.changes_from,
+            )
+        };
+        let hard_state = (write.is_snapshot || write.hard_state != old_hard_state).then_some(write.hard_state);
+        let append = append_from.map_or_else(Vec::new, |from| copied(self.log.tail(from)));
+        self.reporter
+            .report(out, Event::PersistRequested { sequence: write.id.sequence });
+        out.persist
+            .push(Persist { id: write.id, snapshot, hard_state, truncate_from, append });
     }
 
     /// Marks all changes since the last request as requested, and returns the id of this write, or `None` without changes. This is for
-    /// a host that stores the whole state itself, instead of carrying out the single writes.
+    /// a host that stores the whole state itself, instead of carrying out the single writes. It copies no entry.
     pub fn write_all(&mut self) -> Option<PersistId> {
-        self.next_write().map(|persist| persist.id)
+        self.start_write().map(|write| write.id)
     }
 
-    fn next_write(&mut self) -> Option<Persist<M::Command>> {
-        let hard_state = self.recorded_hard_state();
-        let is_snapshot = std::mem::take(&mut self.disk.snapshot_due);
-        let new_hard_state = (is_snapshot || hard_state != self.disk.requested_hard_state).then_some(hard_state);
-        if new_hard_state.is_none() && self.disk.changed_from.is_none() {
+    /// Records a write of all changes since the last one, if there are any.
+    #[inline]
+    fn start_write(&mut self) -> Option<Write> {
+        if !self.has_unwritten_changes() {
             return None;
         }
-        let changes_from = self.disk.changed_from.take();
-        let (snapshot, truncate_from, append_from) = if is_snapshot {
-            (self.snapshot.clone(), None, Some(self.log.base().next()))
-        } else {
-            let truncate_from = changes_from.filter(|&from| from <= self.disk.requested_last_index);
-            (None, truncate_from, changes_from)
-        };
-        let append = append_from.map_or_else(Vec::new, |from| copied(self.log.tail(from)));
         self.disk.last_sequence += 1;
         let id = PersistId {
             sequence: self.disk.last_sequence,
@@ -151,22 +152,17 @@ impl<M: Machine> Raft<M> {
             last_index: self.log.last_index(),
             last_term: self.log.last_term(),
         };
-        self.disk.requested_hard_state = hard_state;
-        self.disk.requested_last_index = id.last_index;
-        self.disk.writes.push_back(Write {
+        let write = Write {
             id,
             asked: self.now,
-            hard_state,
-            is_snapshot,
-            changes_from,
-        });
-        Some(Persist {
-            id,
-            snapshot,
-            hard_state: new_hard_state,
-            truncate_from,
-            append,
-        })
+            hard_state: self.recorded_hard_state(),
+            is_snapshot: std::mem::take(&mut self.disk.snapshot_due),
+            changes_from: self.disk.changed_from.take(),
+        };
+        self.disk.requested_hard_state = write.hard_state;
+        self.disk.requested_last_index = id.last_index;
+        self.disk.writes.push_back(write);
+        Some(write)
     }
 
     /// Handles a finished write, and with it all writes that were requested before it.
@@ -176,45 +172,35 @@ impl<M: Machine> Raft<M> {
         if sequence == 0 || sequence > self.disk.last_sequence {
             return self.ignore(own, IgnoreReason::UnknownWrite { sequence }, out);
         }
-        let Some(place) = self.disk.writes.iter().position(|write| write.id.sequence == sequence) else {
+        let Some(position) = self.disk.writes.iter().position(|write| write.id.sequence == sequence) else {
             return self.ignore(own, IgnoreReason::RepeatedWrite { sequence }, out);
         };
-        if self.disk.writes[place].id != id {
+        if self.disk.writes[position].id != id {
             return self.ignore(own, IgnoreReason::UnknownWrite { sequence }, out);
         }
         let took = self
             .disk
             .writing_since()
             .map_or(Duration(0), |since| self.now.since(since));
-        let hard_state_is_new = self.disk.durable_hard_state != self.disk.writes[place].hard_state;
-        self.disk.durable_hard_state = self.disk.writes[place].hard_state;
-        for _ in 0..=place {
+        let hard_state_is_new = self.disk.durable_hard_state != self.disk.writes[position].hard_state;
+        self.disk.durable_hard_state = self.disk.writes[position].hard_state;
+        for _ in 0..=position {
             self.disk.writes.pop_front();
         }
         self.disk.last_took = took;
 
-        // The disk now has the log as it was at the request. Entries that have changed in memory since then are not durable, although the
-        // disk has older entries at the same indexes.
         let untouched = self.disk.untouched_through();
-        self.disk.durable_index = if self.config.rules.ignore_late_fsync {
-            id.last_index.min(untouched)
-        } else {
-            id.last_index.min(self.log.last_index())
-        };
+        self.note_durable(id.last_index, untouched);
         if id.last_index > untouched {
-            out.events.push(Event::PersistStale { sequence: id.sequence });
+            self.reporter.report(out, Event::PersistStale { sequence: id.sequence });
         } else {
             let durable_index = self.disk.durable_index;
-            out.events.push(Event::PersistCompleted {
-                sequence: id.sequence,
-                durable_index,
-            });
+            self.reporter
+                .report(out, Event::PersistCompleted { sequence: id.sequence, durable_index });
         }
         if took >= self.config.timing.election_min {
-            out.events.push(Event::WriteOutlastedTimeout {
-                sequence: id.sequence,
-                took,
-            });
+            self.reporter
+                .report(out, Event::WriteOutlastedTimeout { sequence: id.sequence, took });
         }
         match &mut self.role {
             RoleState::Leader(leader) => leader.recount = true,
@@ -227,43 +213,6 @@ impl<M: Machine> Raft<M> {
     /// write.
     pub(super) fn waits_for_disk(&self) -> bool {
         self.config.rules.wait_for_fsync && (!self.disk.writes.is_empty() || !self.hard_state_counts())
-    }
-
-    /// Sends `message` as soon as the term and vote are durable, and the log up to `rests_on`.
-    ///
-    /// A new reply replaces a waiting one that it includes. Otherwise the waiting replies would fill the memory while a disk stands
-    /// still.
-    #[inline]
-    pub(super) fn send_once_durable(&mut self, to: NodeId, message: Message<M::Command>, rests_on: LogIndex) {
-        let outdone = self
-            .withheld
-            .iter_mut()
-            .find(|waiting| waiting.to == to && same_reply(&waiting.message, &message));
-        match outdone {
-            Some(waiting) => *waiting = Withheld { to, message, rests_on },
-            None => self.withheld.push(Withheld { to, message, rests_on }),
-        }
-    }
-
-    /// Sends the messages that no longer depend on unfinished writes.
-    #[inline]
-    pub(super) fn release_withheld(&mut self, out: &mut Out<M>) {
-        if !self.released.is_empty() {
-            out.messages.append(&mut self.released);
-        }
-        if self.withheld.is_empty() || !self.hard_state_counts() {
-            return;
-        }
-        let durable = self.counted_index();
-        // Most of the time a single reply waits.
-        if self.withheld.len() == 1 {
-            if let Some(waiting) = self.withheld.pop_if(|waiting| waiting.rests_on <= durable) {
-                out.messages.push((waiting.to, waiting.message));
-            }
-            return;
-        }
-        let ready = self.withheld.extract_if(.., |waiting| waiting.rests_on <= durable);
-        out.messages.extend(ready.map(|waiting| (waiting.to, waiting.message)));
     }
 
     /// Drops the waiting messages, because the node leaves its term: they are outdated, and may depend on entries that will be
@@ -285,37 +234,11 @@ impl<M: Machine> Raft<M> {
         });
         self.released.extend(ready.map(|waiting| (waiting.to, waiting.message)));
     }
-
-    /// Reports whether the current term and vote are durable, or need not be.
-    pub(super) fn hard_state_counts(&self) -> bool {
-        !self.config.rules.wait_for_fsync || self.disk.durable_hard_state == self.recorded_hard_state()
-    }
-
-    /// Returns the index up to which the node's own log counts as a copy.
-    pub(super) fn counted_index(&self) -> LogIndex {
-        if self.config.rules.wait_for_fsync {
-            self.disk.durable_index
-        } else {
-            self.log.last_index()
-        }
-    }
-
-    /// Returns the term and vote as the node stores them.
-    pub fn recorded_hard_state(&self) -> HardState {
-        let voted_for = match self.rejoining {
-            Some(_) => Some(NodeId::NOBODY),
-            None => self.hard_state.voted_for.filter(|_| self.config.rules.persist_vote),
-        };
-        HardState {
-            voted_for,
-            ..self.hard_state
-        }
-    }
 }
 
 /// Reports whether a newer reply includes everything of a waiting one. Both are of the same term, because a new term drops the waiting
 /// messages. Requests for votes never replace each other, because a candidate sends each node only one in a term.
-fn same_reply<C>(waiting: &Message<C>, newer: &Message<C>) -> bool {
+pub(super) fn includes_reply<C>(waiting: &Message<C>, newer: &Message<C>) -> bool {
     match (waiting, newer) {
         (Message::RequestVoteReply(a), Message::RequestVoteReply(b)) => !a.granted || b.granted,
         (Message::AppendEntriesReply(a), Message::AppendEntriesReply(b)) => match (a.outcome, b.outcome) {

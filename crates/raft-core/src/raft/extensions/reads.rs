@@ -7,17 +7,28 @@
 //! 3. A majority answers the round, and thereby confirms that it still followed this leader after the read had arrived.
 //! 4. The machine has applied the log up to the noted index. The read now sees everything that was committed when it arrived.
 
-use super::leader::PendingRead;
-use super::{Out, Raft, RoleState};
-use crate::{Event, Machine, Outcome, ReadRound, Ticket};
+use serde::{Deserialize, Serialize};
+
+use crate::raft::{Out, Raft, RoleState};
+use crate::{Event, LogIndex, Machine, Outcome, ReadRound, Ticket};
 
 /// Number of different tokens of clients, in a run without the rule `own_read_tokens`.
 const CLIENT_TOKENS: u64 = 16;
 
+/// A waiting read.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct PendingRead {
+    ticket: Ticket,
+    /// The round that a majority must confirm.
+    round: ReadRound,
+    /// The index of the last entry that the machine must have applied.
+    read_index: LogIndex,
+}
+
 impl<M: Machine> Raft<M> {
     /// Handles a client's read: a leader lets it wait for the next round.
     #[inline(never)]
-    pub(super) fn read(&mut self, ticket: Ticket, out: &mut Out<M>) {
+    pub(crate) fn read(&mut self, ticket: Ticket, out: &mut Out<M>) {
         if !self.admit_request(ticket, out) {
             return;
         }
@@ -40,17 +51,13 @@ impl<M: Machine> Raft<M> {
             ReadRound(next.min(ticket.0 % CLIENT_TOKENS))
         };
         leader.round_due = true;
-        leader.reads.push_back(PendingRead {
-            ticket,
-            round,
-            read_index,
-        });
-        out.events.push(Event::ReadStarted { round, read_index });
+        leader.reads.push_back(PendingRead { ticket, round, read_index });
+        self.reporter.report(out, Event::ReadStarted { round, read_index });
     }
 
     /// Answers the reads whose conditions are met, in the order of their arrival.
     #[inline(never)]
-    pub(super) fn serve_reads(&mut self, out: &mut Out<M>) {
+    pub(crate) fn serve_reads(&mut self, out: &mut Out<M>) {
         let rules = &self.config.rules;
         let RoleState::Leader(leader) = &mut self.role else {
             return;
@@ -58,7 +65,7 @@ impl<M: Machine> Raft<M> {
         let confirmed = leader.confirmed_round();
         if confirmed > leader.confirmed {
             leader.confirmed = confirmed;
-            out.events.push(Event::ReadConfirmed { round: confirmed });
+            self.reporter.report(out, Event::ReadConfirmed { round: confirmed });
         }
         let applied = self.last_applied;
         let ready = |read: &mut PendingRead| {
@@ -72,14 +79,14 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Reports all waiting reads as lost, because this node is no longer leader.
-    pub(super) fn fail_reads(&mut self, out: &mut Out<M>) {
+    pub(crate) fn fail_reads(&mut self, out: &mut Out<M>) {
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
         let lost = leader
             .reads
             .drain(..)
-            .map(|read| (read.ticket, Outcome::Lost { leader: self.leader }));
+            .map(|read| (read.ticket, Outcome::Lost { leader: None }));
         out.outcomes.extend(lost);
     }
 }

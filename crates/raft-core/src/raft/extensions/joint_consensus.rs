@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Out, Raft, RoleState};
+use crate::raft::{Out, Raft, RoleState};
 use crate::{
     Change, ChangeHold, Configuration, Event, Instant, LogIndex, Machine, MembershipEvent, NodeId, Outcome, Payload,
     Refusal, Ticket,
@@ -10,7 +10,7 @@ use crate::{
 
 /// A round in which future voters catch up. If they finish one within an election timeout, they will not hold up commits (dissertation 4.2.1).
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct CatchUp {
+pub(crate) struct CatchUp {
     /// The leader's last index at the start of the round.
     target: LogIndex,
     since: Instant,
@@ -21,7 +21,7 @@ pub(super) struct CatchUp {
 impl<M: Machine> Raft<M> {
     /// Handles a request to change the members: a leader appends the plan.
     #[cold]
-    pub(super) fn change_members(&mut self, ticket: Ticket, change: &Change, out: &mut Out<M>) {
+    pub(crate) fn change_members(&mut self, ticket: Ticket, change: &Change, out: &mut Out<M>) {
         if !self.admit_request(ticket, out) {
             return;
         }
@@ -35,7 +35,7 @@ impl<M: Machine> Raft<M> {
                 return self.await_commit(ticket, index, out);
             }
         };
-        out.events.push(Event::Membership(event));
+        self.reporter.report(out, Event::Membership(event));
         out.outcomes.push((ticket, outcome));
     }
 
@@ -84,20 +84,17 @@ impl<M: Machine> Raft<M> {
 
     /// Appends the next configuration of a change in progress, as soon as the leader may.
     #[inline(never)]
-    pub(super) fn advance_change(&mut self, out: &mut Out<M>) {
+    pub(crate) fn advance_change(&mut self, out: &mut Out<M>) {
         if self.due_configuration().map_or(LogIndex::ZERO, |(index, _)| *index) != self.members.index {
             self.adopt_configuration(out);
         }
-        if !self.members.latest().1.is_changing() || self.step_hold().is_some() || self.handover.is_running() {
+        if !self.members.latest().1.is_changing() || self.step_hold().is_some() || self.leader_transfer.is_running() {
             return;
         }
         if self.members.latest().1.is_joint {
             self.append_configuration(self.members.latest().1.finished(), out);
         } else if !self.config.rules.catch_up_before_voting || self.have_caught_up(out) {
-            let joint = Configuration {
-                is_joint: true,
-                ..self.members.latest().1.clone()
-            };
+            let joint = Configuration { is_joint: true, ..self.members.latest().1.clone() };
             self.append_configuration(joint, out);
         }
     }
@@ -110,16 +107,12 @@ impl<M: Machine> Raft<M> {
             return false;
         };
         let (_, plan) = self.members.latest();
-        let next_round = CatchUp {
-            target: self.log.last_index(),
-            since: self.now,
-            explained: None,
-        };
+        let next_round = CatchUp { target: self.log.last_index(), since: self.now, explained: None };
         let round = leader.catch_up.unwrap_or(next_round);
         let is_behind = |id: &NodeId| {
-            leader.place(*id).is_some_and(|place| {
-                let contact = &leader.peers[place].contact;
-                leader.progress[place].match_index < round.target
+            leader.position(*id).is_some_and(|position| {
+                let contact = &leader.peers[position].contact;
+                leader.progress[position].match_index < round.target
                     || contact.is_rejoining()
                     || contact.silence > patience
             })
@@ -129,16 +122,13 @@ impl<M: Machine> Raft<M> {
         let newcomer = behind().find(|id| plan.voters().all(|voter| voter != *id));
         let awaited = newcomer.or_else(|| behind().next().filter(|_| lacks_majority));
         if let Some(node) = awaited.filter(|_| awaited != round.explained) {
-            out.events
-                .push(Event::Membership(MembershipEvent::ChangeHeld(ChangeHold::CatchingUp(
-                    node,
-                ))));
+            self.reporter.report(
+                out,
+                Event::Membership(MembershipEvent::ChangeHeld(ChangeHold::CatchingUp(node))),
+            );
         }
         leader.catch_up = Some(if awaited.is_some() {
-            CatchUp {
-                explained: awaited,
-                ..round
-            }
+            CatchUp { explained: awaited, ..round }
         } else {
             next_round
         });

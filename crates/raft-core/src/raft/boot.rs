@@ -1,0 +1,181 @@
+//! Checks the configuration and the contents of a disk, and starts a node from them.
+
+use super::{Raft, SNAPSHOT_INDEX_MAX, snapshots};
+use crate::{
+    Config, Configuration, Entry, Instant, LogIndex, MEMBERS_MAX, Machine, NodeSettings, Options, Outbox, Recovered,
+    Rules, Term, TimingError,
+};
+
+/// The reason why a node cannot boot.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum BootError {
+    /// The list of members is empty, too long, not in ascending order, or lacks this node.
+    Members,
+    /// With these timers, the cluster cannot elect a leader.
+    Timing(TimingError),
+    /// The terms in the log decrease, are 0, or exceed the node's own term.
+    Log,
+    /// The snapshot contains no valid state of the machine.
+    Snapshot,
+}
+
+impl<M: Machine> Raft<M> {
+    /// Boots a node from the contents of its disk and a new machine. The [introduction](crate#how-to-drive-it) has an example.
+    ///
+    /// The node asks for its first writes and messages in its first step, so `out` receives at most events.
+    ///
+    /// # Errors
+    /// Returns what is wrong with the settings, the snapshot or the log.
+    pub fn new(
+        settings: NodeSettings,
+        recovered: Recovered<M::Command>,
+        machine: M,
+        now: Instant,
+        out: &mut Outbox<M::Command, M::Output>,
+    ) -> Result<Raft<M>, BootError> {
+        let config = Config {
+            id: settings.id,
+            members: settings.founders,
+            timing: settings.timing,
+            seed: settings.seed,
+            rules: Rules::default(),
+            compact_after: settings.compact_after,
+        };
+        let earlier_events = out.events.len();
+        let mut raft = Raft::boot_with(config, settings.options, recovered, machine, now, out)?;
+        if !settings.reports_events {
+            raft.set_reports_events(false);
+            out.events.truncate(earlier_events);
+        }
+        Ok(raft)
+    }
+
+    /// Boots a node from the contents of its disk and a new machine. It runs the paper's Raft, without any of the [`crate::Features`].
+    ///
+    /// The commit index starts at the snapshot, or at 0 without one. The node learns the current commit index from the leader.
+    ///
+    /// A cluster of one node, with a vector as its disk:
+    ///
+    /// ```
+    /// use raft_core::*;
+    ///
+    /// #[derive(Debug)]
+    /// struct Sum(u64);
+    ///
+    /// impl Machine for Sum {
+    ///     type Command = u64;
+    ///     type Output = u64;
+    ///
+    ///     fn apply(&mut self, _: LogIndex, command: &u64) -> u64 {
+    ///         self.0 += command;
+    ///         self.0
+    ///     }
+    ///
+    ///     fn snapshot(&self) -> Vec<u8> {
+    ///         self.0.to_le_bytes().into()
+    ///     }
+    ///
+    ///     fn restored(&self, snapshot: &[u8]) -> Option<Sum> {
+    ///         snapshot.try_into().ok().map(|bytes| Sum(u64::from_le_bytes(bytes)))
+    ///     }
+    ///
+    ///     fn wire_bytes(_: &u64) -> usize {
+    ///         8
+    ///     }
+    /// }
+    ///
+    /// let id = NodeId(1);
+    /// let config = Config {
+    ///     id,
+    ///     members: vec![id],
+    ///     timing: Timing::default(),
+    ///     seed: 1,
+    ///     rules: Rules::default(),
+    ///     compact_after: COMPACT_AFTER_ENTRIES,
+    /// };
+    /// let recovered = Recovered { hard_state: HardState::default(), snapshot: None, log: Vec::new() };
+    /// let mut out = Outbox::default();
+    /// let mut raft = Raft::boot(config, recovered, Sum(0), Instant(0), &mut out)?;
+    ///
+    /// let mut disk = Vec::new();
+    /// let mut write = |raft: &mut Raft<Sum>, out: &mut Outbox<u64, u64>| {
+    ///     for persist in std::mem::take(&mut out.persist) {
+    ///         disk.extend(persist.append);
+    ///         raft.step(Instant(0), Input::Persisted(persist.id), out);
+    ///     }
+    /// };
+    /// raft.step(raft.deadline(), Input::Tick, &mut out); // The election timeout: the node votes for itself.
+    /// write(&mut raft, &mut out); // Its vote is durable. It is a majority of one, so the node becomes leader.
+    /// write(&mut raft, &mut out); // The no-op that starts its term is durable, and so committed.
+    /// raft.step(Instant(0), Input::Propose { ticket: Ticket(7), command: 42 }, &mut out);
+    /// write(&mut raft, &mut out);
+    /// let applied = Outcome::Applied { index: LogIndex(2), output: 42 };
+    /// assert_eq!(out.outcomes.last(), Some(&(Ticket(7), applied)));
+    /// assert_eq!(disk.len(), 2);
+    /// # Ok::<(), BootError>(())
+    /// ```
+    ///
+    /// # Errors
+    /// Returns what is wrong with the configuration, the snapshot or the log.
+    pub fn boot(
+        config: Config,
+        recovered: Recovered<M::Command>,
+        machine: M,
+        now: Instant,
+        out: &mut Outbox<M::Command, M::Output>,
+    ) -> Result<Raft<M>, BootError> {
+        Raft::boot_with(config, Options::BASIC, recovered, machine, now, out)
+    }
+
+    /// Boots a node like [`Raft::boot`], with options. If members can change, the node need not be a founder.
+    ///
+    /// # Errors
+    /// Returns what is wrong with the configuration, the snapshot or the log.
+    pub fn boot_with(
+        config: Config,
+        options: Options,
+        recovered: Recovered<M::Command>,
+        machine: M,
+        now: Instant,
+        out: &mut Outbox<M::Command, M::Output>,
+    ) -> Result<Raft<M>, BootError> {
+        let members = &config.members;
+        let rising = members.windows(2).all(|pair| pair[0] < pair[1]);
+        if members.is_empty() || members.len() > MEMBERS_MAX || !rising {
+            return Err(BootError::Members);
+        }
+        config.timing.check().map_err(BootError::Timing)?;
+        // A run without one of the rules may leave any log behind, and must still be able to continue.
+        if config.rules.ablated().is_empty() && !log_is_sound(&recovered) {
+            return Err(BootError::Log);
+        }
+        let mut configurations = recovered.log.iter().filter_map(Entry::configuration).peekable();
+        let has_changed = configurations.peek().is_some();
+        if !configurations.all(Configuration::is_sound) {
+            return Err(BootError::Log);
+        }
+        let (included, machine) = match &recovered.snapshot {
+            Some(snapshot) => snapshots::unpack(snapshot, &machine).ok_or(BootError::Snapshot)?,
+            None => (None, machine),
+        };
+        if !(members.contains(&config.id) || options.features.change_members || has_changed || included.is_some()) {
+            return Err(BootError::Members);
+        }
+        let mut raft = Raft::from_disk(config, options, recovered, machine, now, out);
+        raft.follow_snapshot(included, out);
+        raft.rejoin_if_needed(out);
+        raft.start_election_timer(out);
+        Ok(raft)
+    }
+}
+
+/// Reports whether a node that followed all rules can have written this state.
+fn log_is_sound<C>(recovered: &Recovered<C>) -> bool {
+    let (base, base_term) = recovered.base();
+    let terms = || std::iter::once(base_term).chain(recovered.log.iter().map(|entry| entry.term));
+    (base == LogIndex::ZERO) == (base_term == Term(0))
+        && base <= SNAPSHOT_INDEX_MAX
+        && terms().skip(1).all(|term| term > Term(0))
+        && terms().zip(terms().skip(1)).all(|(earlier, later)| earlier <= later)
+        && terms().next_back().is_none_or(|last| last <= recovered.hard_state.term)
+}

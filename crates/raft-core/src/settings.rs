@@ -1,0 +1,48 @@
+//! The settings of a node, with safe defaults.
+
+use crate::{COMPACT_AFTER_ENTRIES, EmptyDisk, NodeId, Options, Timing};
+
+/// The settings for [`crate::Raft::new`]. Create them with [`NodeSettings::new`], and then change single fields.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NodeSettings {
+    /// This node.
+    pub id: NodeId,
+    /// The first voters of the cluster, in ascending order. Give all nodes the same list at every boot, also those that join later.
+    /// A founder must be in its own list: a node that is not waits until a leader adds it.
+    pub founders: Vec<NodeId>,
+    /// The seed of the node's random numbers. Give each node another one at each boot. Nodes with the same seed time out together, and
+    /// split their votes.
+    pub seed: u64,
+    /// The election timeouts and the heartbeat interval. By default they are 150 to 300 ms, and 50 ms. Write other
+    /// values with [`crate::Duration::from_millis`]: the plain number is in microseconds.
+    pub timing: Timing,
+    /// The number of entries between two snapshots; see [`crate::Config::compact_after`].
+    pub compact_after: u64,
+    /// The extensions of Raft. By default all are on, and an empty disk is [`EmptyDisk::Unknown`]: empty founders start a cluster, and a
+    /// node that has lost its data votes only after it has caught up.
+    ///
+    /// Change single fields, as in `settings.options.priorities = …`. Do not start from `Options::default()`: it has [`EmptyDisk::New`], so
+    /// a node that has lost its disk votes at once, and committed entries can be lost.
+    pub options: Options,
+    /// Whether the node explains its decisions in [`crate::Outbox::events`]; by default it does not. If it does, the host must empty that
+    /// list.
+    pub reports_events: bool,
+}
+
+impl NodeSettings {
+    /// Returns the default settings of a node. Number the nodes from 1. The founders can be in any order.
+    pub fn new(id: NodeId, founders: impl IntoIterator<Item = NodeId>, seed: u64) -> NodeSettings {
+        let mut founders: Vec<NodeId> = founders.into_iter().collect();
+        founders.sort_unstable();
+        NodeSettings {
+            id,
+            founders,
+            seed,
+            timing: Timing::default(),
+            compact_after: COMPACT_AFTER_ENTRIES,
+            options: Options { empty_disk: EmptyDisk::Unknown, ..Options::default() },
+            reports_events: false,
+        }
+    }
+}
