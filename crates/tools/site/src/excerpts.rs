@@ -1,0 +1,126 @@
+//! Cuts the functions out of the core that the page's tab *Paper* shows, so that they are always those of this build.
+//!
+//! Each excerpt has a head, `= line | file | function | number of its first line`. Each of its lines follows after one character:
+//! `>` if the line carries out the rule, otherwise `|`.
+
+use std::ops::Range;
+use std::path::Path;
+
+use anyhow::{Context, Result};
+
+use crate::files::read;
+
+/// The list in `www`, and the file of the site that takes its place.
+pub const FILE: &str = "paper-code.txt";
+/// The folder of the listed files, from the root of the repository.
+const SOURCES: &str = "crates/raft-core/src/raft";
+
+/// Returns all excerpts that the list in `www` names.
+///
+/// A reader may be experimenting with the core. So a function that is gone is only left out, and a test notices it.
+pub(crate) fn cut_all(www: &Path) -> Result<String> {
+    let mut excerpts = String::new();
+    let list = read(&www.join(FILE))?;
+    for row in list
+        .lines()
+        .filter(|row| !row.trim().is_empty() && !row.starts_with('#'))
+    {
+        let cells: Vec<&str> = row.split('|').map(str::trim).collect();
+        let [line, file, function, words] = <[&str; 4]>::try_from(cells)
+            .ok()
+            .with_context(|| format!("a row of www/{FILE} needs four cells: {row}"))?;
+        let file = format!("{SOURCES}/{file}");
+        let source = read(&www.join("..").join(&file)).unwrap_or_default();
+        let source: Vec<&str> = source.lines().collect();
+        let Some(range) = find_function(&source, function) else {
+            continue;
+        };
+        excerpts += &format!("= {line} | {file} | {function} | {}\n", range.start + 1);
+        let code = &source[range];
+        let marked = find_part(code, words).unwrap_or_default();
+        for (number, text) in code.iter().enumerate() {
+            let sign = if marked.contains(&number) { '>' } else { '|' };
+            excerpts += &format!("{sign}{}\n", text.get(indentation(code[0])..).unwrap_or_default());
+        }
+    }
+    Ok(excerpts)
+}
+
+/// Returns the lines of a function, with its comment. The source must be formatted by rustfmt.
+fn find_function(source: &[&str], name: &str) -> Option<Range<usize>> {
+    let heads = [format!("fn {name}("), format!("fn {name}<")];
+    let head = (source.iter()).position(|line| heads.iter().any(|head| line.contains(head)))?;
+    let is_above = |line: &&&str| ["///", "#["].iter().any(|start| line.trim_start().starts_with(start));
+    let above = source[..head].iter().rev().take_while(is_above).count();
+    let is_end = |line: &&str| line.trim() == "}" && indentation(line) == indentation(source[head]);
+    Some(head - above..head + source[head..].iter().position(is_end)? + 1)
+}
+
+/// Returns the lines of the comment with these words, and of the code that it explains: up to an empty line, the next such comment,
+/// or the end of the block.
+fn find_part(code: &[&str], words: &str) -> Option<Range<usize>> {
+    let is_comment = |line: &str| line.trim_start().starts_with("// ");
+    let start = code.iter().position(|line| is_comment(line) && line.contains(words))?;
+    let body = start + code[start..].iter().take_while(|line| is_comment(line)).count();
+    let depth = indentation(code[start]);
+    let belongs = |line: &&&str| indentation(line) > depth || (indentation(line) == depth && !is_comment(line));
+    Some(start..body + code[body..].iter().take_while(belongs).count())
+}
+
+fn indentation(line: &str) -> usize {
+    line.len() - line.trim_start().len()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::workspace::Workspace;
+
+    #[test]
+    fn a_function_is_cut_with_its_comment_and_a_part_ends_at_the_next_comment() {
+        let source = [
+            "impl A {",
+            "    fn store_all() {}",
+            "",
+            "    /// Stores.",
+            "    #[cold]",
+            "    fn store<T>() {",
+            "        // Step 1: first,",
+            "        // and why.",
+            "        if a {",
+            "            // Inside.",
+            "        }",
+            "        // Step 2.",
+            "        b();",
+            "    }",
+            "}",
+        ];
+        assert_eq!(find_function(&source, "store"), Some(3..14));
+        assert_eq!(find_function(&source, "load"), None);
+        assert_eq!(find_part(&source, "Step 1"), Some(6..11));
+        assert_eq!(find_part(&source, "Step 2"), Some(11..13));
+    }
+
+    #[test]
+    fn each_line_of_the_paper_has_a_function_with_a_marked_part() {
+        let www = Workspace::find().unwrap().root.join("www");
+        let excerpts = format!("\n{}", cut_all(&www).unwrap());
+        let paper = read(&www.join("texts/en/paper.txt")).unwrap();
+        let rules = paper.lines().filter(|row| row.starts_with(char::is_alphabetic));
+        let names: Vec<&str> = rules.map(|row| row.split_once(':').unwrap().0).collect();
+        assert_eq!(
+            excerpts.matches("\n= ").count(),
+            names.len(),
+            "www/{FILE} is out of date"
+        );
+        for name in names {
+            let mut all = excerpts.split("\n= ");
+            let excerpt = all.find(|excerpt| excerpt.starts_with(&format!("{name} |")));
+            let is_marked_code = |line: &str| line.starts_with('>') && !line.contains("//");
+            assert!(
+                excerpt.is_some_and(|excerpt| excerpt.lines().any(is_marked_code)),
+                "the row {name} of www/{FILE} marks no code"
+            );
+        }
+    }
+}

@@ -1,0 +1,327 @@
+//! Lays out the site: the files of `www` beside the two compiled modules. A site for a static host also gets a service worker, so that it works offline.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, bail};
+
+use crate::compile::GLUE_GUARD;
+use crate::files::{copy, list, read, remove, write};
+use crate::workspace::Workspace;
+use crate::{bundles, excerpts, policy};
+
+/// The people that the site is made for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Audience {
+    /// Developers of the page, and users of `ftq`: the browser caches nothing.
+    Developer,
+    /// Visitors of a static host: it works offline after the first visit.
+    Visitors,
+}
+
+/// Files of `www` that are not copied as they are: the sources of the service worker, and the script that the glue begins with.
+const SOURCES: [&str; 4] = ["offline.js", "sw.js", "sw-retired.js", GLUE_GUARD];
+
+/// The name of a build's folder begins with this, and ends with the build's name.
+const PIECES: &str = "build-";
+
+/// Files that keep their address in every build: the document, and the icons that a browser shows outside the page.
+const STAYS: [&str; 2] = ["index.html", "icons"];
+
+/// The first script of the document. The browser reads no further until it has run.
+const START: &str = r#"<script src="start.js"></script>"#;
+
+/// Lets the document load these files at once, although it needs them later: each would cost a round trip of its own.
+const ASKED_AT_ONCE: &str = r#"<link rel="preload" href="start.js" as="script">
+  <link rel="modulepreload" href="page.js">
+  <link rel="modulepreload" href="page-parts.js">
+  <link rel="modulepreload" href="worker.js">
+  <link rel="preload" href="page_bg.wasm" as="fetch" type="application/wasm" crossorigin>"#;
+
+/// Registers the service worker.
+const OFFLINE: &str = r#"<script type="module" src="offline.js" async></script>"#;
+
+/// Returns the folder that [`crate::make`] lays the site out in.
+pub fn folder(workspace: &Workspace, audience: Audience) -> PathBuf {
+    workspace.target.join("site").join(match audience {
+        Audience::Developer => "serve",
+        Audience::Visitors => "dist",
+    })
+}
+
+/// Adds the files of `www` to the compiled modules in `out`, and prepares the whole for its audience.
+///
+/// # Errors
+/// A file cannot be read or written, or `index.html` lacks a place that the build fills in.
+pub fn lay_out(www: &Path, audience: Audience, out: &Path) -> Result<()> {
+    let style = bundles::later_style(www)?;
+    let is_for_visitors = audience == Audience::Visitors;
+    write(
+        &out.join("later.css"),
+        &if is_for_visitors { squeezed(&style) } else { style },
+    )?;
+    for path in list(www)?.into_iter().filter(|path| !bundles::contain(path)) {
+        if path.extension().is_some_and(|extension| extension == "css") && is_for_visitors {
+            write(&out.join(&path), &squeezed(&read(&www.join(&path))?))?;
+        } else if !SOURCES.iter().any(|source| path == Path::new(source)) {
+            copy(&www.join(&path), &out.join(&path))?;
+        }
+    }
+    bundles::write_lessons(www, out)?;
+    write(&out.join(excerpts::FILE), &excerpts::cut_all(www)?)?;
+    match audience {
+        Audience::Developer => {
+            name_build(out)?;
+            copy(&www.join("sw-retired.js"), &out.join("sw.js"))
+        }
+        Audience::Visitors => {
+            copy(&www.join("offline.js"), &out.join("offline.js"))?;
+            for path in list(out)? {
+                if path.extension().is_some_and(|extension| extension == "js") {
+                    write(&out.join(&path), &without_comments(&read(&out.join(&path))?))?;
+                }
+            }
+            make_offline(www, out)
+        }
+    }
+}
+
+/// Copies a finished site into the folder `out`. Replaces an older site there, and refuses a folder with anything else.
+pub fn publish(site: &Path, out: &Path) -> Result<()> {
+    let is_empty = fs::read_dir(out).map_or(true, |mut entries| entries.next().is_none());
+    let is_a_site = ["index.html", "sw.js"].iter().all(|name| out.join(name).is_file())
+        && list(out)?.iter().any(|path| path.ends_with("page_bg.wasm"));
+    if !is_empty && !is_a_site {
+        bail!(
+            "{} holds something that is not this site; name another folder with --out, or empty it",
+            out.display()
+        );
+    }
+    remove(out)?;
+    list(site)?
+        .iter()
+        .try_for_each(|path| copy(&site.join(path), &out.join(path)))
+}
+
+/// Writes the security policy and the build's name into the document, and returns the name. It is a hash of all files.
+fn name_build(out: &Path) -> Result<String> {
+    let mut hasher = blake3::Hasher::new();
+    for path in list(out)? {
+        hasher.update(slashed(&path).as_bytes());
+        hasher.update(blake3::hash(&fs::read(out.join(&path))?).as_bytes());
+    }
+    let build = hasher.finalize().to_hex()[..16].to_owned();
+    let index = out.join("index.html");
+    let html = replaced(&read(&index)?, "<html", &format!("<html data-build=\"{build}\""))?;
+    // After the encoding, before everything that it is about.
+    let encoding = "<meta charset=\"utf-8\">";
+    write(
+        &index,
+        &replaced(&html, encoding, &format!("{encoding}\n  {}", policy::meta()))?,
+    )?;
+    Ok(build)
+}
+
+/// Prepares the site for a static host: moves the build's files into a folder of their own, and writes the service worker with their list, and the headers.
+fn make_offline(www: &Path, out: &Path) -> Result<()> {
+    let index = out.join("index.html");
+    write(
+        &index,
+        &replaced(&read(&index)?, START, &[ASKED_AT_ONCE, START, OFFLINE].join("\n  "))?,
+    )?;
+    let build = name_build(out)?;
+    let pieces = format!("{PIECES}{build}");
+    let mut html = read(&index)?;
+    let mut kept = Vec::new();
+    for path in list(out)? {
+        let name = slashed(&path);
+        if STAYS.iter().any(|stays| path.starts_with(stays)) {
+            // Some hosts redirect a request for index.html to the folder.
+            kept.push(if name == "index.html" { "./".to_owned() } else { name });
+            continue;
+        }
+        let moved = format!("{pieces}/{name}");
+        html = html.replace(&format!("=\"{name}\""), &format!("=\"{moved}\""));
+        copy(&out.join(&path), &out.join(&moved))?;
+        fs::remove_file(out.join(&path)).with_context(|| format!("{name} cannot be removed"))?;
+        kept.push(moved);
+    }
+    write(&index, &html)?;
+    write(&out.join("_headers"), &policy::headers_file(&pieces))?;
+    let constants = format!(
+        "const BUILD = {build:?};\nconst FILES = {};\n",
+        serde_json::to_string(&kept)?
+    );
+    let worker = without_comments(&read(&www.join("sw.js"))?);
+    write(&out.join("sw.js"), &(constants + &worker))
+}
+
+/// Returns a path of the site with slashes, as in its address.
+fn slashed(path: &Path) -> String {
+    path.to_string_lossy().replace('\\', "/")
+}
+
+/// Replaces a text that the document must contain exactly once.
+fn replaced(html: &str, what: &str, with: &str) -> Result<String> {
+    if html.matches(what).count() != 1 {
+        bail!("www/index.html must have {what} once; something of the build goes there");
+    }
+    Ok(html.replacen(what, with, 1))
+}
+
+/// Removes indentation and comment lines from a script or from wasm-bindgen's glue. None of them has a text of several lines.
+fn without_comments(script: &str) -> String {
+    let comment = |line: &&str| ["//", "/*", "*"].iter().any(|begins| line.starts_with(begins));
+    let lines = script
+        .lines()
+        .map(str::trim)
+        .filter(|line| !line.is_empty() && !comment(line));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+/// Removes comments and indentation from a style sheet.
+fn squeezed(css: &str) -> String {
+    let mut plain = String::with_capacity(css.len());
+    let mut rest = css;
+    while let Some((before, comment)) = rest.split_once("/*") {
+        plain.push_str(before);
+        rest = comment.split_once("*/").map_or("", |(_, after)| after);
+    }
+    plain.push_str(rest);
+    let lines = plain.lines().map(str::trim).filter(|line| !line.is_empty());
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HTML: &str = "<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<link href=\"style.css\">\n<script src=\"start.js\"></script>\n</head>\n</html>\n";
+
+    /// An empty folder, removed at the end.
+    struct Folder(PathBuf);
+
+    impl Folder {
+        fn new(name: &str) -> Folder {
+            let folder = std::env::temp_dir().join(format!("ftqueue-site-{name}-{}", std::process::id()));
+            remove(&folder).unwrap();
+            fs::create_dir_all(&folder).unwrap();
+            Folder(folder)
+        }
+
+        /// A subfolder with a site whose style sheet is `style`.
+        fn site(&self, name: &str, style: &str) -> PathBuf {
+            let site = self.0.join(name);
+            fs::create_dir_all(&site).unwrap();
+            for (file, text) in [
+                ("index.html", HTML),
+                ("page_bg.wasm", ""),
+                ("sw.js", ""),
+                ("style.css", style),
+            ] {
+                fs::write(site.join(file), text).unwrap();
+            }
+            site
+        }
+    }
+
+    impl Drop for Folder {
+        fn drop(&mut self) {
+            let _ = fs::remove_dir_all(&self.0);
+        }
+    }
+
+    #[test]
+    fn an_older_site_is_replaced_whole() {
+        let folder = Folder::new("replace");
+        let (new, old) = (folder.site("new", "new"), folder.site("old", "old"));
+        fs::write(old.join("gone.js"), "").unwrap();
+        publish(&new, &old).unwrap();
+        assert_eq!(fs::read_to_string(old.join("style.css")).unwrap(), "new");
+        assert!(!old.join("gone.js").exists());
+    }
+
+    #[test]
+    fn a_folder_with_something_else_in_it_is_left_alone() {
+        let folder = Folder::new("else");
+        let site = folder.site("site", "");
+        let other = folder.0.join("thesis");
+        fs::create_dir_all(&other).unwrap();
+        fs::write(other.join("chapter-1.tex"), "years of work").unwrap();
+        let error = publish(&site, &other).unwrap_err().to_string();
+        assert!(error.contains("--out"), "{error}");
+        assert_eq!(
+            fs::read_to_string(other.join("chapter-1.tex")).unwrap(),
+            "years of work"
+        );
+    }
+
+    #[test]
+    fn glue_loses_what_nobody_reads() {
+        let script = "/**\n * Says it.\n */\nexport function a() {\n    // Why.\n    return 'b // c';\n}\n";
+        assert_eq!(without_comments(script), "export function a() {\nreturn 'b // c';\n}");
+    }
+
+    #[test]
+    fn a_style_sheet_loses_what_nobody_reads() {
+        let css = "/* Quiet. */\n.a {\n  color: red; /* why */\n}\n\n.b { content: \"x y\"; }\n";
+        assert_eq!(squeezed(css), ".a {\ncolor: red;\n}\n.b { content: \"x y\"; }");
+    }
+
+    #[test]
+    fn the_version_changes_with_any_byte_and_with_nothing_else() {
+        let www = Workspace::find().unwrap().root.join("www");
+        let folder = Folder::new("version");
+        let version = |site: &Path| {
+            make_offline(&www, site).unwrap();
+            let text = fs::read_to_string(site.join("sw.js")).unwrap();
+            text.lines().next().unwrap().to_string()
+        };
+        let site = |name: &str, style: &str| {
+            let site = folder.site(name, style);
+            fs::remove_file(site.join("sw.js")).unwrap();
+            site
+        };
+        let first = version(&site("first", "a"));
+        assert_eq!(first, version(&site("second", "a")));
+        assert_ne!(first, version(&site("third", "b")));
+    }
+
+    #[test]
+    fn the_pieces_of_a_build_lie_under_its_name() {
+        let folder = Folder::new("pieces");
+        let site = folder.site("site", "a");
+        fs::remove_file(site.join("sw.js")).unwrap();
+        make_offline(&Workspace::find().unwrap().root.join("www"), &site).unwrap();
+        let html = read(&site.join("index.html")).unwrap();
+        let (_, rest) = html.split_once("data-build=\"").unwrap();
+        let pieces = format!("{PIECES}{}", &rest[..16]);
+        assert!(html.contains(&format!("<link href=\"{pieces}/style.css\">")), "{html}");
+        assert!(site.join(&pieces).join("page_bg.wasm").is_file());
+        assert!(!site.join("page_bg.wasm").exists());
+        let worker = read(&site.join("sw.js")).unwrap();
+        for file in [&format!("{pieces}/page_bg.wasm"), &format!("{pieces}/style.css"), "./"] {
+            assert!(worker.contains(&format!("{file:?}")), "{file} in {worker}");
+        }
+    }
+
+    #[test]
+    fn one_policy_stands_in_the_headers_and_in_the_document() {
+        let folder = Folder::new("policy");
+        let site = folder.site("site", "a");
+        fs::remove_file(site.join("sw.js")).unwrap();
+        make_offline(&Workspace::find().unwrap().root.join("www"), &site).unwrap();
+        let policy = policy::content_security_policy();
+        let headers = read(&site.join("_headers")).unwrap();
+        assert!(
+            headers.contains(&format!("content-security-policy: {policy}\n")),
+            "{headers}"
+        );
+        let html = read(&site.join("index.html")).unwrap();
+        let (before, _) = html.split_once(&format!("content=\"{policy}\"")).unwrap();
+        assert!(
+            !before.contains("<link"),
+            "it is about everything that the document asks for"
+        );
+    }
+}

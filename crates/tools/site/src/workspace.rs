@@ -1,0 +1,182 @@
+//! Finds the workspace and calls cargo in it.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, bail};
+
+/// The repository's root, and the folder that cargo builds into.
+#[derive(Clone, Debug)]
+pub struct Workspace {
+    /// The folder of the workspace's `Cargo.toml`.
+    pub root: PathBuf,
+    /// Cargo's target folder, wherever the configuration has put it.
+    pub target: PathBuf,
+    /// Compiles with clippy's compiler and denies warnings.
+    pub lints: bool,
+    /// Compiles native packages with the features that the whole workspace needs, so that the tests compile nothing twice.
+    pub unified: bool,
+}
+
+/// The variable that names the compiler of the workspace's own packages, where it is not `rustc`.
+pub const COMPILER: &str = "RUSTC_WORKSPACE_WRAPPER";
+
+/// The package of the tests that drive the page in a browser.
+pub const BROWSER_TESTS: &str = "tests";
+/// Selects all other packages. Always selected alike: cargo compiles a crate again for each set of features.
+pub const NATIVE_PACKAGES: [&str; 3] = ["--workspace", "--exclude", BROWSER_TESTS];
+
+/// Folders under `crates` that neither the page nor a node is compiled from.
+const NOT_IN_NODES: [&str; 5] = ["cli", "commands", "page", "server", "tools"];
+
+impl Workspace {
+    /// Asks cargo for the workspace that this program belongs to.
+    ///
+    /// # Errors
+    /// Cargo cannot be started, or finds no workspace.
+    pub fn find() -> Result<Workspace> {
+        // Several clones may share a target folder, so the folder of the running cargo has priority over the one that this program was compiled in.
+        let here = std::env::var_os("CARGO_MANIFEST_DIR")
+            .map_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")), PathBuf::from);
+        let output = Command::new(cargo_program())
+            .args(["metadata", "--format-version=1", "--no-deps"])
+            .current_dir(&here)
+            .output()
+            .context("cargo cannot be started; run this as `cargo xtask …`")?;
+        if !output.status.success() {
+            bail!("`cargo metadata` failed:\n{}", String::from_utf8_lossy(&output.stderr));
+        }
+        let metadata: serde_json::Value =
+            serde_json::from_slice(&output.stdout).context("`cargo metadata` printed no JSON")?;
+        let folder = |key: &str| {
+            metadata[key]
+                .as_str()
+                .map(PathBuf::from)
+                .with_context(|| format!("`cargo metadata` has no {key}"))
+        };
+        Ok(Workspace {
+            root: folder("workspace_root")?,
+            target: folder("target_directory")?,
+            lints: false,
+            unified: false,
+        })
+    }
+
+    /// Returns a cargo command that runs in the root.
+    pub fn cargo(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(cargo_program());
+        command.args(arguments).current_dir(&self.root).env_remove(COMPILER);
+        command
+    }
+
+    /// Returns a cargo command that compiles this workspace: with clippy's compiler where lints are wanted, so that linting compiles nothing again.
+    pub fn cargo_linted(&self, arguments: &[&str]) -> Command {
+        let mut command = self.cargo(arguments);
+        if self.lints {
+            // As `cargo clippy` sets them, and as `.ci/run` sets them for xtask itself.
+            command.env(COMPILER, "clippy-driver");
+            command.env("CLIPPY_ARGS", "--deny__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
+        }
+        command
+    }
+
+    /// Compiles a program of this workspace for this machine, without optimizing it, and returns its path.
+    ///
+    /// # Errors
+    /// It does not compile; the compiler's words are on standard error.
+    pub fn program(&self, package: &str, name: &str) -> Result<PathBuf> {
+        let which = if self.unified {
+            &NATIVE_PACKAGES[..]
+        } else {
+            &["--package", package]
+        };
+        let arguments = [&["build", "--quiet", "--bin", name], which].concat();
+        run(&mut self.cargo_linted(&arguments), &format!("compiling {name}"))?;
+        Ok(self
+            .target
+            .join("debug")
+            .join(name)
+            .with_extension(std::env::consts::EXE_EXTENSION))
+    }
+
+    /// Returns the files and folders that the site is built from. No build writes into them.
+    pub fn site_sources(&self) -> [PathBuf; 6] {
+        let names = [
+            "crates",
+            "www",
+            ".cargo",
+            "Cargo.toml",
+            "Cargo.lock",
+            "rust-toolchain.toml",
+        ];
+        names.map(|name| self.root.join(name))
+    }
+
+    /// Returns a hash of the sources that nodes and the recorder are compiled from. Page, nodes and recorder carry it and compare it when they
+    /// meet, so that no two builds talk to each other.
+    ///
+    /// # Errors
+    /// The sources cannot be read.
+    pub fn build_hash(&self) -> Result<String> {
+        let mut hasher = blake3::Hasher::new();
+        for name in ["Cargo.toml", "Cargo.lock", "rust-toolchain.toml"] {
+            hash_file(&mut hasher, &self.root, &self.root.join(name))?;
+        }
+        let others = NOT_IN_NODES.map(|name| self.root.join("crates").join(name));
+        for entry in walkdir::WalkDir::new(self.root.join("crates")).sort_by_file_name() {
+            let entry = entry.context("the sources cannot be read")?;
+            if entry.file_type().is_file() && !others.iter().any(|other| entry.path().starts_with(other)) {
+                hash_file(&mut hasher, &self.root, entry.path())?;
+            }
+        }
+        Ok(hasher.finalize().to_hex()[..16].to_string())
+    }
+}
+
+/// Runs a command whose output goes straight to the terminal.
+///
+/// # Errors
+/// It cannot be started, or fails.
+pub fn run(command: &mut Command, what: &str) -> Result<()> {
+    let status = command
+        .status()
+        .with_context(|| format!("{what}: `{}` cannot be started", command.get_program().display()))?;
+    if !status.success() {
+        bail!("{what} failed ({status}); its output is above");
+    }
+    Ok(())
+}
+
+fn cargo_program() -> OsString {
+    std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
+}
+
+fn hash_file(hasher: &mut blake3::Hasher, root: &Path, path: &Path) -> Result<()> {
+    let bytes = std::fs::read(path).with_context(|| format!("{} cannot be read", path.display()))?;
+    let name = path
+        .strip_prefix(root)
+        .unwrap_or(path)
+        .to_string_lossy()
+        .replace('\\', "/");
+    for part in [name.as_bytes(), &bytes] {
+        hasher.update(&(part.len() as u64).to_le_bytes());
+        hasher.update(part);
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Cargo runs the build script of `ftq` again at every build if a watched path is missing, or if the build writes into it.
+    #[test]
+    fn the_sources_of_the_site_exist_and_contain_no_output() {
+        let workspace = Workspace::find().unwrap();
+        for source in workspace.site_sources() {
+            assert!(source.exists(), "{} is missing", source.display());
+            assert!(!workspace.target.starts_with(&source) && !source.starts_with(&workspace.target));
+        }
+    }
+}

@@ -1,0 +1,21 @@
+//! Implements the commands of `cargo xtask`.
+//!
+//! The package `tests` uses [`engines`] to find the browsers that it drives, and [`server`] to serve the site.
+
+pub mod bench;
+pub mod browser;
+pub mod checks;
+pub mod endurance;
+pub mod engines;
+pub mod fixtures;
+pub mod fuzz_and_mutants;
+pub mod image;
+pub mod package;
+mod packages;
+pub mod performance;
+pub mod server;
+mod simulation;
+pub mod speed;
+pub mod stage;
+pub mod static_program;
+pub mod tools;

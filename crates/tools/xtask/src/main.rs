@@ -1,0 +1,547 @@
+//! The command line of `cargo xtask`, which builds, serves, tests and packages FTQueue.
+//!
+//! `CONTRIBUTING.md` has a table of the commands. When you change one of them, change the table, too.
+//!
+//! Nothing wraps long lines of help. So the first line of a command or flag is short, and `verbatim_doc_comment` keeps
+//! the line breaks of further paragraphs, which only `--help` prints.
+
+use std::env;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Instant;
+
+use anyhow::{Result, bail};
+use clap::{Args, Parser, Subcommand, ValueEnum};
+use site::compile::{GlueProgram, Profile, RECORDER_FILES, release_tool};
+use site::layout::{self, Audience};
+use site::workspace::Workspace;
+use xtask::bench::{self, Endurance};
+use xtask::browser;
+use xtask::checks::{self, Group};
+use xtask::endurance;
+use xtask::engines::Engine;
+use xtask::fixtures;
+use xtask::fuzz_and_mutants;
+use xtask::image;
+use xtask::package;
+use xtask::performance;
+use xtask::server::{Hosted, SiteServer};
+use xtask::speed;
+use xtask::static_program::{self, Program};
+
+/// Builds, serves, tests and packages FTQueue
+///
+/// You only need Rust. If a command needs another tool, it installs the tool or tells you how.
+#[derive(Parser)]
+#[command(
+    name = "cargo xtask",
+    bin_name = "cargo xtask",
+    verbatim_doc_comment,
+    after_help = EXAMPLES
+)]
+struct Arguments {
+    #[command(subcommand)]
+    task: Task,
+}
+
+const EXAMPLES: &str = "Examples:
+  cargo xtask serve               builds the page and opens it
+  cargo xtask test                runs the tests, including those of the page in real browsers
+  cargo xtask test --only native  runs only unit and integration tests, without a browser
+  cargo xtask dist --out site     writes a folder that any static host can serve
+  cargo xtask ci                  runs everything that a change must pass";
+
+#[derive(Subcommand)]
+enum Task {
+    /// Builds the page and serves it on 127.0.0.1
+    Serve(Serve),
+    /// Writes the site for a static host
+    ///
+    /// The site works under any path of any host, and offline after the first visit. It sends no
+    /// request to other hosts. The command prints the size of each file, and fails if the site
+    /// exceeds its size budget.
+    #[command(verbatim_doc_comment)]
+    Dist(Dist),
+    /// Makes the container image for deploy/compose.yaml
+    ///
+    /// The image contains only the page and a static `ftq`. Docker builds it without a registry.
+    #[command(verbatim_doc_comment)]
+    Image(Image),
+    /// Makes an archive and a Debian package with a static `ftq`, and a zip file of the site
+    Package,
+    /// Builds the page without serving it, for `trunk serve` or another server
+    Build(Build),
+    /// Runs the tests, including those of the page in real browsers
+    ///
+    /// Without --only, this runs all groups except `lint` and `install`. It skips `containers`,
+    /// `firefox` and `webkit` if this machine lacks Docker or the browser, and `endurance` if it
+    /// cannot mount disks.
+    ///
+    /// The command installs missing browsers on Debian if you are root, and builds missing tools
+    /// with cargo. Otherwise, it tells you what to install. Each stage begins with its number and the
+    /// stages that remain. The output ends with the result of each stage and the ten slowest tests.
+    #[command(verbatim_doc_comment)]
+    Test(Test),
+    /// Searches for input that makes a decoder panic, guided by code coverage
+    ///
+    /// libFuzzer starts from the inputs in fuzz/corpus, and adds those that reach new code. It needs
+    /// a C++ compiler. The command builds cargo-fuzz if it is missing.
+    #[command(verbatim_doc_comment)]
+    Fuzz(Fuzz),
+    /// Writes the kept runs again, after a change to the core, the simulator or a format
+    ///
+    /// Tests open the saved runs in tests/kept, and the fuzzer starts from the inputs in fuzz/corpus.
+    /// This command creates both from scenarios and seeds.
+    #[command(verbatim_doc_comment)]
+    KeptRuns,
+    /// Lists small changes to raft-core and ftqueue that no test notices; takes hours
+    ///
+    /// cargo-mutants changes the code in one place at a time, and runs the tests of that crate. The
+    /// command builds cargo-mutants if it is missing.
+    #[command(verbatim_doc_comment)]
+    Mutants(Mutants),
+    /// Runs the benchmarks, and writes their figures into docs/reference/performance.md and the README
+    ///
+    /// It measures the core, servers, the disk, the simulator and the page, one after the other. This
+    /// takes about ten minutes after the builds, and needs an idle machine, etcd and Chromium.
+    #[command(verbatim_doc_comment)]
+    Performance,
+    /// Measures the simulator, next to an earlier commit and in a browser
+    Speed,
+    /// Measures the page in a browser: a push, the first leader, the timeline, the recorder
+    Bench,
+    /// Takes pictures of the page in each mode, theme and size, into target/pictures
+    Pictures,
+    /// Films a push and an election in the simple layout, as the moving picture of the README; needs FFmpeg
+    Film,
+    /// Runs a cluster under load and faults for long, in a browser or as server processes
+    ///
+    /// Clients submit 100 operations a second to five nodes. The command fails if an acknowledged
+    /// write is lost or appears twice, or if a guarantee is violated. It also prints how much memory
+    /// the browser uses.
+    ///
+    /// With --hidden, clients submit 20 operations a second, and the command only checks guarantees.
+    ///
+    /// With --servers, five processes get 500 operations a second for an hour, with kills, full
+    /// disks, moved clocks, readers of the database, renewed certificates, backups and a restore.
+    /// This needs root on Linux. From 30 minutes on, speed, memory and availability are judged, too.
+    #[command(verbatim_doc_comment)]
+    Endure(Endure),
+    /// Runs everything that a change must pass: formatting, workflows, clippy, rustdoc and the tests
+    Ci,
+}
+
+#[derive(Args)]
+#[command(after_help = "After a change to the sources, press Ctrl-C and run the command again. This takes seconds.")]
+struct Serve {
+    /// The port; if it is in use, the next free one
+    #[arg(long, default_value_t = 8080)]
+    port: u16,
+    /// Opens a browser, even if there seems to be no desktop
+    #[arg(long, overrides_with = "no_open")]
+    open: bool,
+    /// Opens no browser
+    #[arg(long)]
+    no_open: bool,
+    /// Builds the page as visitors get it: smaller and faster, but slower to compile
+    #[arg(long)]
+    release: bool,
+    /// Serves this folder as it is, and builds nothing
+    #[arg(long, value_name = "FOLDER", conflicts_with = "release")]
+    dir: Option<PathBuf>,
+}
+
+#[derive(Args)]
+struct Dist {
+    /// The folder to write; an older site in it is replaced
+    #[arg(long, default_value = "dist")]
+    out: PathBuf,
+}
+
+#[derive(Args)]
+#[command(after_help = "To start the containers:\n  docker-compose --file deploy/compose.yaml up")]
+struct Image {
+    /// The name of the image; deploy/compose.yaml expects the default
+    #[arg(long, default_value = image::NAME)]
+    name: String,
+    /// Compiles `ftq` as for tests: in a third of the time, but slower and without `ftq evaluate`
+    #[arg(long)]
+    quick: bool,
+}
+
+#[derive(Args)]
+struct Build {
+    /// The folder to write [default: Trunk's staging folder, or target/site/serve]
+    #[arg(long)]
+    out: Option<PathBuf>,
+    /// Builds the page as visitors get it: smaller and faster, but slower to compile
+    #[arg(long)]
+    release: bool,
+}
+
+#[derive(Args)]
+#[command(after_help = "To run one test:
+  cargo test -p PACKAGE NAME
+
+To run one test of the page:
+  cargo xtask dist
+  FTQUEUE_SITE=$PWD/dist cargo test -p tests NAME")]
+struct Test {
+    /// Runs only this group; can be given more than once
+    #[arg(long, value_enum, value_name = "GROUP")]
+    only: Vec<TestGroup>,
+    /// Replaces the picture in docs/learn/workbench.md with the one that the tests of the page take
+    #[arg(long)]
+    keep_screenshot: bool,
+}
+
+#[derive(Args)]
+struct Fuzz {
+    /// Fuzzes only this target; can be given more than once
+    #[arg(long, value_parser = fuzz_and_mutants::FUZZ_TARGETS)]
+    target: Vec<String>,
+    /// The time for each target, in seconds
+    #[arg(long, default_value_t = 60)]
+    seconds: u32,
+}
+
+#[derive(Args)]
+struct Mutants {
+    /// Further options for cargo-mutants, as in `cargo xtask mutants -- --shard 1/8`
+    #[arg(last = true)]
+    options: Vec<String>,
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:
+  cargo xtask endure                                 1000 crashes in Chromium
+  cargo xtask endure --engine firefox --kills 200    200 crashes in Firefox
+  cargo xtask endure --minutes 60                    an hour without crashes
+  cargo xtask endure --minutes 15 --hidden           15 minutes in a hidden page
+  cargo xtask endure --servers                       an hour of server processes under faults")]
+struct Endure {
+    /// Runs server processes instead of a browser, by default for 60 minutes
+    #[arg(long, conflicts_with_all = ["kills", "hidden", "engine", "dir"])]
+    servers: bool,
+    /// The seed for the faults of --servers [default: a new one]
+    #[arg(long, requires = "servers")]
+    seed: Option<u64>,
+    /// The number of Workers to kill, at most two at once
+    #[arg(long, default_value_t = 1_000)]
+    kills: u32,
+    /// Runs for this many minutes, and kills no Worker
+    #[arg(long, conflicts_with = "kills")]
+    minutes: Option<u32>,
+    /// Hides the page, so that the browser gives it less processor time
+    #[arg(long, requires = "minutes")]
+    hidden: bool,
+    /// The browser
+    #[arg(long, default_value = "chromium", value_parser = ["chromium", "firefox", "webkit"])]
+    engine: String,
+    /// Uses the site that `cargo xtask dist` wrote to this folder, and builds none
+    #[arg(long, value_name = "FOLDER")]
+    dir: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum TestGroup {
+    /// Formatting, actionlint, clippy, rustdoc; clippy also checks what other groups compile
+    Lint,
+    /// Unit tests, integration tests and doc tests
+    Native,
+    /// Simulated clusters: fixed seeds, new seeds, and runs with one rule of Raft off
+    Simulation,
+    /// A minute of server processes under load and faults; needs root
+    Endurance,
+    /// The container image and the compose file; needs Docker
+    Containers,
+    /// The archive of `cargo xtask package`, unpacked into an empty folder; lintian for the Debian package
+    Package,
+    /// The README's `cargo install` command, into an empty folder; takes ten minutes or more
+    Install,
+    /// The node in a Worker of a real browser
+    Wasm,
+    /// The size of the site, and the page in Chromium
+    Browser,
+    /// The parts of the page that can behave differently in Firefox
+    Firefox,
+    /// One complete visit to the page in WebKitGTK
+    #[value(name = "webkit")]
+    WebKit,
+}
+
+/// The groups that `cargo xtask test` runs without `--only`.
+const DEFAULT_GROUPS: &[Group] = &[
+    Group::Native,
+    Group::Simulation,
+    Group::Endurance,
+    Group::Containers,
+    Group::Package,
+    Group::Wasm,
+    Group::Browser,
+    Group::Firefox,
+    Group::WebKit,
+];
+/// The groups that are skipped if their browser is missing and cannot be installed. With `--only`, they fail instead.
+const SKIPPED_WITHOUT_BROWSER: &[Group] = &[Group::Firefox, Group::WebKit];
+
+fn main() -> ExitCode {
+    let outcome = run_task(Arguments::parse().task);
+    outcome.unwrap_or_else(|error| {
+        eprintln!("error: {error:#}");
+        ExitCode::FAILURE
+    })
+}
+
+fn run_task(task: Task) -> Result<ExitCode> {
+    match task {
+        Task::Serve(task) => serve(&task),
+        Task::Dist(task) => dist(&task),
+        Task::Image(task) => make_image(&task),
+        Task::Package => make_packages(),
+        Task::Build(task) => build(&task),
+        Task::Test(task) => test(&task),
+        Task::Fuzz(task) => fuzz(&task),
+        Task::KeptRuns => kept_runs(),
+        Task::Mutants(task) => {
+            fuzz_and_mutants::mutants(&Workspace::find()?, &task.options).map(|()| ExitCode::SUCCESS)
+        }
+        Task::Performance => performance::measure(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
+        Task::Speed => speed::speed(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
+        Task::Bench => bench::bench(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
+        Task::Pictures => bench::pictures(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
+        Task::Film => bench::film(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
+        Task::Endure(task) => endure(&task),
+        Task::Ci => check(&[&[Group::Lint], &possible_groups()[..]].concat(), false),
+    }
+}
+
+fn serve(task: &Serve) -> Result<ExitCode> {
+    let server = SiteServer::start(task.port)?;
+    let address = format!("http://127.0.0.1:{}/", server.port());
+    if server.port() != task.port && task.port != 0 {
+        eprintln!("port {} is in use: the page will be at {address}", task.port);
+    }
+    let show = |site: Hosted| {
+        server.serve(site);
+        println!("{address}");
+        if task.open || (!task.no_open && browser::has_desktop()) {
+            browser::open(&address);
+        }
+    };
+    let started = Instant::now();
+    let seconds = || started.elapsed().as_secs_f64();
+    if let Some(folder) = &task.dir {
+        if !folder.join("index.html").is_file() {
+            bail!(
+                "{} contains no index.html; `cargo xtask dist` writes a folder with a site",
+                folder.display()
+            );
+        }
+        show(Hosted::at_root(folder.clone()));
+    } else if task.release {
+        let site = site::make(&Workspace::find()?, Profile::Release, Audience::Developer)?;
+        eprintln!("built in {:.1} s", seconds());
+        show(Hosted::at_root(site));
+    } else {
+        site::make_page_first(&Workspace::find()?, |site| {
+            eprintln!(
+                "the page runs after {:.1} s; its timeline follows when the recorder is compiled",
+                seconds()
+            );
+            show(Hosted {
+                unfinished: &RECORDER_FILES,
+                ..Hosted::at_root(site.to_owned())
+            });
+        })?;
+        server.finish();
+        eprintln!("built in {:.1} s; the page is at {address}", seconds());
+    }
+    eprintln!("press Ctrl-C to stop the server");
+    server.run_forever()
+}
+
+fn dist(task: &Dist) -> Result<ExitCode> {
+    let workspace = Workspace::find()?;
+    let site = site::make(&workspace, Profile::Release, Audience::Visitors)?;
+    layout::publish(&site, &task.out)?;
+    let is_within_budget = release_tool(&workspace)?
+        .arg("weigh")
+        .arg(&task.out)
+        .status()?
+        .success();
+    println!("the site is in {}", task.out.display());
+    Ok(if is_within_budget {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
+}
+
+fn make_packages() -> Result<ExitCode> {
+    if let Some(remedy) = static_program::to_install() {
+        bail!("this machine cannot compile a static `ftq`: {remedy}");
+    }
+    let workspace = Workspace::find()?;
+    let site = site::make(&workspace, Profile::Release, Audience::Visitors)?;
+    let packages = package::make(&workspace, Program::Release, &site)?;
+    for package in [packages.archive, packages.debian, packages.site] {
+        println!("{}", package.display());
+    }
+    eprintln!("to install the archive: mkdir -p ~/.local && tar -xf FILE --strip-components=1 -C ~/.local");
+    eprintln!("to install the Debian package: sudo apt install ./FILE");
+    eprintln!("then run: ftq open");
+    Ok(ExitCode::SUCCESS)
+}
+
+fn make_image(task: &Image) -> Result<ExitCode> {
+    if let Some(remedy) = image::to_install() {
+        bail!("this machine cannot make the image: {remedy}");
+    }
+    let workspace = Workspace::find()?;
+    let site = site::make(&workspace, Profile::Release, Audience::Visitors)?;
+    let program = if task.quick { Program::Tests } else { Program::Release };
+    image::make(&workspace, program, &site, &task.name)?;
+    println!("made the image {}", task.name);
+    Ok(ExitCode::SUCCESS)
+}
+
+fn build(task: &Build) -> Result<ExitCode> {
+    let workspace = Workspace::find()?;
+    let is_trunks_release = env::var_os("TRUNK_PROFILE").is_some_and(|profile| profile == "release");
+    let profile = profile(task.release || is_trunks_release);
+    match task
+        .out
+        .clone()
+        .or_else(|| env::var_os("TRUNK_STAGING_DIR").map(PathBuf::from))
+    {
+        Some(out) => site::make_in(
+            &workspace,
+            profile,
+            Audience::Developer,
+            &GlueProgram::new(&workspace),
+            &out,
+        )?,
+        None => println!(
+            "the site is in {}",
+            site::make(&workspace, profile, Audience::Developer)?.display()
+        ),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn test(task: &Test) -> Result<ExitCode> {
+    let only: Vec<Group> = task.only.iter().map(|group| Group::from(*group)).collect();
+    let groups = if only.is_empty() { possible_groups() } else { only };
+    check(&groups, task.keep_screenshot)
+}
+
+/// Returns the groups of [`DEFAULT_GROUPS`] that this machine can run. Prints a line for each other group, with what to
+/// install.
+fn possible_groups() -> Vec<Group> {
+    let is_possible = |group: &Group| {
+        if *group == Group::Containers
+            && let Some(remedy) = image::to_install()
+        {
+            println!("skipping the tests of containers; to run them, {remedy}");
+            return false;
+        }
+        if *group == Group::Endurance
+            && let Ok(workspace) = Workspace::find()
+            && let Some(remedy) = endurance::to_prepare(&workspace)
+        {
+            println!("skipping the endurance test of servers; to run it, {remedy}");
+            return false;
+        }
+        let engine = group.engine().filter(|_| SKIPPED_WITHOUT_BROWSER.contains(group));
+        let missing = engine.and_then(|engine| Some((engine, engine.to_install()?)));
+        if let Some((engine, remedy)) = &missing {
+            println!(
+                "skipping the tests of the page in {}; to run them, {remedy}",
+                engine.name()
+            );
+        }
+        missing.is_none()
+    };
+    DEFAULT_GROUPS.iter().copied().filter(is_possible).collect()
+}
+
+fn fuzz(task: &Fuzz) -> Result<ExitCode> {
+    let only: Vec<&str> = task.target.iter().map(String::as_str).collect();
+    let targets = if only.is_empty() {
+        &fuzz_and_mutants::FUZZ_TARGETS
+    } else {
+        &only[..]
+    };
+    fuzz_and_mutants::fuzz(&Workspace::find()?, targets, task.seconds)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn endure(task: &Endure) -> Result<ExitCode> {
+    if task.servers {
+        let workspace = Workspace::find()?;
+        if let Some(remedy) = endurance::to_prepare(&workspace) {
+            bail!("this machine cannot run the test: {remedy}");
+        }
+        endurance::servers(&workspace, task.minutes.unwrap_or(60), task.seed)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    let endurance = match task.minutes {
+        Some(minutes) if task.hidden => Endurance::Hidden(minutes),
+        Some(minutes) => Endurance::Minutes(minutes),
+        None => Endurance::Kills(task.kills),
+    };
+    bench::endure(
+        &Workspace::find()?,
+        Engine::named(&task.engine),
+        endurance,
+        task.dir.as_deref(),
+    )?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn kept_runs() -> Result<ExitCode> {
+    let workspace = Workspace {
+        unified: true,
+        ..Workspace::find()?
+    };
+    fixtures::make(&workspace)?;
+    fuzz_and_mutants::write_corpus(&workspace)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn check(groups: &[Group], keep_screenshot: bool) -> Result<ExitCode> {
+    let workspace = Workspace::find()?;
+    let stages = checks::run_groups(&workspace, groups);
+    println!("\n{stages}");
+    if keep_screenshot {
+        checks::keep_screenshot(&workspace)?;
+    }
+    Ok(if stages.all_passed() {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
+}
+
+fn profile(release: bool) -> Profile {
+    if release { Profile::Release } else { Profile::Serve }
+}
+
+impl From<TestGroup> for Group {
+    fn from(group: TestGroup) -> Group {
+        match group {
+            TestGroup::Lint => Group::Lint,
+            TestGroup::Native => Group::Native,
+            TestGroup::Simulation => Group::Simulation,
+            TestGroup::Endurance => Group::Endurance,
+            TestGroup::Containers => Group::Containers,
+            TestGroup::Package => Group::Package,
+            TestGroup::Install => Group::Install,
+            TestGroup::Wasm => Group::Wasm,
+            TestGroup::Browser => Group::Browser,
+            TestGroup::Firefox => Group::Firefox,
+            TestGroup::WebKit => Group::WebKit,
+        }
+    }
+}

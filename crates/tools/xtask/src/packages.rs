@@ -1,0 +1,60 @@
+//! Installs Debian packages, on Debian and on systems that are based on it.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::Mutex;
+
+use anyhow::{Result, bail};
+
+use crate::tools::find;
+use site::workspace::run;
+
+/// Installs these packages with `apt-get`.
+///
+/// # Errors
+/// `apt-get` fails; the reason is on standard error.
+pub(crate) fn install(packages: &[&str]) -> Result<()> {
+    // Several threads install packages, and `apt-get` fails if it already runs.
+    static APT: Mutex<()> = Mutex::new(());
+    let _turn = APT.lock();
+    eprintln!("installing {}", packages.join(" and "));
+    let apt = |arguments: &[&str]| {
+        let mut command = Command::new("apt-get");
+        command
+            .args(arguments)
+            .env("DEBIAN_FRONTEND", "noninteractive")
+            .stdin(Stdio::null())
+            .stdout(Stdio::null());
+        run(&mut command, "installing packages")
+    };
+    apt(&["update", "--quiet"])?;
+    apt(&[&["install", "--quiet", "--yes", "--no-install-recommends"], packages].concat())
+}
+
+/// Installs a program from the Debian package of the same name, if the program is missing.
+///
+/// # Errors
+/// It is missing and cannot be installed.
+pub(crate) fn ensure(program: &str) -> Result<()> {
+    if find(program).is_some() {
+        return Ok(());
+    }
+    if !can_install() {
+        bail!("`{program}` is missing; install your system's package {program}");
+    }
+    install(&[program])
+}
+
+/// Reports whether this system uses Debian packages.
+pub(crate) fn is_debian() -> bool {
+    Path::new("/etc/debian_version").exists()
+}
+
+/// Reports whether this program can install Debian packages. Only root can.
+pub(crate) fn can_install() -> bool {
+    let is_root = Command::new("id")
+        .arg("-u")
+        .output()
+        .is_ok_and(|output| output.stdout.trim_ascii() == b"0");
+    is_debian() && find("apt-get").is_some() && is_root
+}

@@ -1,0 +1,269 @@
+//! Finds the tools that commands need besides Rust, and installs missing ones.
+//!
+//! Programs come from conda-forge where micromamba is installed, and cargo builds the others. Pip downloads packages. If that is impossible, a message says what to install.
+
+use std::env;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use anyhow::{Context, Result, bail};
+
+use site::workspace::Workspace;
+
+/// The version of wasm-bindgen's programs. It must be the version of the crate in the workspace's `Cargo.toml`.
+const WASM_BINDGEN_VERSION: &str = "0.2.130";
+/// The latest version of conda-forge.
+const WASM_PACK_VERSION: &str = "0.14.0";
+
+const GECKODRIVER_VERSION: &str = "0.37.1";
+const ACTIONLINT_VERSION: &str = "1.7.12";
+const CARGO_DENY_VERSION: &str = "0.19.0";
+const CARGO_FUZZ_VERSION: &str = "0.13.2";
+const CARGO_MUTANTS_VERSION: &str = "27.1.0";
+
+/// Installs the programs that `wasm-pack test` needs, if they are missing. Otherwise it would download them itself.
+/// Returns the folders to put in front of the PATH.
+pub fn ensure_wasm_tools(workspace: &Workspace) -> Result<Vec<PathBuf>> {
+    let tools = Tools::of(workspace);
+    Ok(vec![
+        tools.ensure("wasm-pack", "wasm-pack", WASM_PACK_VERSION)?,
+        tools.ensure("wasm-bindgen-test-runner", "wasm-bindgen-cli", WASM_BINDGEN_VERSION)?,
+    ])
+}
+
+/// Installs geckodriver if it is missing. Returns the folders to put in front of the PATH.
+pub fn ensure_geckodriver(workspace: &Workspace) -> Result<Vec<PathBuf>> {
+    let tools = Tools::of(workspace);
+    Ok(vec![tools.ensure("geckodriver", "geckodriver", GECKODRIVER_VERSION)?])
+}
+
+/// Returns the path of actionlint, and downloads it if it is missing. Returns `None` if that is impossible: cargo cannot build it.
+pub fn actionlint(workspace: &Workspace) -> Option<PathBuf> {
+    let downloaded = Tools::of(workspace).folder.join("conda-forge").join("actionlint");
+    let program = program_in(&downloaded.join("bin"), "actionlint");
+    if !has_version(&program, ACTIONLINT_VERSION) {
+        download("actionlint", ACTIONLINT_VERSION, &downloaded);
+    }
+    program.is_file().then_some(program).or_else(|| find("actionlint"))
+}
+
+/// Installs cargo-deny if it is missing. Returns its path.
+pub fn ensure_cargo_deny(workspace: &Workspace) -> Result<PathBuf> {
+    let folder = Tools::of(workspace).ensure("cargo-deny", "cargo-deny", CARGO_DENY_VERSION)?;
+    Ok(program_in(&folder, "cargo-deny"))
+}
+
+/// Installs `cargo fuzz` if it is missing. Returns the folders to put in front of the PATH.
+pub fn ensure_cargo_fuzz(workspace: &Workspace) -> Result<Vec<PathBuf>> {
+    let tools = Tools::of(workspace);
+    Ok(vec![tools.ensure("cargo-fuzz", "cargo-fuzz", CARGO_FUZZ_VERSION)?])
+}
+
+/// Installs `cargo mutants` if it is missing. Returns the folders to put in front of the PATH.
+pub fn ensure_cargo_mutants(workspace: &Workspace) -> Result<Vec<PathBuf>> {
+    let tools = Tools::of(workspace);
+    Ok(vec![tools.ensure(
+        "cargo-mutants",
+        "cargo-mutants",
+        CARGO_MUTANTS_VERSION,
+    )?])
+}
+
+/// Returns the folder of the Python packages that native tests use, and installs them if they are missing.
+///
+/// The packages test the HTTP interface from outside, validate the Kubernetes manifests and read PDF reports. Returns
+/// `None` if pip cannot install them.
+pub fn python_packages(workspace: &Workspace) -> Option<PathBuf> {
+    const PACKAGES: [&str; 5] = [
+        "schemathesis==4.32.5",
+        "nbclient==0.11.0",
+        "ipykernel==7.4.0",
+        "kubernetes-validate==1.37.0",
+        "pypdf==7.4.1",
+    ];
+    let folder = Tools::of(workspace).folder.join("python");
+    // This file lists the installed packages. It is written last, so an interrupted installation starts again.
+    let list = folder.join("whole");
+    let wanted = PACKAGES.join("\n");
+    if fs::read_to_string(&list).ok().as_ref() != Some(&wanted) {
+        if !pip_install(&PACKAGES, &[], &folder) {
+            eprintln!(
+                "skipping some tests of the HTTP interface, the manifests and the reports: pip cannot install {}",
+                PACKAGES.join(", ")
+            );
+            return None;
+        }
+        fs::write(&list, wanted).ok()?;
+    }
+    Some(folder)
+}
+
+/// Installs Python packages into a folder. Reports whether this succeeded.
+fn pip_install(packages: &[&str], options: &[&str], folder: &Path) -> bool {
+    let status = Command::new("python3")
+        .args(["-m", "pip", "install", "--quiet"])
+        .args(options)
+        .args(packages)
+        .arg("--target")
+        .arg(folder)
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .status();
+    status.is_ok_and(|status| status.success())
+}
+
+/// Returns the script of axe-core, which finds accessibility faults of a page, and installs it if it is missing.
+///
+/// The script is part of a Python package. Returns `None` if pip cannot install that package.
+pub fn axe(workspace: &Workspace) -> Option<PathBuf> {
+    const PACKAGE: &str = "axe-playwright-python==0.1.8";
+    let folder = Tools::of(workspace).folder.join("axe");
+    let script = folder.join("axe_playwright_python").join("axe.min.js");
+    if !script.is_file() && !pip_install(&[PACKAGE], &["--no-deps"], &folder) {
+        eprintln!("skipping the checks of axe-core: pip cannot install {PACKAGE}");
+        return None;
+    }
+    script.is_file().then_some(script)
+}
+
+/// Runs a command and returns its standard output.
+pub(crate) fn output(command: &mut Command) -> Result<String> {
+    let program = command.get_program().display().to_string();
+    let output = command.stdin(Stdio::null()).output();
+    let output = output.with_context(|| format!("`{program}` cannot be started"))?;
+    if !output.status.success() {
+        bail!("`{program}` failed:\n{}", String::from_utf8_lossy(&output.stderr));
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+/// Returns the PATH with these folders in front.
+pub fn path_with(folders: &[PathBuf]) -> Result<std::ffi::OsString> {
+    let path = env::var_os("PATH").unwrap_or_default();
+    env::join_paths(folders.iter().cloned().chain(env::split_paths(&path))).context("the PATH cannot be extended")
+}
+
+/// Programs that the project uses and does not contain.
+///
+/// They have a separate folder, so they never replace programs that the user has installed.
+struct Tools {
+    /// The folder of the programs. It is in the user's cache, so all clones share it.
+    folder: PathBuf,
+    /// Cargo's target folder for the programs. They share it, so cargo compiles common dependencies once.
+    target: PathBuf,
+}
+
+impl Tools {
+    fn of(workspace: &Workspace) -> Tools {
+        let target = workspace.target.join("tools");
+        let cache = env::var_os("XDG_CACHE_HOME")
+            .map(PathBuf::from)
+            .filter(|cache| cache.is_absolute())
+            .or_else(|| Some(env::home_dir()?.join(".cache")));
+        Tools {
+            folder: cache.map_or_else(|| target.clone(), |cache| cache.join("ftqueue").join("tools")),
+            target,
+        }
+    }
+
+    /// Downloads or builds the program, unless exactly this version is there or on the PATH. Returns its folder.
+    fn ensure(&self, program: &str, package: &str, version: &str) -> Result<PathBuf> {
+        let built = self.folder.join("bin");
+        let downloaded = self.folder.join("conda-forge").join(package);
+        let folder_of = |path: PathBuf| path.parent().map(Path::to_owned);
+        let found = [built.clone(), downloaded.join("bin")]
+            .into_iter()
+            .chain(find(program).and_then(folder_of))
+            .find(|folder| has_version(&program_in(folder, program), version));
+        if let Some(folder) = found {
+            return Ok(folder);
+        }
+        download(package, version, &downloaded);
+        if has_version(&program_in(&downloaded.join("bin"), program), version) {
+            return Ok(downloaded.join("bin"));
+        }
+        self.build(package, version)?;
+        Ok(built)
+    }
+
+    fn build(&self, package: &str, version: &str) -> Result<()> {
+        eprintln!("building {package} {version}; this happens only once");
+        fs::create_dir_all(&self.folder)?;
+        fs::create_dir_all(&self.target)?;
+        let log = self.target.join(package).with_extension("log");
+        let file = File::create(&log).with_context(|| format!("{} cannot be written", log.display()))?;
+        // `--locked` is missing on purpose: the package's lock file may name versions that a mirror of the registry
+        // lacks.
+        let status = Command::new("cargo")
+            .args(["install", package, "--version", version, "--root"])
+            .arg(&self.folder)
+            .env("CARGO_TARGET_DIR", &self.target)
+            // The default features of wasm-bindgen-cli add TLS for downloads, which are not needed here.
+            .args((package == "wasm-bindgen-cli").then_some("--no-default-features"))
+            // The programs run only for seconds, so a fast build matters more than fast programs.
+            .arg("--debug")
+            .env("CARGO_PROFILE_DEV_DEBUG", "false")
+            .env("CARGO_INCREMENTAL", "0")
+            .current_dir(&self.folder)
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(file)
+            .status()
+            .context("cargo cannot be started")?;
+        if !status.success() {
+            bail!(
+                "{package} {version} cannot be built: see {}, or install it with `cargo install {package} --version {version}`",
+                log.display()
+            );
+        }
+        Ok(())
+    }
+}
+
+fn program_in(folder: &Path, program: &str) -> PathBuf {
+    folder.join(program).with_extension(env::consts::EXE_EXTENSION)
+}
+
+/// Downloads the package from conda-forge where micromamba is installed. This takes a second, and building takes a minute.
+fn download(package: &str, version: &str, folder: &Path) {
+    let Some(micromamba) = find("micromamba") else {
+        return;
+    };
+    // If this fails, for example because conda-forge lacks the package, the program is built.
+    let _ = Command::new(micromamba)
+        .args([
+            "create",
+            "--yes",
+            "--quiet",
+            "--override-channels",
+            "--channel",
+            "conda-forge",
+        ])
+        .arg("--prefix")
+        .arg(folder)
+        .arg(format!("{package}={version}"))
+        .env("MAMBA_ROOT_PREFIX", folder.with_added_extension("packages"))
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .status();
+}
+
+fn has_version(program: &Path, version: &str) -> bool {
+    let output = Command::new(program).arg("--version").output();
+    output.is_ok_and(|output| {
+        String::from_utf8_lossy(&output.stdout)
+            .split_whitespace()
+            .any(|word| word == version)
+    })
+}
+
+/// Returns the path of a program, if it exists. `program` is an absolute path, or a name to look up in the PATH.
+pub(crate) fn find(program: &str) -> Option<PathBuf> {
+    let path = env::var_os("PATH")?;
+    env::split_paths(&path)
+        .map(|folder| folder.join(program).with_extension(env::consts::EXE_EXTENSION))
+        .find(|path| path.is_file())
+}

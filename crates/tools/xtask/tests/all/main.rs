@@ -1,0 +1,8 @@
+//! The integration tests of this crate. They are one program, because linking takes long for every further one.
+
+mod circles;
+mod features;
+mod manual;
+mod modules;
+mod server;
+mod sources;

@@ -1,6 +1,0 @@
-//! The integration tests of this crate. They are one program, because linking takes long for every further one.
-
-mod circles;
-mod features;
-mod modules;
-mod sources;
