@@ -1,4 +1,4 @@
-# Five nodes in containers of their own, a front end for HTTP, and the page. docs/containers.md explains it.
+# Five nodes in containers of their own, a front end for HTTP, and the page. docs/operate/containers.md explains it.
 #
 #   cargo xtask image                              builds the image `ftqueue` once
 #   docker-compose --file deploy/compose.yaml up   starts everything; then open http://127.0.0.1:8100

@@ -2,7 +2,7 @@
 //!
 //! | build | page |
 //! |---|---|
-//! | release, with the feature `compile-page` | compiled here, with the code of `cargo xtask serve`; this takes some minutes the first time |
+//! | release, with the feature `compile-page` | compiled and optimized here; this takes some minutes the first time |
 //! | with `FTQUEUE_SITE` | that of the named folder, which `cargo xtask dist` built; an empty name means no page |
 //! | for tests, or without these features | none |
 
@@ -54,14 +54,16 @@ fn pack_page() {
     println!("cargo::rerun-if-env-changed=FTQUEUE_SITE");
     let site = match std::env::var_os("FTQUEUE_SITE") {
         Some(folder) if folder.is_empty() => return write_pack(&[]),
-        Some(folder) => PathBuf::from(folder),
+        Some(folder) => {
+            println!("cargo::rerun-if-changed={}", folder.display());
+            PathBuf::from(folder)
+        }
         #[cfg(feature = "compile-page")]
         None if std::env::var("PROFILE").as_deref() == Ok("release") => {
             build_page().unwrap_or_else(|error| panic!("the page cannot be built: {error:#}"))
         }
         None => return write_pack(&[]),
     };
-    println!("cargo::rerun-if-changed={}", site.display());
     let paths = site::files::list(&site).unwrap_or_else(|error| panic!("{error:#}"));
     let files: std::collections::BTreeMap<String, Vec<u8>> = paths
         .into_iter()
@@ -84,7 +86,7 @@ fn write_pack(packed: &[u8]) {
     std::fs::write(Path::new(&folder).join("page.pack"), packed).expect("cargo's folder can be written");
 }
 
-/// Builds the page as `cargo xtask serve` does, in the target folder of this build.
+/// Builds the optimized page in the target folder of this build.
 #[cfg(feature = "compile-page")]
 fn build_page() -> anyhow::Result<std::path::PathBuf> {
     use site::compile::{Binder, Module, Profile};
@@ -105,6 +107,10 @@ fn build_page() -> anyhow::Result<std::path::PathBuf> {
     }
 
     let mut workspace = Workspace::find()?;
+    // Cargo must watch the sources and not the site. The site is newer than the start of this script, so no build would be fresh.
+    for source in workspace.site_sources() {
+        println!("cargo::rerun-if-changed={}", source.display());
+    }
     let own = std::path::PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets it"));
     if !own.starts_with(&workspace.target) {
         // `cargo install` builds in another folder, and deletes it afterwards.
@@ -113,6 +119,6 @@ fn build_page() -> anyhow::Result<std::path::PathBuf> {
     let out = own.join("site");
     site::files::remove(&out)?;
     std::fs::create_dir_all(&out)?;
-    site::make_in(&workspace, Profile::Serve, Audience::Developer, &Library, &out)?;
+    site::make_in(&workspace, Profile::Installed, Audience::Developer, &Library, &out)?;
     Ok(out)
 }

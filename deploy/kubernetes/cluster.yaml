@@ -5,7 +5,7 @@ metadata:
   name: ftqueue
 spec:
   serviceName: ftqueue
-  # Before you lower this number, remove the nodes with the highest numbers: see docs/containers.md.
+  # Before you lower this number, remove the nodes with the highest numbers: see docs/operate/containers.md.
   replicas: 5
   ordinals:
     start: 1

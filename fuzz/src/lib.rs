@@ -10,7 +10,7 @@ use std::path::Path;
 
 use cluster::Epoch;
 use cluster::codec;
-use cluster::host::{FromNode, ToNode};
+use cluster::protocol::{FromNode, ToNode};
 use cluster::wal::{self, Identity};
 use ftqueue::Operation;
 use lessons::Lesson;

@@ -3,7 +3,7 @@
 use cluster::Epoch;
 use cluster::client::Client;
 use cluster::clock::{Clock, ClockSetting};
-use cluster::host::ToNode;
+use cluster::protocol::ToNode;
 use cluster::{Replica, codec, wal};
 use fuzz::{IDENTITY, SECOND_FILE, TARGETS, corpus};
 use raft_core::{
@@ -320,7 +320,7 @@ type Command = <Replica as raft_core::Machine>::Command;
 /// Returns the messages that a calm cluster does not send: a part of a snapshot, its reply, and those of the extensions.
 fn written_frames() -> impl Iterator<Item = Vec<u8>> {
     use cluster::codec::Envelope;
-    use cluster::host::MessageId;
+    use cluster::protocol::MessageId;
     use raft_core::{InstallOutcome, InstallSnapshot, InstallSnapshotReply, ReadRound};
     let (term, last_included_index, read_round) = (Term(2), LogIndex(9), ReadRound(1));
     let part = Message::InstallSnapshot(InstallSnapshot {
@@ -364,15 +364,15 @@ fn kept_of(scenario: &Scenario) -> Vec<u8> {
     // The recorder shows an instant only when every node has had a later input. A spare node rarely has one.
     world.act(&UserAction::SetTiming(scenario.settings.timing)).unwrap();
     let mut recorder = Recorder::new(members, Clock::new(ClockSetting::starting_at(0.0)));
-    recorder.set_founders(scenario.settings.founders());
+    recorder.recording.set_founders(scenario.settings.founders());
     for told in world.take_segments() {
-        recorder.piece(told.node, told.boot, told.piece);
+        recorder.recording.add_segment(told.node, told.boot, told.segment);
     }
     while recorder.work(1 << 16) {}
-    recorder.hear(ToRecorder::Do(Request::LookAt(Some(Instant(400_000)))));
-    recorder.hear(ToRecorder::Act(UserAction::Crash(NodeId(1))));
-    recorder.hear(ToRecorder::Do(Request::Export(ExportKind::File)));
-    let file: Vec<u8> = recorder.take_parts().into_iter().flat_map(bytes_of).collect();
+    recorder.receive(ToRecorder::Do(Request::LookAt(Some(Instant(400_000)))));
+    recorder.receive(ToRecorder::Act(UserAction::Crash(NodeId(1))));
+    recorder.receive(ToRecorder::Do(Request::Export(ExportKind::File)));
+    let file: Vec<u8> = recorder.files.take_parts().into_iter().flat_map(bytes_of).collect();
     recorder::body_of(&file).unwrap()
 }
 

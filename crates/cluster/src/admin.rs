@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use raft_core::{Duration, Instant, NodeId, Refusal};
 
 use crate::client::{self, ANSWER_TIMEOUT_MAX, BUSY_PAUSE_MIN};
-use crate::host::{AdminRequest, Reply, Request, RequestId};
+use crate::protocol::{AdminRequest, Reply, Request, RequestId};
 
 /// The client number in the request ids of an [`Admin`]; see [`client::number_of`].
 pub const ADMIN_NUMBER: u16 = u16::MAX;

@@ -11,7 +11,7 @@ use std::fmt;
 use ftqueue::{Answer, Operation, QueueError, Sequence, SessionId};
 use raft_core::{Duration, Instant, NodeId, Term};
 
-use crate::host::{Reply, Request, RequestId};
+use crate::protocol::{Reply, Request, RequestId};
 
 /// How long a client waits for the answer to the first request of an operation. The time doubles with each request that gets no answer, up to
 /// [`ANSWER_TIMEOUT_MAX`], so that a slow link gets enough time.

@@ -17,8 +17,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
-use crate::host::{MessageId, PROTOCOL_VERSION};
 use crate::mark::Mark;
+use crate::protocol::{MessageId, PROTOCOL_VERSION};
 
 /// The longest message that is decoded, in bytes. The longest that a node sends describes full queues and a long log.
 pub const MESSAGE_BYTES_MAX: usize = 256 * 1024 * 1024;

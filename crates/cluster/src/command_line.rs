@@ -40,10 +40,10 @@ pub fn completions(line: &str, queues: &[(Label, QueueId)]) -> Vec<Completion> {
     let candidates = match words.next() {
         None => names(),
         Some(name) => OperationHelp::named(name).map_or_else(Vec::new, |operation| {
-            let place = words.count();
-            let last = place + 1 == operation.arguments.len();
+            let position = words.count();
+            let last = position + 1 == operation.arguments.len();
             let space = if last { "" } else { " " };
-            let argument = operation.arguments.get(place);
+            let argument = operation.arguments.get(position);
             argument.map_or_else(Vec::new, |argument| arguments(operation, *argument, queues, space))
         }),
     };

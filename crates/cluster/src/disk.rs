@@ -241,6 +241,11 @@ impl<F: RawFile> Disk<F> {
         self.current
     }
 
+    /// Returns how many bytes of the file in use are known to be flushed.
+    pub fn flushed_bytes(&self) -> u64 {
+        self.unflushed_at
+    }
+
     /// Adopts the files as they are now. Call this at a boot.
     ///
     /// # Errors
@@ -511,7 +516,8 @@ fn plausible(returned: f64, bytes_max: u64) -> Option<u64> {
         .filter(|bytes| count as f64 == returned && *bytes <= bytes_max)
 }
 
-fn refused(what: &'static str) -> impl Fn(Refusal) -> DiskError {
+/// Returns a function that turns a refusal of this operation into an error. `what` is an infinitive.
+pub fn refused(what: &'static str) -> impl Fn(Refusal) -> DiskError {
     move |refusal| match refusal {
         Refusal::NoRoom(why) => DiskError::NoRoom { why },
         Refusal::Failed(why) => DiskError::Refused { what, why },

@@ -72,11 +72,11 @@ impl EpochRecord {
         let mut copy = [0; COPY_BYTES];
         copy[..8].copy_from_slice(MAGIC);
         let previous = self.previous.map_or(NONE, |epoch| epoch.0);
-        for (place, word) in [self.number, self.present.0, previous, self.last.0]
+        for (position, word) in [self.number, self.present.0, previous, self.last.0]
             .into_iter()
             .enumerate()
         {
-            copy[8 + 8 * place..16 + 8 * place].copy_from_slice(&word.to_le_bytes());
+            copy[8 + 8 * position..16 + 8 * position].copy_from_slice(&word.to_le_bytes());
         }
         let sum = crc32fast::hash(&copy[..COPY_BYTES - 4]);
         copy[COPY_BYTES - 4..].copy_from_slice(&sum.to_le_bytes());

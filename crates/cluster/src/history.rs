@@ -7,11 +7,12 @@
 //! command after the name shows this, too, even after a restart: no node has acknowledged data of a named history without a settled name.
 //!
 //! `verdict` decides which frames a node accepts, and [`Choice`] which nodes a client uses. [`epochs`] keeps the times before and after
-//! a restore apart, and `restored` decides when a restored node must rejoin.
+//! a restore apart, and [`restored`] starts the new history of a restore.
 
 mod choice;
 pub mod epochs;
-pub(crate) mod restored;
+pub mod restored;
+pub(crate) mod restored_with_name;
 mod verdict;
 
 use ftqueue::{Command, HistoryId};

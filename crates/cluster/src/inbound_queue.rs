@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::codec::Envelope;
 use crate::history::Mark;
-use crate::host::{Arriving, DropReason, MessageAction, MessageId, MessageSummary};
+use crate::protocol::{Arriving, DropReason, MessageAction, MessageId, MessageSummary};
 
 /// The largest total size of messages in flight from one peer, in bytes. Further messages are dropped.
 pub const WAITING_BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -82,16 +82,16 @@ impl InboundQueue {
             .waiting
             .iter()
             .rposition(|waiting| waiting.deliver_at <= arrival.deliver_at);
-        self.waiting.insert(earlier.map_or(0, |place| place + 1), arrival);
+        self.waiting.insert(earlier.map_or(0, |position| position + 1), arrival);
     }
 
     /// Applies a person's action to a message. Returns false if there is no such message, or if the action does not apply to it.
-    pub(crate) fn alter(&mut self, now: Instant, message: MessageId, surgery: MessageAction) -> bool {
+    pub(crate) fn alter(&mut self, now: Instant, message: MessageId, action: MessageAction) -> bool {
         let waits = self.waiting.iter().position(|waiting| waiting.message == message);
         let is_held = self.held.iter().position(|held| held.message == message);
-        let mut arrival = match (waits, is_held, surgery) {
-            (Some(place), _, MessageAction::Duplicate) => {
-                let mut again = self.waiting[place].clone();
+        let mut arrival = match (waits, is_held, action) {
+            (Some(position), _, MessageAction::Duplicate) => {
+                let mut again = self.waiting[position].clone();
                 again.deliver_at = again.deliver_at + DUPLICATE_AFTER;
                 *self.waiting_bytes.entry(message.from).or_default() += again.bytes;
                 self.insert(again);
@@ -102,13 +102,13 @@ impl InboundQueue {
             | (None, None, _) => {
                 return false;
             }
-            (Some(place), _, _) => match self.waiting.remove(place) {
+            (Some(position), _, _) => match self.waiting.remove(position) {
                 Some(arrival) => arrival,
                 None => return false,
             },
-            (None, Some(place), _) => self.held.remove(place),
+            (None, Some(position), _) => self.held.remove(position),
         };
-        match surgery {
+        match action {
             MessageAction::Drop => {
                 if let Some(waiting_bytes) = self.waiting_bytes.get_mut(&message.from) {
                     *waiting_bytes = waiting_bytes.saturating_sub(arrival.bytes);

@@ -2,24 +2,25 @@
 //!
 //! *Architecture Invariant:* nothing here reads a clock, opens a file, starts a thread or asks for randomness. A host
 //! gives a [`node::Node`] its inputs with their times, and carries out the output. So a Web Worker, a process and the
-//! simulator run the same node. Workers and processes also share the run loop, [`pump`].
+//! simulator run the same node. Workers and processes also share the run loop, [`run_loop`].
 //!
 //! | to read about | begin in |
 //! |---|---|
-//! | a node: inputs, outputs, state | [`node`], [`host`] |
-//! | a node in real time | [`pump`], [`pending_flush`], [`clock`], [`batch`] |
+//! | a node: inputs, outputs, state | [`node`], [`protocol`] |
+//! | a node in real time | [`run_loop`], [`pending_flush`], [`clock`], [`batch`] |
 //! | the disk of a node | [`storage`], [`disk`], [`wal`] |
 //! | clients | [`client`], [`admin`], [`command_line`] |
 //! | clusters that must not mix | [`history`] |
 //! | new members, addresses | [`joining`] |
 //! | a cluster that has lost too much data | [`recovery`] |
-//! | bytes from outside | [`codec`], [`metered`] |
+//! | bytes from outside | [`codec`], [`bounded_decode`] |
 //! | recording and rollback | [`record`], [`epoch_record`] |
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
 pub mod admin;
 pub mod batch;
+pub mod bounded_decode;
 pub mod client;
 pub mod clock;
 pub mod codec;
@@ -28,20 +29,19 @@ pub mod disk;
 mod epoch;
 pub mod epoch_record;
 pub mod history;
-pub mod host;
 mod inbound_queue;
 pub mod joining;
 mod links;
 mod mark;
-pub mod metered;
 pub mod node;
 pub mod pending_flush;
-pub mod pump;
+pub mod protocol;
 pub mod record;
 pub mod recovery;
 mod replica;
 mod report_builder;
 mod requests;
+pub mod run_loop;
 pub mod slow_disks;
 mod state;
 pub mod storage;

@@ -22,9 +22,9 @@ use serde::{Deserialize, Serialize};
 use crate::Epoch;
 use crate::codec;
 use crate::history::Naming;
-use crate::host::{Arriving, Description, Fact, QueuesSummary, Recorded, Recovery, Report, Status};
 use crate::inbound_queue::InboundQueue;
 use crate::links::Links;
+use crate::protocol::{Arriving, Description, Fact, QueuesSummary, Recorded, Recovery, Report, Status};
 use crate::replica::Replica;
 use crate::report_builder::ReportBuilder;
 use crate::requests::Requests;
@@ -252,7 +252,7 @@ impl Node {
             }
             NodeInput::SetLink { peer, settings } => self.set_link(peer, settings),
             NodeInput::SetInbound { peer, cut } => self.inbound.set_cut(peer, cut),
-            NodeInput::AlterMessage { message, surgery } => self.alter_message(message, surgery),
+            NodeInput::AlterMessage { message, action } => self.alter_message(message, action),
             NodeInput::FireTimer if self.paused => {}
             NodeInput::FireTimer => self.step_core(Input::Expire, out),
             NodeInput::SetTiming(timing) => self.step_core(Input::SetTiming(timing), out),

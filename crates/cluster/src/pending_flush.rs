@@ -1,8 +1,8 @@
 //! Retries flushes while the disk is full.
 
 use crate::disk::DiskError;
-use crate::host::FromNode;
 use crate::node::WriteId;
+use crate::protocol::FromNode;
 use crate::storage::Storage;
 
 /// Delay before a flush to a full disk is retried, in wall milliseconds.

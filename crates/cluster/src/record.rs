@@ -101,7 +101,8 @@ pub struct NodeSegment {
     /// The number of the member's boot.
     pub boot: u32,
     /// The segment.
-    pub piece: TapeSegment,
+    #[serde(rename = "piece")]
+    pub segment: TapeSegment,
 }
 
 impl Incarnation {

@@ -14,7 +14,7 @@ use crate::Epoch;
 use crate::node::Node;
 use crate::wal::{Identity, Writer};
 
-pub use merge::{Log, Place, Reach, merge};
+pub use merge::{Log, Reach, TermAndIndex, merge};
 pub use remains::{Gap, Piece, name_in, pieces_of};
 
 /// What the best log may lack.
@@ -88,7 +88,7 @@ impl<'a> Plan<'a> {
 }
 
 /// Returns the last entry of a node's log.
-fn last_entry(node: &Node) -> Place {
+fn last_entry(node: &Node) -> TermAndIndex {
     let view = node.view();
     let of_snapshot = view.snapshot.map(|snapshot| snapshot.last_included_term);
     let term = view.log.last().map(|entry| entry.term).or(of_snapshot);

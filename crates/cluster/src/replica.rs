@@ -60,6 +60,12 @@ impl Replica {
         }
     }
 
+    /// Returns the same queues and sessions, for a history that has no name yet.
+    pub(crate) fn without_name(mut self) -> Replica {
+        self.queues.forget_history();
+        self
+    }
+
     /// Returns the queues and sessions.
     pub fn queues(&self) -> &FtQueue {
         &self.queues

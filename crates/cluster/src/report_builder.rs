@@ -2,7 +2,7 @@
 
 use raft_core::{Event, Instant, LogIndex};
 
-use crate::host::Fact;
+use crate::protocol::Fact;
 
 /// How many facts are stored between two reports. Later ones are only counted, so that an observer can never slow down a node or
 /// fill its memory.
@@ -124,7 +124,7 @@ mod tests {
     use raft_core::NodeId;
 
     use super::*;
-    use crate::host::MessageId;
+    use crate::protocol::MessageId;
 
     #[test]
     fn only_a_message_without_an_effect_can_wait() {

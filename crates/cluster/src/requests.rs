@@ -6,7 +6,7 @@ use ftqueue::{Command, FtQueue, Operation, Output};
 use raft_core::{Outcome, Ticket};
 use serde::{Deserialize, Serialize};
 
-use crate::host::{Reply, Request, RequestId};
+use crate::protocol::{Reply, Request, RequestId};
 
 /// Open requests, by the ticket that the core uses for each. The core limits the number of waiting tickets and settles every ticket, so
 /// this map is bounded too.

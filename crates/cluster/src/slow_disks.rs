@@ -52,11 +52,11 @@ impl SlowDisks {
     }
 
     fn change(&mut self, now: Instant, members: usize, node: NodeId, took: Option<Duration>) {
-        let place = self.slow.binary_search_by_key(&node, |(id, _)| *id);
-        match (place, took) {
-            (Ok(place), Some(took)) => self.slow[place].1 = took,
-            (Err(place), Some(took)) => self.slow.insert(place, (node, took)),
-            (Ok(place), None) => drop(self.slow.remove(place)),
+        let position = self.slow.binary_search_by_key(&node, |(id, _)| *id);
+        match (position, took) {
+            (Ok(position), Some(took)) => self.slow[position].1 = took,
+            (Err(position), Some(took)) => self.slow.insert(position, (node, took)),
+            (Ok(position), None) => drop(self.slow.remove(position)),
             (Err(_), None) => return,
         }
         let others = members.saturating_sub(self.slow.len());

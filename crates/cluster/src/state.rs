@@ -1,9 +1,9 @@
 //! Converts the state of a node to the forms that the page shows and saves.
 
-use ftqueue::{Command, QueueId, QueueView, Write};
+use ftqueue::{Command, QueueId, QueueView};
 use raft_core::{Entry, HardState, Instant, LogIndex, NodeId, Payload, View};
 
-use crate::host::{
+use crate::protocol::{
     DescribedEntry, Description, DurableState, ITEMS_SHOWN_MAX, LogPatch, QUEUES_SHOWN_MAX, QueueSummary,
     QueuesSummary, Status,
 };
@@ -70,18 +70,15 @@ fn later_queues(view: &View<'_, Replica>, count: u64) -> Vec<QueueId> {
     let applied = view.last_applied.0.saturating_sub(view.snapshot_index().0) as usize;
     let entries = view.log[..applied.min(view.log.len())].iter().rev().take(ENTRIES_MAX);
     let written = entries.filter_map(|entry| match &entry.payload {
-        Payload::Command(Command::Write {
-            write: Write::Push { qid, .. } | Write::PushAll { qid, .. } | Write::Pop { qid },
-            ..
-        }) => Some(*qid),
+        Payload::Command(Command::Write { write, .. }) => write.qid(),
         _ => None,
     });
     for qid in ids.clone().rev().take(NEWEST).map(QueueId).chain(written) {
         if later.len() < LATER_MAX
             && ids.contains(&qid.0)
-            && let Err(place) = later.binary_search(&qid)
+            && let Err(position) = later.binary_search(&qid)
         {
-            later.insert(place, qid);
+            later.insert(position, qid);
         }
     }
     later

@@ -6,8 +6,8 @@
 use raft_core::LogIndex;
 
 use crate::disk::{Disk, DiskError, RawFile};
-use crate::host::Remedy;
 use crate::node::OpenDisk;
+use crate::protocol::Remedy;
 
 /// Why a node cannot start from its storage.
 #[derive(Clone, Debug, PartialEq)]

@@ -6,7 +6,7 @@ use ftqueue::Command;
 use netem::Fate;
 use raft_core::{AppendOutcome, InstallOutcome, Instant, LogIndex, Message, NodeId};
 
-use crate::host::{AdminRequest, DropReason, Fact, MessageAction, MessageId, MessageSummary, Reply, RequestId};
+use crate::protocol::{AdminRequest, DropReason, Fact, MessageAction, MessageId, MessageSummary, Reply, RequestId};
 
 /// One line of a node's activity log.
 #[derive(Clone, Copy, Debug)]
@@ -293,7 +293,7 @@ impl fmt::Display for Fact {
             } => write!(f, "Received {request}: open a session"),
             Fact::AdminRequested { request, body } => write!(f, "Received {request}: {body}"),
             Fact::Replied { request, reply } => write!(f, "Answered {request}: {reply}"),
-            Fact::Altered { message, surgery } => write!(f, "A person {} {message}", past_tense(*surgery)),
+            Fact::Altered { message, action } => write!(f, "A person {} {message}", past_tense(*action)),
             Fact::Synced { bytes, wall_us: 0 } => write!(f, "Flushed {bytes} bytes to disk"),
             Fact::Synced { bytes, wall_us } => {
                 write!(

@@ -32,7 +32,8 @@
 //! first: it may have been acknowledged, and only the marker was lost.
 //!
 //! **Undetectable.** The log cannot notice that a file was shortened after a flush, or that the last flush was damaged together with its marker.
-//! In both cases the disk has lost data that it reported as flushed. A crash alone cannot cause this.
+//! In both cases the disk has lost data that it reported as flushed. A crash alone cannot cause this. A server notices both, because it
+//! also stores the flushed length in another file.
 
 use ftqueue::Command;
 use raft_core::{Entry, HardState, LogIndex, Machine as _, NodeId, Payload, Snapshot, Term};
@@ -389,6 +390,11 @@ impl Recovered {
 /// Returns the identity in the header, if these bytes start with one.
 pub fn identity_in(appended: &[u8]) -> Option<Identity> {
     header::read(appended).ok().map(|header| header.identity)
+}
+
+/// Returns the generation in the header, if these bytes start with one.
+pub fn generation_in(appended: &[u8]) -> Option<u8> {
+    header::read(appended).ok().map(|header| header.generation)
 }
 
 /// Returns the file with the members of `identity` in its header, or `None` if the header already names members.

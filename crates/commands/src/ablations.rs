@@ -1,4 +1,4 @@
-//! `ftq ablations`: switches off each rule of Raft in turn, and searches for a run that violates a guarantee.
+//! `ftq ablations`: switches off one rule of Raft at a time, and searches for a run that violates a guarantee.
 
 mod known;
 
@@ -111,17 +111,17 @@ fn hunt_all(args: &Ablations, rules: &[Rule], signals: &Signals) -> Vec<Hunt> {
     hunts.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner())
 }
 
-/// The text above the table in `docs/ablations.md`, which `--table` writes.
+/// The text above the table in `docs/reference/ablations.md`, which `--table` writes.
 const HEAD: &str = "# Ablations
 
-This table shows what breaks without each of Raft's rules. `ftq ablations --table docs/ablations.md` writes it: the
-command switches off one rule at a time and runs seeds from 0 on, until a run violates a
-[guarantee](simulator.md#what-is-checked).
+This table shows what breaks without each rule of Raft that has a switch.
+`ftq ablations --table docs/reference/ablations.md` writes it: the command switches off one rule at a time and runs seeds
+from 0 on, until a run violates a [guarantee](../internals/checks.md).
 
 - *seeds needed*: with the faults that `ftq fuzz` draws. The rules up to `refuse_damaged_log` are tested without
   the extensions and their faults, because the extensions make the situations rare that need these rules.
 - *in a special mixture*: with faults chosen for this rule, if the ordinary ones did not show it, or if only a
-  [direct check](simulator.md#direct-checks) failed.
+  [direct check](../internals/checks.md#direct-checks) failed.
 
 `ftq ablations --rule RULE` repeats one row.
 ";
@@ -175,7 +175,7 @@ mod tests {
 
     #[test]
     fn the_table_in_the_docs_has_this_head() {
-        let written = include_str!("../../../docs/ablations.md");
+        let written = include_str!("../../../docs/reference/ablations.md");
         assert!(written.starts_with(&format!("{HEAD}\n{}", table(&[]))), "{HEAD}");
     }
 }

@@ -1,6 +1,6 @@
 //! The command line: all commands, and the flags of those that simulate and measure. The help texts teach, so keep them true.
 //!
-//! The flags of the other commands are in the files of these commands. `docs/command-line.md` describes all of them.
+//! The flags of the other commands are in the files of these commands. `docs/reference/command-line.md` leads to all of them.
 //!
 //! `help` wraps long lines. So a paragraph is a single line, also in the text after the flags. Examples and tables are lines that start with a space.
 
@@ -9,13 +9,13 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use clap::{Parser, Subcommand};
-use cluster::host::WORKERS_MAX;
+use cluster::protocol::WORKERS_MAX;
 use raft_core::{Duration, Rule, Timing};
 use sim::{FaultKind, FaultKinds, RATE_MAX, SECONDS_MAX, ScenarioOptions, file};
 use trace::export::Format;
 
 use crate::extension_flags::ExtensionFlags;
-use crate::seed_range::{Part, SeedRange};
+use crate::seed_range::{RangePart, SeedRange};
 use crate::{client, configure, controller, help, manual, open, servers, store};
 
 /// The maximum number of threads.
@@ -76,7 +76,7 @@ pub(crate) enum Command {
     /// Shows the page with five nodes in the browser, or with a saved run
     Open(open::Open),
     /// Starts all nodes of a cluster as processes of this machine, and the page for them
-    Cluster(servers::Cluster),
+    Cluster(servers::ClusterArgs),
     /// Sends operations to a cluster, or lists and changes its members
     Client(client::Client),
     /// Writes cluster.toml for nodes on several machines or in containers
@@ -111,10 +111,10 @@ pub(crate) enum Command {
     /// The result is that of one machine that ran all seeds. The command fails if a part is missing or
     /// incomplete.
     Merge(Merge),
-    /// Switches off each rule of Raft in turn and checks that a violation is found
+    /// Switches off one rule of Raft at a time and checks that a violation is found
     ///
-    /// This shows what each rule is for, and that the checkers can fail. For each rule, seeds are tried
-    /// from 0 on. Exit code 1: without some rule, no run violated a guarantee.
+    /// This shows what a rule is for, and that the checkers can fail. For each rule with a switch, seeds are
+    /// tried from 0 on. Exit code 1: without some rule, no run violated a guarantee.
     Ablations(Ablations),
     /// Repeats a saved simulation
     ///
@@ -281,7 +281,7 @@ pub(crate) struct Fuzz {
     ///
     /// On eight machines, use 0/8 to 7/8.
     #[arg(long, value_name = "I/N")]
-    pub(crate) part: Option<Part>,
+    pub(crate) part: Option<RangePart>,
     /// The length of each run's phase with faults, in seconds of virtual time
     #[arg(long, default_value_t = 60, allow_negative_numbers = true, value_parser = clap::value_parser!(u32).range(1..=i64::from(SECONDS_MAX)))]
     pub(crate) seconds: u32,
@@ -454,7 +454,7 @@ pub(crate) struct BenchCore {
     /// Measures OmniPaxos, too; needs the program `ftq-peers`
     ///
     /// That program is a package of its own, so that `ftq` installs without OmniPaxos. It must be in the folder of
-    /// `ftq` or on the PATH. In a clone of FTQueue, `cargo install --path crates/peers` installs it.
+    /// `ftq` or on the PATH. In a clone of FTQueue, `cargo install --path crates/tools/peers` installs it.
     #[arg(long)]
     pub(crate) peers: bool,
     /// Prints one JSON object

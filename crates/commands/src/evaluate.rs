@@ -169,8 +169,8 @@ pub(crate) fn evaluate(args: &Evaluate, build: &Build) -> Result<Exit, String> {
         line: Line::new(),
     };
     let mut results = Vec::new();
-    for (place, against) in args.against.iter().enumerate() {
-        if args.against[..place].contains(against) {
+    for (position, against) in args.against.iter().enumerate() {
+        if args.against[..position].contains(against) {
             continue;
         }
         let (series, saved_runs) = runner.run(*against, &scenarios, turns)?;

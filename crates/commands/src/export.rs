@@ -5,7 +5,7 @@ mod perfetto;
 use std::cell::RefCell;
 use std::io::{self, BufWriter, ErrorKind, Write};
 
-use sim::{FaultSpec, Outcome, Scenario, run_observed};
+use sim::{FaultSpec, RunOutcome, Scenario, run_observed};
 use trace::export::tracks::Tracks;
 use trace::export::{Exporter, Format};
 
@@ -71,7 +71,7 @@ fn has_rollback(scenario: &Scenario) -> bool {
         .any(|fault| matches!(fault.what, FaultSpec::GoBack { .. }))
 }
 
-fn exit_of(outcome: &Outcome, signals: &Signals) -> Exit {
+fn exit_of(outcome: &RunOutcome, signals: &Signals) -> Exit {
     match signals.exit_code() {
         Some(code) => Exit::Interrupted(code),
         None if outcome.violation.is_some() => Exit::Violation,
@@ -83,7 +83,7 @@ fn exit_of(outcome: &Outcome, signals: &Signals) -> Exit {
 ///
 /// The run ends early after a signal, and if the output cannot be written. It continues if the reader closes a pipe, because the exit code still depends on
 /// the result.
-fn write_to(to: To, scenario: &Scenario, out: impl Write, signals: &Signals) -> (Outcome, io::Result<u64>) {
+fn write_to(to: To, scenario: &Scenario, out: impl Write, signals: &Signals) -> (RunOutcome, io::Result<u64>) {
     let mut exporter = to.exporter(out);
     let written = RefCell::new(Ok(()));
     let mut count = 0_u64;

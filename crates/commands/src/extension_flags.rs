@@ -1,6 +1,6 @@
 //! The flags of `ftq sim` and `ftq fuzz` that fix the extensions of Raft, which a seed draws otherwise.
 
-use cluster::host::WORKERS_MAX;
+use cluster::protocol::WORKERS_MAX;
 use raft_core::{Feature, Features, PRIORITY_DEFAULT, PRIORITY_MAX};
 use sim::Priorities;
 

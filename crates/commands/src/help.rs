@@ -12,13 +12,13 @@ fn wrap_line(line: &str) -> String {
     let (head, rest) = line.split_at(last_column(line));
     let indentation = head.chars().count();
     let (mut text, mut width) = (head.to_owned(), indentation);
-    for (place, word) in rest.split(' ').enumerate() {
+    for (position, word) in rest.split(' ').enumerate() {
         let length = word.chars().count();
         if width + 1 + length > WIDTH && width > indentation {
             text.push('\n');
             text.push_str(&" ".repeat(indentation));
             width = indentation;
-        } else if place > 0 {
+        } else if position > 0 {
             text.push(' ');
             width += 1;
         }

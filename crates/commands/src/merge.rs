@@ -19,7 +19,8 @@ const BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The JSON object of one part, with the keys that are needed here.
 #[derive(Debug, Deserialize)]
-struct Part {
+#[serde(rename = "Part")]
+struct PartReport {
     seeds: String,
     /// The seeds of all parts together. `None`: the seeds were not divided.
     part_of: Option<String>,
@@ -39,7 +40,7 @@ struct Part {
     repeat: Option<String>,
 }
 
-impl Part {
+impl PartReport {
     fn seeds(&self) -> Result<SeedRange, String> {
         self.seeds.parse()
     }
@@ -55,7 +56,7 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
         for (line, number) in read(file)?.lines().zip(1..) {
             // Collected logs also have lines of other programs.
             if line.trim_start().starts_with('{') {
-                let part: Part = serde_json::from_str(line).map_err(|error| {
+                let part: PartReport = serde_json::from_str(line).map_err(|error| {
                     format!(
                         "{}, line {number} is not the output of `ftq fuzz --json`: {error}",
                         file.display()
@@ -91,7 +92,7 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
             "the parts are only the seeds {all} of {whole}: a part is missing"
         ));
     }
-    let sum = |of: fn(&Part) -> u64| parts.iter().map(|(_, part)| of(part)).sum::<u64>();
+    let sum = |of: fn(&PartReport) -> u64| parts.iter().map(|(_, part)| of(part)).sum::<u64>();
     let (runs, events, unjudged) = (
         sum(|part| part.runs),
         sum(|part| part.events),

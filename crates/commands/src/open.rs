@@ -181,7 +181,7 @@ fn opens(link: &str) -> bool {
     let mut recorder = Recorder::new(vec![NodeId(1)], Clock::new(ClockSetting::starting_at(0.0)));
     recorder.open_link(link);
     recorder.frame(0.0);
-    let messages = recorder.take_out();
+    let messages = recorder.recording.take_out();
     messages
         .iter()
         .any(|message| matches!(message, FromRecorder::Shown(Some(_))))

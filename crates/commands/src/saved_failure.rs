@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use sim::check::Violation;
 use sim::shrink::{Shrunk, TRIES_MAX, shrink};
-use sim::{Outcome, Scenario, file, run};
+use sim::{RunOutcome, Scenario, file, run};
 
 use crate::files;
 use crate::progress::Line;
@@ -80,7 +80,7 @@ pub(crate) fn save(failure: &Failure, violation: &Violation, path: &Path, signal
 impl SavedFailure {
     /// Reads the reduced run back and repeats it. It must have the same violation at the same instant.
     fn repeat(&mut self, path: &Path) {
-        let repeated: Result<Outcome, String> = replay::read(path).map(|scenario| run(&scenario, |_| true));
+        let repeated: Result<RunOutcome, String> = replay::read(path).map(|scenario| run(&scenario, |_| true));
         match repeated {
             Ok(outcome) if outcome.violation.as_ref() == Some(&self.violation) => self.trace_hash = outcome.trace_hash,
             Ok(outcome) => self.notes.push(format!(

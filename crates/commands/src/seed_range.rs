@@ -27,7 +27,7 @@ impl SeedRange {
     ///
     /// # Errors
     /// The range has fewer seeds than parts.
-    pub(crate) fn part(self, part: Part) -> Result<SeedRange, String> {
+    pub(crate) fn part(self, part: RangePart) -> Result<SeedRange, String> {
         let start = |number: u32| u128::from(self.first) + self.count() * u128::from(number) / u128::from(part.of);
         let (first, until) = (start(part.number), start(part.number + 1));
         if first == until {
@@ -74,23 +74,23 @@ impl fmt::Display for SeedRange {
 
 /// One of several parts of a range, such as `0/8`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Part {
+pub(crate) struct RangePart {
     /// The number of the part, from 0.
     number: u32,
     /// The number of parts.
     of: u32,
 }
 
-impl FromStr for Part {
+impl FromStr for RangePart {
     type Err = String;
 
-    fn from_str(text: &str) -> Result<Part, String> {
+    fn from_str(text: &str) -> Result<RangePart, String> {
         let numbers = text
             .split_once('/')
             .and_then(|(number, of)| Some((number.parse().ok()?, of.parse().ok()?)));
         let part = numbers
             .filter(|(number, of)| number < of)
-            .map(|(number, of)| Part { number, of });
+            .map(|(number, of)| RangePart { number, of });
         part.ok_or_else(|| format!("{text:?} is not a part: write 0/8 for the first of eight, and 7/8 for the last"))
     }
 }
@@ -103,7 +103,7 @@ mod tests {
     fn all_parts_together_are_the_range() {
         for text in ["0..1000", "5..12", "0..=18446744073709551615"] {
             let all: SeedRange = text.parse().unwrap();
-            let parts = (0..7).map(|number| all.part(Part { number, of: 7 }).unwrap());
+            let parts = (0..7).map(|number| all.part(RangePart { number, of: 7 }).unwrap());
             let parts: Vec<SeedRange> = parts.collect();
             assert_eq!((parts[0].first, parts[6].last), (all.first, all.last));
             assert!(parts.windows(2).all(|pair| pair[0].last + 1 == pair[1].first));
@@ -116,7 +116,7 @@ mod tests {
                 .is_err()
         );
         for wrong in ["", "8/8", "1", "a/2", "1/0"] {
-            assert!(wrong.parse::<Part>().is_err(), "{wrong:?}");
+            assert!(wrong.parse::<RangePart>().is_err(), "{wrong:?}");
         }
     }
 

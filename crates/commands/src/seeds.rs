@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use sim::{AckRates, CommitTimes, Coverage, LeaderTime, Outcome, Scenario, ScenarioOptions, run};
+use sim::{AckRates, CommitTimes, Coverage, LeaderTime, RunOutcome, Scenario, ScenarioOptions, run};
 
 use crate::seed_range::SeedRange;
 use crate::signals::Signals;
@@ -42,11 +42,11 @@ pub(crate) struct Totals {
 #[derive(Debug)]
 pub(crate) struct Failure {
     pub(crate) scenario: Scenario,
-    pub(crate) outcome: Outcome,
+    pub(crate) outcome: RunOutcome,
 }
 
 impl Totals {
-    fn add(&mut self, seed: u64, outcome: &Outcome) {
+    fn add(&mut self, seed: u64, outcome: &RunOutcome) {
         self.runs += 1;
         self.events += outcome.events;
         self.virtual_us += outcome.virtual_time.0;
@@ -123,7 +123,7 @@ struct Results {
     /// The next seed to add to the totals. `None` after the largest seed of all.
     next: Option<u64>,
     /// Finished runs that wait for a lower seed.
-    waiting: BTreeMap<u64, Outcome>,
+    waiting: BTreeMap<u64, RunOutcome>,
     totals: Totals,
 }
 
@@ -174,7 +174,7 @@ impl Shared {
     }
 
     /// Adds a finished run to the results.
-    fn add(&self, seed: u64, scenario: Scenario, outcome: Outcome) {
+    fn add(&self, seed: u64, scenario: Scenario, outcome: RunOutcome) {
         let mut results = self.results();
         let failed = results
             .totals

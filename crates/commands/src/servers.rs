@@ -340,7 +340,7 @@ shows.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = CLUSTER_EXAMPLES)]
-pub(crate) struct Cluster {
+pub(crate) struct ClusterArgs {
     /// The number of nodes of a new cluster, 1 to 99 (default: 5)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=MEMBERS_MAX as i64))]
     nodes: Option<u8>,
@@ -371,7 +371,7 @@ pub(crate) struct Cluster {
 ///
 /// # Errors
 /// Another `ftq cluster` uses the folder, the ports are taken, the configuration cannot be read or created, a process cannot be started, or the run cannot be written.
-pub(crate) fn cluster(args: &Cluster, packed: &[u8]) -> Result<Exit, String> {
+pub(crate) fn cluster(args: &ClusterArgs, packed: &[u8]) -> Result<Exit, String> {
     let signals = Signals::listen_as_server()?;
     let _lock = folder_lock::lock(&args.dir, "a cluster", "--dir")?;
     let file = args.dir.join(cluster_file::FILE);

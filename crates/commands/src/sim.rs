@@ -6,7 +6,7 @@ use cluster::slow_disks::SlowMajority;
 use raft_core::Duration;
 use serde_json::{Value, json};
 use sim::check::Violation;
-use sim::{Outcome, Scenario, file, run};
+use sim::{RunOutcome, Scenario, file, run};
 
 use crate::args::Sim;
 use crate::exit::Exit;
@@ -70,7 +70,7 @@ pub(crate) fn sim(args: &Sim) -> Result<Exit, String> {
 }
 
 /// Returns the result of a run as a JSON object.
-pub(crate) fn to_json(scenario: &Scenario, outcome: &Outcome, wall_seconds: f64) -> Value {
+pub(crate) fn to_json(scenario: &Scenario, outcome: &RunOutcome, wall_seconds: f64) -> Value {
     let virtual_seconds = outcome.virtual_time.0 as f64 / 1e6;
     let violations: Vec<Value> = outcome.violation.iter().map(violation_to_json).collect();
     json!({
@@ -122,7 +122,7 @@ fn slow_disks_to_json(slow: SlowMajority) -> Value {
 }
 
 /// Returns the result of a run as text for a person.
-pub(crate) fn to_text(scenario: &Scenario, outcome: &Outcome, wall_seconds: f64) -> String {
+pub(crate) fn to_text(scenario: &Scenario, outcome: &RunOutcome, wall_seconds: f64) -> String {
     let virtual_seconds = outcome.virtual_time.0 as f64 / 1e6;
     let yes_no = |known: Option<bool>| match known {
         Some(true) => "yes",
@@ -198,7 +198,7 @@ mod tests {
 
     use super::*;
 
-    fn text(change: impl FnOnce(&mut Outcome)) -> String {
+    fn text(change: impl FnOnce(&mut RunOutcome)) -> String {
         let options = ScenarioOptions {
             seconds: Some(2),
             ..ScenarioOptions::default()

@@ -7,9 +7,9 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use cluster::Replica;
+use cluster::joining::LoggedAddress;
 use raft_core::{MEMBERS_MAX, Machine as _, NodeId, Payload, Rules};
 use server::config::{ClusterConfig, StorageKind};
-use server::roster::LoggedAddress;
 use server::store::{self, ReadError, StoredState};
 
 use crate::cluster_file::{ClusterFile, DataFolder};

@@ -49,6 +49,17 @@ pub enum Operation {
     Read(Read),
 }
 
+impl Operation {
+    /// Returns the queue that the operation names by its id; `None` if it names a label.
+    pub fn qid(&self) -> Option<QueueId> {
+        match self {
+            Operation::Write(write) => write.qid(),
+            Operation::Read(Read::Top { qid } | Read::Qsize { qid }) => Some(*qid),
+            Operation::Read(Read::GetQid { .. }) => None,
+        }
+    }
+}
+
 /// Operations that change a queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Write {
@@ -79,6 +90,14 @@ pub enum Write {
 }
 
 impl Write {
+    /// Returns the queue that the write changes; `None` if it creates one.
+    pub fn qid(&self) -> Option<QueueId> {
+        match *self {
+            Write::Push { qid, .. } | Write::PushAll { qid, .. } | Write::Pop { qid } => Some(qid),
+            Write::CreateQueue { .. } => None,
+        }
+    }
+
     /// Returns the queue and the items of a push, or `None` for other operations.
     pub fn pushes(&self) -> Option<(QueueId, &[i64])> {
         match self {

@@ -29,8 +29,8 @@ impl Items {
 impl fmt::Display for Items {
     /// Formats the items as a person types them.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (place, item) in self.0.iter().enumerate() {
-            write!(f, "{}{item}", if place == 0 { "" } else { " " })?;
+        for (position, item) in self.0.iter().enumerate() {
+            write!(f, "{}{item}", if position == 0 { "" } else { " " })?;
         }
         Ok(())
     }

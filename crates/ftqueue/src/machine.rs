@@ -116,8 +116,8 @@ impl FtQueue {
 
     /// Returns all queues, by ascending id.
     pub fn queues(&self) -> impl ExactSizeIterator<Item = QueueView<'_>> {
-        self.queues.all.iter().enumerate().map(|(place, queue)| QueueView {
-            qid: QueueId(place as u64 + 1),
+        self.queues.all.iter().enumerate().map(|(position, queue)| QueueView {
+            qid: QueueId(position as u64 + 1),
             label: queue.label,
             items: &queue.items,
         })
@@ -142,6 +142,11 @@ impl FtQueue {
     #[inline]
     pub fn history(&self) -> Option<HistoryId> {
         self.history
+    }
+
+    /// Forgets the name of the history, so that the next [`Command::NameHistory`] gives another.
+    pub fn forget_history(&mut self) {
+        self.history = None;
     }
 
     /// Returns the number of items in all queues.
@@ -243,7 +248,7 @@ impl Queues {
 
     /// Adds all items, or none.
     fn push(&mut self, qid: QueueId, items: &[i64], limits: &Limits) -> Result<Answer, QueueError> {
-        let queue = self.all.get_mut(place(qid)).ok_or(QueueError::NoSuchQueue)?;
+        let queue = self.all.get_mut(position(qid)).ok_or(QueueError::NoSuchQueue)?;
         let all = self.items + items.len();
         if queue.items.len() + items.len() > limits.queue_items_max || all > limits.items_max {
             return Err(QueueError::Full);
@@ -258,7 +263,7 @@ impl Queues {
     }
 
     fn pop(&mut self, qid: QueueId) -> Result<Answer, QueueError> {
-        let queue = self.all.get_mut(place(qid)).ok_or(QueueError::NoSuchQueue)?;
+        let queue = self.all.get_mut(position(qid)).ok_or(QueueError::NoSuchQueue)?;
         let item = queue.items.pop_front().ok_or(QueueError::Empty)?;
         queue.hash.pop(item);
         queue.release_spare_memory();
@@ -268,15 +273,15 @@ impl Queues {
     }
 
     fn get(&self, qid: QueueId) -> Result<&Queue, QueueError> {
-        self.all.get(place(qid)).ok_or(QueueError::NoSuchQueue)
+        self.all.get(position(qid)).ok_or(QueueError::NoSuchQueue)
     }
 }
 
 /// Returns the position of a queue in [`Queues::all`]. Ids that no queue has give a position after the end.
-fn place(qid: QueueId) -> usize {
+fn position(qid: QueueId) -> usize {
     qid.0
         .checked_sub(1)
-        .and_then(|place| usize::try_from(place).ok())
+        .and_then(|position| usize::try_from(position).ok())
         .unwrap_or(usize::MAX)
 }
 

@@ -10,9 +10,28 @@ use crate::{COMMAND_BYTES_MAX, ITEMS_AT_ONCE_MAX, LABEL_MAX, LABEL_MIN, Label, O
 /// Most characters of a wrong word that an error shows.
 const WORD_LETTERS_MAX: usize = 60;
 
+/// An operation without its arguments. Decoders match on it, so that the compiler names each one that lacks a new operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OperationKind {
+    /// `create_queue`
+    CreateQueue,
+    /// `get_qid`
+    GetQid,
+    /// `push`
+    Push,
+    /// `pop`
+    Pop,
+    /// `top`
+    Top,
+    /// `qsize`
+    Qsize,
+}
+
 /// The help for one of the six operations.
 #[derive(Debug, PartialEq, Eq)]
 pub struct OperationHelp {
+    /// The operation that this help is about.
+    pub kind: OperationKind,
     /// The name of the operation.
     pub name: &'static str,
     /// The arguments after the name, in order.
@@ -119,17 +138,17 @@ impl FromStr for Operation {
             nearest: OperationHelp::nearest(name),
         })?;
         let mut arguments = Arguments { operation, words };
-        let parsed = match operation.name {
-            "create_queue" => Operation::Write(Write::CreateQueue {
+        let parsed = match operation.kind {
+            OperationKind::CreateQueue => Operation::Write(Write::CreateQueue {
                 label: arguments.label()?,
             }),
-            "push" => Operation::Write(arguments.push()?),
-            "pop" => Operation::Write(Write::Pop { qid: arguments.qid()? }),
-            "get_qid" => Operation::Read(Read::GetQid {
+            OperationKind::Push => Operation::Write(arguments.push()?),
+            OperationKind::Pop => Operation::Write(Write::Pop { qid: arguments.qid()? }),
+            OperationKind::GetQid => Operation::Read(Read::GetQid {
                 label: arguments.label()?,
             }),
-            "top" => Operation::Read(Read::Top { qid: arguments.qid()? }),
-            _ => Operation::Read(Read::Qsize { qid: arguments.qid()? }),
+            OperationKind::Top => Operation::Read(Read::Top { qid: arguments.qid()? }),
+            OperationKind::Qsize => Operation::Read(Read::Qsize { qid: arguments.qid()? }),
         };
         arguments.end()?;
         Ok(parsed)
@@ -171,6 +190,7 @@ impl OperationHelp {
 }
 
 const CREATE_QUEUE: OperationHelp = OperationHelp {
+    kind: OperationKind::CreateQueue,
     name: "create_queue",
     arguments: &[Argument::Label],
     usage: "create_queue LABEL",
@@ -178,6 +198,7 @@ const CREATE_QUEUE: OperationHelp = OperationHelp {
     example: "create_queue 7",
 };
 const GET_QID: OperationHelp = OperationHelp {
+    kind: OperationKind::GetQid,
     name: "get_qid",
     arguments: &[Argument::Label],
     usage: "get_qid LABEL",
@@ -185,6 +206,7 @@ const GET_QID: OperationHelp = OperationHelp {
     example: "get_qid 7",
 };
 const PUSH: OperationHelp = OperationHelp {
+    kind: OperationKind::Push,
     name: "push",
     arguments: &[Argument::Qid, Argument::Item],
     usage: "push QID ITEM…",
@@ -192,6 +214,7 @@ const PUSH: OperationHelp = OperationHelp {
     example: "push 1 42",
 };
 const POP: OperationHelp = OperationHelp {
+    kind: OperationKind::Pop,
     name: "pop",
     arguments: &[Argument::Qid],
     usage: "pop QID",
@@ -199,6 +222,7 @@ const POP: OperationHelp = OperationHelp {
     example: "pop 1",
 };
 const TOP: OperationHelp = OperationHelp {
+    kind: OperationKind::Top,
     name: "top",
     arguments: &[Argument::Qid],
     usage: "top QID",
@@ -206,6 +230,7 @@ const TOP: OperationHelp = OperationHelp {
     example: "top 1",
 };
 const QSIZE: OperationHelp = OperationHelp {
+    kind: OperationKind::Qsize,
     name: "qsize",
     arguments: &[Argument::Qid],
     usage: "qsize QID",

@@ -13,12 +13,12 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use cluster::ActivityLine;
-use cluster::host::{Report, Status};
+use cluster::protocol::{Report, Status};
 use raft_core::{LogIndex, NodeId, Role, Term};
 use serde::{Deserialize, Serialize};
 
-use crate::pace::Pace;
 use crate::roster::Part;
+use crate::throttle::Pace;
 
 /// The number of reports that wait to be written. Further ones are left out.
 const REPORTS_MAX: usize = 1_024;

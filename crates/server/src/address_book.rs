@@ -157,7 +157,7 @@ impl AddressBook {
     }
 
     /// Records the answer of a contact, and adopts its members.
-    pub(crate) fn hear(&self, contact: &Member, answer: Result<&Roster, &str>) {
+    pub(crate) fn note_answer(&self, contact: &Member, answer: Result<&Roster, &str>) {
         let node = answer.map_err(str::to_owned).and_then(|roster| {
             self.check(roster)?;
             let id = NodeId(roster.answered_by);

@@ -2,20 +2,20 @@
 //!
 //! [`submit`] returns when the plan of a change is committed. From then on any leader finishes the change, and [`follow`] only watches it.
 
-mod inquiry;
-mod order;
+mod discovery;
+mod request;
 
 use std::time::Duration;
 
-use cluster::host::{AdminRequest, Reply, Request};
+use cluster::protocol::{AdminRequest, Reply, Request};
 use raft_core::{NodeId, Refusal, Standing};
 use tokio::time::{sleep, timeout};
 
-pub(crate) use self::inquiry::{Inquiry, Search, ask_contact, follow_contacts};
-pub use self::order::{Newcomer, Order, OrderError};
+pub(crate) use self::discovery::{Inquiry, Search, ask_contact, follow_contacts};
+pub use self::request::{Newcomer, Order, OrderError};
 use crate::address_book::AddressBook;
 use crate::roster::{Part, Roster};
-use crate::{obstacles, os};
+use crate::{os, unavailable};
 
 /// The pause before the next question.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -156,9 +156,9 @@ async fn leader(book: &AddressBook, search: &mut Search) -> (Inquiry, Roster) {
 
 fn no_leader(mut search: Search) -> String {
     let advice = search.upgrade_advice();
-    search.obstacles.retain(|_, why| why != inquiry::EARLIER_VERSION);
-    obstacles::explained(
+    search.obstacles.retain(|_, why| why != discovery::EARLIER_VERSION);
+    unavailable::explained(
         advice.as_deref().unwrap_or("no leader answered in time"),
-        obstacles::summary(search.obstacles),
+        unavailable::summary(search.obstacles),
     )
 }

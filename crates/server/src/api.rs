@@ -40,9 +40,9 @@ use self::problem::{Problem, Problems};
 use crate::address_book::AddressBook;
 use crate::cluster_client::ClusterClient;
 use crate::config::ClusterConfig;
-use crate::obstacles;
 use crate::shutdown::{GRACE, STOPS, Shutdown};
 use crate::tls::Identity;
+use crate::unavailable;
 
 /// The time for one operation. After it, the answer is a problem.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -400,7 +400,7 @@ impl Api {
         let why = || is_given_up.then(|| STOPS.to_owned()).or_else(|| client.obstacles());
         done.result.map_err(|failure| match failure {
             Failure::Queue(error) => Problem::of_queue(error),
-            Failure::Cancelled => Problem::unavailable(&obstacles::explained(
+            Failure::Cancelled => Problem::unavailable(&unavailable::explained(
                 "no leader accepted the operation in time, and nothing was done",
                 why(),
             )),

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use cluster::host::{Reply, RequestId};
+use cluster::protocol::{Reply, RequestId};
 use raft_core::Term;
 use tokio::sync::mpsc;
 

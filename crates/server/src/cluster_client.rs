@@ -12,7 +12,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use cluster::client::{self, Client, Failure, OperationResult, WriteKey};
-use cluster::host::{Request, RequestId};
+use cluster::protocol::{Request, RequestId};
 use ftqueue::Operation;
 use raft_core::{Instant, NodeId, Term};
 use tokio::sync::mpsc::{self as queue, UnboundedReceiver, UnboundedSender};
@@ -22,9 +22,9 @@ use self::network::NetworkEvent;
 use crate::address_book::{self, AddressBook};
 use crate::config::ClusterConfig;
 use crate::handshake::{ConnectionRole, Refusal};
-use crate::obstacles::{self, Obstacles};
 use crate::roster::WAITS;
 use crate::to_client::ToClient;
+use crate::unavailable::{self, Obstacles};
 use crate::{os, peers};
 
 /// The number of operations in progress at once. Others wait.
@@ -216,7 +216,7 @@ impl ClusterClient {
         let former = self.unreachable.all().into_iter();
         all.extend(former.filter(|(_, why)| why.contains(address_book::FILE)));
         all.extend(self.unreachable());
-        obstacles::summary(all)
+        unavailable::summary(all)
     }
 }
 
@@ -372,29 +372,29 @@ impl Clients {
             slots.position(|slot| slot.work.is_none() && fits(slot))
         };
         // An idle client of the same kind comes first: it already has a session.
-        let place = match free(&|slot| slot.is_single == is_single) {
-            Some(place) => place,
+        let position = match free(&|slot| slot.is_single == is_single) {
+            Some(position) => position,
             None if self.slots.len() < CLIENTS_MAX => self.slots.len(),
             None => match free(&|_| true) {
-                Some(place) => place,
+                Some(position) => position,
                 None => return self.waiting.push_back(submission),
             },
         };
         let now = self.now();
-        let is_reused = self.slots.get(place).is_some_and(|slot| !slot.is_single) && !is_single;
+        let is_reused = self.slots.get(position).is_some_and(|slot| !slot.is_single) && !is_single;
         if !is_reused {
-            let client = self.new_client(place as u16, submission.name);
+            let client = self.new_client(position as u16, submission.name);
             let slot = ClientSlot {
                 client,
                 is_single,
                 work: None,
             };
-            match self.slots.get_mut(place) {
+            match self.slots.get_mut(position) {
                 Some(old) => *old = slot,
                 None => self.slots.push(slot),
             }
         }
-        let slot = &mut self.slots[place];
+        let slot = &mut self.slots[position];
         // It cannot be busy.
         let _ = slot.client.submit(now, submission.operation);
         let patience = u64::try_from(submission.patience.as_micros()).unwrap_or(u64::MAX);

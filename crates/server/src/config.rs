@@ -1,4 +1,4 @@
-//! Reads and writes `cluster.toml`: the founders of a cluster, and the settings that all of them share. `docs/servers.md` describes every key.
+//! Reads and writes `cluster.toml`: the founders of a cluster, and the settings that all of them share. `docs/reference/cluster-toml.md` describes every key.
 
 mod joined;
 

@@ -17,7 +17,7 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use cluster::codec::{self, FRAME_BYTES_MAX};
-use cluster::host::{Reply, Request, RequestId, ToNode};
+use cluster::protocol::{Reply, Request, RequestId, ToNode};
 use raft_core::{NodeId, Standing};
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -33,7 +33,6 @@ use crate::keyed_requests::KeyedRequests;
 use crate::lag::Lag;
 use crate::metrics::{self, Metrics};
 use crate::observers::Observers;
-use crate::obstacles;
 use crate::os;
 use crate::platform::Arrival;
 use crate::roster::{ASK_ROSTER, ASK_SETTINGS, WAITS};
@@ -41,6 +40,7 @@ use crate::shutdown::{GRACE, STOPS, Shutdown};
 use crate::sockets::{READ_BYTES, SEND_MAX, left, receive, send, send_all};
 use crate::tls::Identity;
 use crate::to_client::{PROBE, ToClient};
+use crate::unavailable;
 
 /// The time that the other end has for the handshake.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
@@ -98,7 +98,7 @@ async fn health(State(context): State<Arc<ConnectionContext>>) -> String {
 fn ok_with_warning(directory: &Directory) -> String {
     let warning = directory
         .why_waiting()
-        .or_else(|| obstacles::summary(directory.book.histories.others()));
+        .or_else(|| unavailable::summary(directory.book.histories.others()));
     warning.map_or_else(|| "ok\n".to_owned(), |why| format!("ok, but {why}\n"))
 }
 
@@ -139,8 +139,8 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
     let is_outside = status.is_some_and(|status| status.configuration.standing(context.me) == Standing::Outside);
     let why = match reply.ok().flatten() {
         Some(Reply::NotLeader { leader: None }) if is_rejoining && context.config.storage != StorageKind::Memory => {
-            "this node knows no leader, and does not vote yet because it started without data. If the voters with data are no majority, stop all \
-             nodes and run `ftq store recover`"
+            "this node knows no leader, and does not vote yet because it started without data, or late after a restore. If the nodes \
+             that vote are no majority, stop all nodes and run `ftq store recover`"
         }
         Some(Reply::NotLeader { leader: None }) if is_rejoining => {
             "this node knows no leader, and does not vote yet because it started without data"
@@ -156,7 +156,7 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
     };
     let mut peers = context.directory.book.histories.others();
     peers.extend(context.directory.unreachable.all());
-    Err(obstacles::explained(why, obstacles::summary(peers)))
+    Err(unavailable::explained(why, unavailable::summary(peers)))
 }
 
 /// Returns the obstacle of a node that cannot write, and what helps.

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use cluster::history::History;
-use cluster::host::Status;
-use cluster::joining::Whereabouts;
+use cluster::joining::Addresses;
+use cluster::protocol::Status;
 use ftqueue::{FIRST_QUEUES_MAX, HistoryId};
 use raft_core::{Change, LogIndex, NodeId, Options, Refusal, Standing};
 use tokio::sync::watch;
@@ -16,8 +16,8 @@ use crate::address_book::AddressBook;
 use crate::config::Member;
 use crate::handshake::{self, Greeting, Introduction};
 use crate::histories::OwnHistory;
-use crate::obstacles::Obstacles;
-use crate::roster::{LoggedAddress, Roster, RosterMember, numbers};
+use crate::roster::{Roster, RosterMember, numbers};
+use crate::unavailable::Obstacles;
 
 /// The nodes that one node knows.
 pub(crate) struct Directory {
@@ -32,16 +32,10 @@ pub(crate) struct Directory {
     inner: Mutex<Inner>,
 }
 
-#[derive(Default)]
 struct Inner {
     /// `None` until the node has booted.
     status: Option<Status>,
-    /// The last address that the log had for each node. Removed nodes stay, so that a leader can inform them.
-    logged: BTreeMap<NodeId, Member>,
-    /// The address that each peer has given in its greeting. With it, a node answers a leader that its log does not name yet.
-    introduced: BTreeMap<NodeId, Member>,
-    /// The address of the open connection to each peer.
-    reached: BTreeMap<NodeId, Member>,
+    addresses: Addresses,
     /// The peers that knew no extension when they were last connected.
     basic: BTreeSet<NodeId>,
     /// The peers that could not raise the limit of queues when they were last connected.
@@ -50,20 +44,27 @@ struct Inner {
     knows_names: BTreeMap<NodeId, bool>,
     /// The settled name of the node's history.
     history: Option<HistoryId>,
-    /// The highest number that a member has ever had.
-    highest_id: u8,
     is_removed: bool,
 }
 
 impl Directory {
     pub(crate) fn new(me: Member, book: AddressBook) -> Directory {
+        let inner = Inner {
+            status: None,
+            addresses: Addresses::new(me.clone(), book.config.nodes.clone()),
+            basic: BTreeSet::new(),
+            with_first_limit: BTreeSet::new(),
+            knows_names: BTreeMap::new(),
+            history: None,
+            is_removed: false,
+        };
         Directory {
             me,
             book,
             unreachable: Obstacles::default(),
             news: watch::Sender::new(()),
             waits: watch::Sender::new(None),
-            inner: Mutex::default(),
+            inner: Mutex::new(inner),
         }
     }
 
@@ -88,19 +89,8 @@ impl Directory {
         let has_other_members = before
             .as_ref()
             .is_none_or(|before| before.configuration != status.configuration);
-        for member in status.configuration.members.iter().filter(|_| has_other_members) {
-            let address = LoggedAddress::decode(&member.address);
-            let highest_id = address.as_ref().map_or(0, |address| address.highest_id);
-            inner.highest_id = inner.highest_id.max(highest_id).max(member.id.0);
-            if let Some(node) = address.and_then(|address| address.of(member.id))
-                && inner
-                    .logged
-                    .insert(node.id, node.clone())
-                    .is_some_and(|old| old != node)
-                && status.leader != Some(node.id)
-            {
-                inner.introduced.remove(&node.id);
-            }
+        if has_other_members {
+            inner.addresses.follow(&status.configuration, status.leader);
         }
         let is_news = has_other_members || before.is_some_and(|before| before.leader != status.leader);
         inner.status = Some(status);
@@ -176,7 +166,7 @@ impl Directory {
             Some(other) => {
                 let node = Member::at(peer, other.host, other.port);
                 node.check().map_err(|_| stranger())?;
-                self.inner().introduced.insert(peer, node);
+                self.inner().addresses.introduce(node);
             }
         }
         self.book.histories.forget(peer);
@@ -215,21 +205,18 @@ impl Directory {
 
     /// Records the address of the open connection to a peer, or that there is none.
     pub(crate) fn set_reached(&self, peer: NodeId, at: Option<Member>) {
-        match at {
-            Some(at) => self.inner().reached.insert(peer, at),
-            None => self.inner().reached.remove(&peer),
-        };
+        self.inner().addresses.set_reached(peer, at);
     }
 
     /// Returns the peers to which a connection is open, each with its address.
     pub(crate) fn reached(&self) -> Vec<Member> {
-        self.inner().reached.values().cloned().collect()
+        self.inner().addresses.reached().cloned().collect()
     }
 
     /// Returns the addresses at which a node may be, the most likely first.
     pub(crate) fn addresses(&self, id: NodeId) -> Vec<Member> {
         let hints = self.book.addresses(id);
-        self.whereabouts(&self.inner(), id).candidates(hints)
+        self.inner().addresses.of(id).candidates(hints)
     }
 
     /// Returns the members whose new addresses this node must commit: it leads, and all members can read such an entry.
@@ -237,29 +224,11 @@ impl Directory {
         let inner = self.inner();
         let status = inner.status.iter().filter(|status| status.leader == Some(self.me.id));
         let members: Vec<NodeId> = status.flat_map(|status| status.configuration.ids()).collect();
-        if !self.book.config.features.change_members || members.iter().any(|id| inner.basic.contains(id)) {
+        let has_basic = members.iter().any(|id| inner.basic.contains(id));
+        if members.is_empty() || has_basic || !self.book.config.features.change_members {
             return Vec::new();
         }
-        let known = members.into_iter().map(|id| self.whereabouts(&inner, id));
-        known
-            .filter(|known| known.has_moved())
-            .filter_map(Whereabouts::latest)
-            .collect()
-    }
-
-    fn whereabouts<'a>(&'a self, inner: &'a Inner, id: NodeId) -> Whereabouts<'a> {
-        let own = (id == self.me.id).then_some(&self.me);
-        Whereabouts {
-            logged: inner.logged.get(&id),
-            founder: self.book.config.nodes.iter().find(|node| node.id == id),
-            claimed: own.or(inner.introduced.get(&id)),
-            reached: own.or(inner.reached.get(&id)),
-        }
-    }
-
-    /// Returns a node with its priority, and with the address that it has last given itself: it may have moved.
-    fn node(&self, inner: &Inner, id: NodeId) -> Option<Member> {
-        self.whereabouts(inner, id).latest()
+        inner.addresses.moved()
     }
 
     /// Returns these options with the priorities and the versions of the present members.
@@ -272,7 +241,7 @@ impl Directory {
         };
         let members = inner.status.as_ref().map(|status| status.configuration.ids().collect());
         for id in members.unwrap_or_else(|| self.book.config.members()) {
-            if let Some(node) = self.node(&inner, id) {
+            if let Some(node) = inner.addresses.of(id).latest() {
                 options.set_priority(id, node.priority);
             }
             options.basic_peers.extend(inner.basic.get(&id));
@@ -300,7 +269,7 @@ impl Directory {
         let (status, strangers) = (inner.status.as_ref()?, self.book.histories.others());
         let configuration = &status.configuration;
         let members = configuration.ids().filter_map(|id| {
-            let node = self.node(&inner, id)?;
+            let node = inner.addresses.of(id).latest()?;
             let progress = status.progress.iter().find(|progress| progress.id == id);
             let own = (id == self.me.id).then_some(status.durable_index);
             let is_basic = inner.basic.contains(&id);
@@ -328,51 +297,26 @@ impl Directory {
             last_index: status.last_index.0,
             configuration_index: status.configuration_index.0,
             is_changing: configuration.is_changing() || status.commit_index < status.configuration_index,
+            is_uncommitted: status.commit_index < status.configuration_index,
             founders: self.book.config.members(),
-            highest_id: inner.highest_id,
+            highest_id: inner.addresses.highest().0,
             members: members.collect(),
         })
     }
 
-    /// Adds the addresses of all members to a change that reaches the leader.
+    /// Completes a change that reaches the leader.
     ///
     /// # Errors
-    /// A new member has no address, or another member has its number or its address. So of two nodes that join at once with the same number,
-    /// only one gets it.
+    /// See [`Addresses::complete`].
     pub(crate) fn complete(&self, change: &mut Change) -> Result<(), Refusal> {
         let (unreachable, mut inner) = (self.unreachable.all(), self.inner());
-        let members = inner.status.iter().flat_map(|status| status.configuration.ids());
-        let mut nodes: Vec<Member> = members.filter_map(|id| self.node(&inner, id)).collect();
-        for &(id, goal) in &change.goals {
-            if goal == Standing::Outside {
-                // Nobody can upgrade a machine that is gone.
-                if unreachable.contains_key(&id) && inner.basic.remove(&id) {
-                    self.news.send_replace(());
-                }
-                continue;
+        for (id, _) in change.goals.iter().filter(|(_, goal)| *goal == Standing::Outside) {
+            // Nobody can upgrade a machine that is gone.
+            if unreachable.contains_key(id) && inner.basic.remove(id) {
+                self.news.send_replace(());
             }
-            let node = match change.addresses.iter().find(|(node, _)| *node == id) {
-                Some((_, bytes)) => LoggedAddress::decode(bytes).and_then(|address| address.of(id)),
-                None => self.node(&inner, id),
-            };
-            let node = node.ok_or(Refusal::BadMember(id))?;
-            if nodes
-                .iter()
-                .any(|other| (other.id == id) != (other.address() == node.address()))
-            {
-                return Err(Refusal::BadMember(id));
-            }
-            nodes.retain(|other| other.id != id);
-            nodes.push(node);
         }
-        let highest_id = nodes
-            .iter()
-            .fold(inner.highest_id, |highest, node| highest.max(node.id.0));
-        change.addresses = nodes
-            .iter()
-            .map(|node| (node.id, LoggedAddress::encode(node, highest_id)))
-            .collect();
-        Ok(())
+        inner.addresses.complete(change)
     }
 
     /// Locks the data. A panic while it is locked leaves it usable.

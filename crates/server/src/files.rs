@@ -6,11 +6,12 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use cluster::disk::{Disk, MemoryLog, RawFile};
-use cluster::storage::Storage;
+use cluster::storage::{Storage, StorageReadError};
 use raft_core::NodeId;
 
 use crate::config::StorageKind;
 use crate::file_system::{FileSystem, Lock, System};
+use crate::log_files::{FLUSHED_FILE, Flushed, LogFiles};
 use crate::sqlite::{self, DatabaseLocation, SqliteStorage};
 
 /// The subject of disk errors: "the system refused to write".
@@ -115,20 +116,20 @@ impl Files<'_> {
         let old = folder.join(passage);
         self.make_private(&old)?;
         self.move_data(folder, &old)?;
-        let place = folder.join(format!("{kind}-{}", self.moved_aside(folder, kind).len() + 1));
+        let target = folder.join(format!("{kind}-{}", self.moved_aside(folder, kind).len() + 1));
         if self.kinds_in(&old).is_empty() {
             self.remove(&old)?;
         } else {
-            self.rename(&old, &place)?;
+            self.rename(&old, &target)?;
         }
         self.flush(folder)?;
-        Ok(place)
+        Ok(target)
     }
 
     /// Returns the folders `kind-1`, `kind-2` and so on in the folder of a node, up to the first that is missing.
     pub(crate) fn moved_aside(self, folder: &Path, kind: &str) -> Vec<PathBuf> {
-        let places = (1..).map(|number: u32| folder.join(format!("{kind}-{number}")));
-        places.take_while(|place| self.exists(place)).collect()
+        let folders = (1..).map(|number: u32| folder.join(format!("{kind}-{number}")));
+        folders.take_while(|target| self.exists(target)).collect()
     }
 
     /// Moves the data of a node from one folder to another.
@@ -224,7 +225,10 @@ impl Files<'_> {
         let open = |name: &str| self.create(&folder.join(name));
         let storage: Box<dyn Storage> = match kind {
             StorageKind::Memory => Box::new(in_files([MemoryLog::default(), MemoryLog::default()])?),
-            StorageKind::Log => Box::new(in_files([open(LOG_FILES[0])?, open(LOG_FILES[1])?])?),
+            StorageKind::Log => {
+                let disk = in_files([open(LOG_FILES[0])?, open(LOG_FILES[1])?])?;
+                Box::new(LogFiles::new(disk, open(FLUSHED_FILE)?))
+            }
             StorageKind::Sqlite => {
                 let (database, promised) = (self.database_in(folder), open(sqlite::PROMISED_FILE)?);
                 let log = database.log();
@@ -249,6 +253,11 @@ impl Files<'_> {
     pub(crate) fn read_logs(self, folder: &Path) -> Result<[Vec<u8>; 2], String> {
         let [first, second] = LOG_FILES.map(|name| self.read_or_empty(&folder.join(name)));
         Ok([first?, second?])
+    }
+
+    /// Reads how much of the log files was flushed, without changing the folder. The inner error says that this is damaged.
+    pub(crate) fn read_flushed(self, folder: &Path) -> Result<Result<Flushed, StorageReadError>, String> {
+        self.read_or_empty(&folder.join(FLUSHED_FILE)).map(Flushed::parse)
     }
 
     /// Reads a file without changing the folder. A missing file counts as empty.
@@ -294,7 +303,7 @@ impl Files<'_> {
 pub(crate) fn names_of(kind: StorageKind) -> Vec<String> {
     match kind {
         StorageKind::Sqlite => sqlite::files().to_vec(),
-        _ => LOG_FILES.map(str::to_owned).to_vec(),
+        _ => LOG_FILES.into_iter().chain([FLUSHED_FILE]).map(str::to_owned).collect(),
     }
 }
 

@@ -12,7 +12,7 @@
 
 use std::fmt;
 
-use cluster::host::PROTOCOL_VERSION;
+use cluster::protocol::PROTOCOL_VERSION;
 use hmac::{Hmac, KeyInit, Mac};
 use raft_core::NodeId;
 use serde::{Deserialize, Serialize};

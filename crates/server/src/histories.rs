@@ -25,7 +25,7 @@ const OTHER_IN_MEMORY: &str = "in another history than this node, because the cl
 
 /// Why a client does not use a node, and what helps.
 const NOT_CHOSEN: &str = "in another history than the one that this program uses, because its cluster was founded or restored separately. \
-    To use that history instead, delete members.json, and start this program again";
+    To use that history instead, delete members.json if it exists, and start this program again";
 
 /// The history of the data of a process.
 #[derive(Clone, Default)]

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::joining::placement::{self, Place, Wish};
+use cluster::joining::placement::{self, Objection, Place, Wish};
 use raft_core::{NodeId, Standing};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
@@ -38,6 +38,9 @@ const MOVE_CONTACT_MAX: Duration = Duration::from_secs(2);
 const PATIENCE: Duration = Duration::from_secs(30);
 /// The time in which the named node must open its port. It may be starting, too.
 const CONTACT_MAX: Duration = Duration::from_secs(5);
+
+/// The pause between two attempts.
+const PAUSE: Duration = Duration::from_millis(100);
 
 /// The options of `ftq node --join`.
 #[derive(Clone, Debug)]
@@ -76,11 +79,17 @@ impl Join {
         let book = AddressBook::open(config);
         let (node, listener) = os::block_on(async {
             let own = self.own_host().await?;
-            let roster = self.members(&book).await?;
-            let wish = self.wish(id, &roster, listen.filter(|ip| !ip.is_unspecified()).unwrap_or(own));
-            let found = survey::survey(config, &wish, &roster).await;
-            let place =
-                placement::place(&wish, &roster.seats(), &found).map_err(|why| self.failed(&why.to_string()))?;
+            let until = Instant::now() + PATIENCE;
+            let (roster, wish, found, place) = loop {
+                let roster = self.members(&book).await?;
+                let wish = self.wish(id, &roster, listen.filter(|ip| !ip.is_unspecified()).unwrap_or(own));
+                let found = survey::survey(config, &wish, &roster).await;
+                match placement::place(&wish, &roster.seats(&config.nodes), &found) {
+                    Ok(place) => break (roster, wish, found, place),
+                    Err(Objection::Uncommitted(_)) if Instant::now() < until => sleep(PAUSE).await,
+                    Err(why) => return Err(self.failed(&why.to_string())),
+                }
+            };
             let (mut node, ports) = match place.clone() {
                 Place::Former(node) => (node.clone(), vec![node.port]),
                 Place::New(id) => {
@@ -259,7 +268,7 @@ impl Join {
             let connected = connected.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()));
             match connected.and_then(|stream| Ok((stream.local_addr()?.ip(), stream.peer_addr()?.ip()))) {
                 Ok((own, theirs)) => return Ok(if theirs.is_loopback() { theirs } else { own }),
-                Err(_) if Instant::now() < until => sleep(Duration::from_millis(100)).await,
+                Err(_) if Instant::now() < until => sleep(PAUSE).await,
                 Err(error) => return Err(self.failed(&format!("{error}. Name the host and port of a node that runs"))),
             }
         }

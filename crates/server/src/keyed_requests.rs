@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use cluster::host::Request;
+use cluster::protocol::Request;
 use raft_core::NodeId;
 
 /// What a node needs to know for such requests. Pass each request of a client through [`KeyedRequests::prepare`].

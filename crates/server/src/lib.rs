@@ -10,7 +10,7 @@
 //! | many nodes | [`supervisor`] starts them as processes, [`page_server`] shows them on the page, [`controller`] restarts their containers |
 //!
 //! *Architecture Invariant:* this crate decides nothing about Raft or queues. `cluster` handles every message, and its run loop
-//! ([`cluster::pump`]) is that of the Web Workers.
+//! ([`cluster::run_loop`]) is that of the Web Workers.
 
 pub mod activity;
 pub mod address_book;
@@ -25,6 +25,7 @@ pub mod controller;
 mod directory;
 pub mod file_system;
 pub mod files;
+mod flush_counter;
 pub mod front;
 pub mod handshake;
 mod histories;
@@ -32,11 +33,10 @@ pub mod join;
 mod keyed_requests;
 mod lag;
 mod listener;
+mod log_files;
 mod metrics;
 mod observers;
-mod obstacles;
 pub mod os;
-mod pace;
 pub mod page_server;
 mod peers;
 mod platform;
@@ -50,7 +50,9 @@ pub mod sqlite;
 pub mod store;
 mod supervision;
 pub mod supervisor;
+mod throttle;
 pub mod tls;
 mod to_client;
+mod unavailable;
 
 pub use to_client::ToClient;

@@ -24,8 +24,8 @@ use crate::shutdown::{GRACE, Shutdown};
 use crate::sockets::has_left;
 use crate::tls::{Identity, Stream};
 
-/// The places for connections that use HTTP or have not authenticated yet.
-const PLACES: Places = Places {
+/// The limits for connections that use HTTP or have not authenticated yet.
+const LIMITS: ConnectionLimits = ConnectionLimits {
     all: 640,
     reserved: 128,
     idle: 448,
@@ -43,7 +43,7 @@ const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// Peers must always reach a node: if HTTP used all places, a restarted node could not take part in elections. Whether a connection is from a peer
 /// is known only after its first request, so some places stay free for it.
 #[derive(Clone, Copy)]
-struct Places {
+struct ConnectionLimits {
     /// The number of open connections. Further ones wait.
     all: usize,
     /// If fewer places are free, the server refuses operations over HTTP, and closes connections that have sent no request.
@@ -56,7 +56,7 @@ struct Places {
 
 /// The context of all connections of a listener.
 struct Server {
-    places: Places,
+    limits: ConnectionLimits,
     permits: Arc<Semaphore>,
     tls: Option<Arc<Identity>>,
     routes: Router,
@@ -69,11 +69,11 @@ struct Server {
 ///
 /// Never returns, because the open connections need this thread until the process ends.
 pub(crate) async fn serve(listener: TcpListener, tls: Option<Arc<Identity>>, routes: Router, shutdown: Shutdown) {
-    serve_within(PLACES, listener, tls, routes, shutdown).await;
+    serve_within(LIMITS, listener, tls, routes, shutdown).await;
 }
 
 async fn serve_within(
-    places: Places,
+    limits: ConnectionLimits,
     listener: TcpListener,
     tls: Option<Arc<Identity>>,
     routes: Router,
@@ -81,15 +81,15 @@ async fn serve_within(
 ) {
     let hold = shutdown.hold_connection();
     let server = Arc::new(Server {
-        places,
-        permits: Arc::new(Semaphore::new(places.all)),
+        limits,
+        permits: Arc::new(Semaphore::new(limits.all)),
         tls,
         routes,
         shutdown,
         logged: Mutex::new(None),
     });
     server.shutdown.until_closing(server.accept(&listener)).await;
-    for stream in close(listener, places.all) {
+    for stream in close(listener, limits.all) {
         server.spawn(stream, None);
     }
     drop(hold);
@@ -133,7 +133,7 @@ impl Server {
                 // A request that has arrived counts, even if this process was too busy to read it in time.
                 biased;
                 () = server.answer(stream, &has_asked) => {}
-                () = displaced(server.places, &server.permits, &has_asked) => {}
+                () = displaced(server.limits, &server.permits, &has_asked) => {}
             }
             drop((permit, hold));
         });
@@ -141,7 +141,7 @@ impl Server {
 
     /// Answers the requests of a connection until it ends or has become a WebSocket.
     async fn answer(&self, stream: TcpStream, has_asked: &AtomicBool) {
-        let places = self.places;
+        let limits = self.limits;
         let mut overdue = pin!(async {
             self.shutdown.closing().await;
             sleep(GRACE).await;
@@ -149,7 +149,7 @@ impl Server {
         let stream: Box<dyn Stream> = match &self.tls {
             None => Box::new(stream),
             Some(tls) => tokio::select! {
-                accepted = timeout(places.request_max, tls.acceptor().accept(stream)) => match accepted {
+                accepted = timeout(limits.request_max, tls.acceptor().accept(stream)) => match accepted {
                     Ok(Ok(stream)) => Box::new(stream),
                     // The client does not use TLS, or does not trust the certificate of this node.
                     Ok(Err(error)) => return log_tls_failure(&error, &self.logged),
@@ -162,7 +162,7 @@ impl Server {
         let service = service_fn(move |request: hyper::Request<Incoming>| {
             has_asked.store(true, Ordering::Relaxed);
             let free = self.permits.available_permits();
-            let is_refused = free < places.reserved && request.uri().path().starts_with("/v1/");
+            let is_refused = free < limits.reserved && request.uri().path().starts_with("/v1/");
             let answer = (!is_refused).then(|| routes.call(request));
             let shutdown = self.shutdown.clone();
             async move {
@@ -170,7 +170,7 @@ impl Server {
                     Some(answer) => answer.await?,
                     None => api::overloaded(),
                 };
-                let is_last = free < places.all - places.idle || shutdown.has_begun();
+                let is_last = free < limits.all - limits.idle || shutdown.has_begun();
                 if is_last && response.status() != StatusCode::SWITCHING_PROTOCOLS {
                     let close = HeaderValue::from_static("close");
                     response.headers_mut().insert(header::CONNECTION, close);
@@ -179,7 +179,7 @@ impl Server {
             }
         });
         let mut http = http1::Builder::new();
-        http.timer(TokioTimer::new()).header_read_timeout(places.request_max);
+        http.timer(TokioTimer::new()).header_read_timeout(limits.request_max);
         let mut connection = pin!(http.serve_connection(TokioIo::new(stream), service).with_upgrades());
         tokio::select! {
             biased;
@@ -193,13 +193,13 @@ impl Server {
 }
 
 /// Waits until a connection without any request must give up its place, which a peer may need.
-async fn displaced(places: Places, permits: &Semaphore, has_asked: &AtomicBool) {
+async fn displaced(limits: ConnectionLimits, permits: &Semaphore, has_asked: &AtomicBool) {
     loop {
         sleep(CROWDED_REQUEST_MAX).await;
         if has_asked.load(Ordering::Relaxed) {
             return pending().await;
         }
-        if permits.available_permits() < places.reserved {
+        if permits.available_permits() < limits.reserved {
             return;
         }
     }
@@ -229,14 +229,14 @@ mod tests {
     const WITHIN: Duration = Duration::from_secs(60);
 
     /// Starts a server with these routes.
-    fn start(places: Places, routes: Router) -> SocketAddr {
+    fn start(limits: ConnectionLimits, routes: Router) -> SocketAddr {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let address = listener.local_addr().unwrap();
         os::spawn("network", move || {
             os::network().unwrap().block_on(async {
                 let listener = TcpListener::from_std(listener).unwrap();
-                serve_within(places, listener, None, routes, Shutdown::default()).await;
+                serve_within(limits, listener, None, routes, Shutdown::default()).await;
             });
         })
         .unwrap();
@@ -259,15 +259,15 @@ mod tests {
 
     #[test]
     fn http_requests_keep_no_peer_out() {
-        let places = Places {
+        let limits = ConnectionLimits {
             all: 16,
             reserved: 8,
             idle: 4,
-            ..PLACES
+            ..LIMITS
         };
         // No operation is ever answered.
         let routes = Router::new().route("/v1/queues", get(pending::<()>));
-        let address = start(places, routes.route("/cluster", get(|| async { "ok" })));
+        let address = start(limits, routes.route("/cluster", get(|| async { "ok" })));
         // The first ones stay open until the end of the test.
         let open: Vec<TcpStream> = (0..40).map(|_| ask(address, "/v1/queues", "")).collect();
         let refused = head(&open[39]);
@@ -282,7 +282,7 @@ mod tests {
     /// A new connection for each request costs more than the request.
     #[test]
     fn a_few_hundred_clients_keep_their_connections() {
-        let address = start(PLACES, Router::new().route("/v1/queues", get(|| async { "ok" })));
+        let address = start(LIMITS, Router::new().route("/v1/queues", get(|| async { "ok" })));
         let mut open = Vec::new();
         for _ in 0..300 {
             let client = ask(address, "/v1/queues", "");
@@ -294,13 +294,13 @@ mod tests {
 
     #[test]
     fn silent_connections_keep_no_peer_out() {
-        let places = Places {
+        let limits = ConnectionLimits {
             all: 16,
             reserved: 8,
             idle: 4,
             request_max: 2 * WITHIN,
         };
-        let address = start(places, Router::new().route("/cluster", get(|| async { "ok" })));
+        let address = start(limits, Router::new().route("/cluster", get(|| async { "ok" })));
         let _silent: Vec<TcpStream> = (0..20).map(|_| TcpStream::connect(address).unwrap()).collect();
         assert_eq!(head(&ask(address, "/cluster", ""))[0], "HTTP/1.1 200 OK");
     }
@@ -314,7 +314,7 @@ mod tests {
                 let _ = sender.send(receive(&mut socket).await);
             })
         };
-        let address = start(PLACES, Router::new().route("/cluster", get(receive_one)));
+        let address = start(LIMITS, Router::new().route("/cluster", get(receive_one)));
         let upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
                        Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
         let client = ask(address, "/cluster", upgrade);

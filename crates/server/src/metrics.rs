@@ -1,8 +1,8 @@
-//! The metrics of a node for Prometheus. `docs/servers.md` lists them.
+//! The metrics of a node for Prometheus. `docs/operate/monitoring.md` lists them.
 
 use std::sync::atomic::AtomicU64;
 
-use cluster::host::{Fact, Report};
+use cluster::protocol::{Fact, Report};
 use prometheus_client::encoding::text::encode;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;

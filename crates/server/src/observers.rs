@@ -10,7 +10,7 @@ use axum::extract::ws::{Message, WebSocket};
 use cluster::batch::Batch;
 use cluster::clock::{Clock, ClockSetting};
 use cluster::codec::{self, MESSAGE_BYTES_MAX};
-use cluster::host::{FromNode, ToNode};
+use cluster::protocol::{FromNode, ToNode};
 use tokio::sync::{Mutex, mpsc};
 
 use crate::config::ClusterConfig;

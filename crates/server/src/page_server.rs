@@ -4,9 +4,9 @@
 //! messages in both directions. The page has no password. So the server accepts only requests to `127.0.0.1` or `localhost` with its own port,
 //! and none from other sites.
 
-mod alone;
 mod local;
 mod remote;
+mod static_site;
 
 use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
@@ -29,7 +29,7 @@ use crate::site_files::SiteFiles;
 use crate::sockets::close;
 use crate::supervisor::Supervisor;
 
-pub use alone::{SAVED_RUN, SavedRun, serve_alone};
+pub use static_site::{SAVED_RUN, SavedRun, serve_alone};
 
 /// The nodes that the page shows.
 #[derive(Clone)]

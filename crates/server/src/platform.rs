@@ -8,9 +8,9 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use cluster::batch::Batch;
 use cluster::codec;
-use cluster::host::ToNode;
-use cluster::pump::{self, Platform};
+use cluster::protocol::ToNode;
 use cluster::record::TapeSegment;
+use cluster::run_loop::{self, Platform};
 use cluster::storage::Storage;
 use raft_core::NodeId;
 
@@ -19,7 +19,7 @@ use crate::supervision::{Kind, NodeStreamWriter};
 
 /// Something that reached the process and that the node has not processed yet. Only [`ToNode::Boot`] has a port: it leads to the page that
 /// attaches to the node.
-pub(crate) type Arrival = pump::Arrival<UnixStream>;
+pub(crate) type Arrival = run_loop::Arrival<UnixStream>;
 
 /// Returns the messages of a page or of the supervisor, as the run loop takes them. `port` goes with the message to boot.
 pub(crate) fn arrivals(batch: Batch<ToNode>, port: &mut Option<UnixStream>) -> impl Iterator<Item = Arrival> {

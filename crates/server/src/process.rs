@@ -1,6 +1,6 @@
 //! Runs one node as a process.
 //!
-//! The main thread runs the node, in the run loop that Web Workers use, too ([`cluster::pump`]). A second thread has the network. The queues between
+//! The main thread runs the node, in the run loop that Web Workers use, too ([`cluster::run_loop`]). A second thread has the network. The queues between
 //! threads are bounded: a frame that finds its queue full is dropped, as a network would drop it, and Raft sends it again. Further threads write
 //! the activity log and read the messages of a supervisor.
 
@@ -31,9 +31,9 @@ use cluster::clock::ClockSetting;
 use cluster::codec::{self, FRAME_BYTES_MAX};
 use cluster::disk::DiskError;
 use cluster::history::epochs::EpochGuard;
-use cluster::host::{AdminRequest, Boot, FromNode, Remedy, Reply, Request, ToNode};
-use cluster::pump::{self, NextTurn, Platform, Pump};
+use cluster::protocol::{AdminRequest, Boot, FromNode, Remedy, Reply, Request, ToNode};
 use cluster::record::Durability;
+use cluster::run_loop::{self, NextTurn, Platform, RunLoop};
 use cluster::storage::StorageReadError;
 use raft_core::{EmptyDisk, Instant, LogIndex, NodeId, Role, Rules};
 
@@ -55,11 +55,11 @@ use crate::lag::Lag;
 use crate::metrics::Metrics;
 use crate::observers::Observers;
 use crate::os;
-use crate::pace::Pace;
 use crate::peers::Peers;
 use crate::platform::{Arrival, ProcessPlatform, WallClock, arrivals};
 use crate::shutdown::Shutdown;
 use crate::supervision::{self, Kind, NodeStreamWriter, StreamLevel};
+use crate::throttle::Pace;
 use crate::tls::Identity;
 
 /// The number of messages that wait for the next turn. Further frames are dropped. Each place takes memory from the start.
@@ -183,12 +183,12 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         ..raft_core::Options::of(config.features)
     });
     platform.stream.borrow_mut().set_level(level);
-    let (mut pump, _lock) = start_node(&config, &boot, folder, platform)?;
-    let view = pump.node.view();
+    let (mut run_loop, _lock) = start_node(&config, &boot, folder, platform)?;
+    let view = run_loop.node.view();
     if empty_disk == EmptyDisk::New && view.is_rejoining && view.last_index() == LogIndex::ZERO {
         // An earlier start without --new has stored that the node waits.
         boot.options.features.rejoin_as_learner = false;
-        members::set_options(&mut pump, boot.options);
+        members::set_options(&mut run_loop, boot.options);
     }
     context.has_booted.store(true, Ordering::Relaxed);
     tracing::info!(%address, "{} runs", me.id);
@@ -198,10 +198,10 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         config: &config,
         context: &context,
         activity: RefCell::new(activity),
-        stream: Rc::clone(&pump.platform.stream),
+        stream: Rc::clone(&run_loop.platform.stream),
         detached_level,
     }
-    .run(pump, &arrivals, witness)
+    .run(run_loop, &arrivals, witness)
 }
 
 /// Starts to read the messages of the supervisor. Returns the stream to it.
@@ -304,7 +304,7 @@ fn start_node(
     boot: &Boot,
     folder: NodeFolder,
     platform: ProcessPlatform,
-) -> Result<(Pump<ProcessPlatform>, Lock), String> {
+) -> Result<(RunLoop<ProcessPlatform>, Lock), String> {
     let id = boot.id;
     let durability = match config.storage {
         StorageKind::Memory => Durability::Memory,
@@ -313,8 +313,8 @@ fn start_node(
         StorageKind::Sqlite | StorageKind::Log => Durability::Kept,
     };
     let stream = Rc::clone(&platform.stream);
-    let started = pump::start(boot, folder.disk, durability, platform);
-    let (mut pump, recovery) = started.map_err(|error| {
+    let started = run_loop::start(boot, folder.disk, durability, platform);
+    let (mut run_loop, recovery) = started.map_err(|error| {
         let (why, remedy) = match error {
             StorageReadError::Disk(error) => (error.message_for(SYSTEM), Remedy::Restart),
             StorageReadError::Refused(why, remedy) => (why, remedy),
@@ -335,11 +335,11 @@ fn start_node(
         ms = recovery.wall_ms.round(),
         "{id} has recovered"
     );
-    pump.messages.push(FromNode::Booted {
+    run_loop.messages.push(FromNode::Booted {
         storage: page::storage(config),
         recovery,
     });
-    Ok((pump, folder.lock))
+    Ok((run_loop, folder.lock))
 }
 
 /// The surroundings of the run loop.
@@ -356,7 +356,7 @@ impl Process<'_> {
     /// Runs turns until the disk fails.
     fn run(
         &self,
-        mut pump: Pump<ProcessPlatform>,
+        mut run_loop: RunLoop<ProcessPlatform>,
         arrivals: &Receiver<Arrival>,
         mut witness: Option<Witness>,
     ) -> Result<(), String> {
@@ -364,50 +364,50 @@ impl Process<'_> {
         let (mut waiting, mut applied, mut pace) = (Vec::new(), LogIndex::ZERO, Pace::default());
         let directory = &self.context.directory;
         let (mut news, mut published) = (directory.news.subscribe(), None);
-        directory.set_history(pump.node.history());
-        directory.set_status(pump.node.status());
+        directory.set_history(run_loop.node.history());
+        directory.set_status(run_loop.node.status());
         superseded::watch(directory)?;
-        pump.carry_out(&post).map_err(|error| self.disk_failed(&error))?;
+        run_loop.carry_out(&post).map_err(|error| self.disk_failed(&error))?;
         loop {
             if news.has_changed().unwrap_or(false) {
                 news.mark_unchanged();
-                members::follow_directory(self.context, &mut pump);
+                members::follow_directory(self.context, &mut run_loop);
             }
             if self.config.storage == StorageKind::Memory {
-                members::allow_recovery_in_memory(&mut pump);
+                members::allow_recovery_in_memory(&mut run_loop);
             }
-            let next = pump
+            let next = run_loop
                 .turn(waiting.drain(..), &post)
                 .map_err(|error| self.disk_failed(&error))?;
             // These changes cannot wait for the next report: the next request may depend on them.
-            let view = pump.node.view();
+            let view = run_loop.node.view();
             let index = view.configuration_index;
             let members = (view.term, view.leader, index, index <= view.commit_index);
-            let members = (members, pump.node.history());
+            let members = (members, run_loop.node.history());
             if published.replace(members) != Some(members) {
-                directory.set_history(pump.node.history());
-                directory.set_status(pump.node.status());
+                directory.set_history(run_loop.node.history());
+                directory.set_status(run_loop.node.status());
             }
             let now = std::time::Instant::now();
             if std::mem::replace(&mut applied, view.last_applied) != applied {
                 pace.changed(now);
             }
             if pace.take_due(now) {
-                pump.disk.applied(applied);
+                run_loop.disk.applied(applied);
             }
             let wait = match next {
                 NextTurn::AtOnce { .. } => Duration::ZERO,
                 NextTurn::At { due_wall_ms: None, .. } => Duration::MAX,
                 NextTurn::At {
                     due_wall_ms: Some(due), ..
-                } => Duration::from_secs_f64(((due - pump.platform.wall_ms()) / 1_000.0).max(0.0)),
+                } => Duration::from_secs_f64(((due - run_loop.platform.wall_ms()) / 1_000.0).max(0.0)),
             };
             let first = match arrivals.recv_timeout(pace.due().map_or(wait, |due| wait.min(due - now))) {
                 Ok(first) => Some(first),
                 Err(RecvTimeoutError::Timeout) => None,
                 Err(RecvTimeoutError::Disconnected) => return Err("the network thread has ended".to_owned()),
             };
-            let view = pump.node.view();
+            let view = run_loop.node.view();
             witness = witness.filter(|_| view.is_rejoining && view.configuration_index == LogIndex::ZERO);
             witness = witness.filter(|witness| witness.may_have_data(directory));
             waiting.extend(witness.as_mut().and_then(Witness::reminder));
@@ -421,13 +421,13 @@ impl Process<'_> {
                                 let connected = self.stream.borrow_mut().connect(port);
                                 connected.map_err(|error| format!("the page cannot be reached: {error}"))?;
                             }
-                            page::attach(&mut pump, &boot, self.config);
+                            page::attach(&mut run_loop, &boot, self.config);
                         }
-                        ToNode::PageDetached => page::detach(&mut pump, self.config, self.detached_level),
+                        ToNode::PageDetached => page::detach(&mut run_loop, self.config, self.detached_level),
                         // A process keeps real data, so it always follows all rules, and has the options of `cluster.toml`.
                         ToNode::SetRules(_) | ToNode::SetOptions(_) => {}
-                        mut message => match self.add_addresses(&pump, &mut message) {
-                            Some(refusal) => pump.messages.push(refusal),
+                        mut message => match self.add_addresses(&run_loop, &mut message) {
+                            Some(refusal) => run_loop.messages.push(refusal),
                             None => waiting.push(Arrival::Message(Box::new(message), port)),
                         },
                     },
@@ -437,23 +437,23 @@ impl Process<'_> {
                     arrival => waiting.push(arrival),
                 }
             }
-            self.context.lag.observe(&pump.node.view(), &waiting);
+            self.context.lag.observe(&run_loop.node.view(), &waiting);
             // Without a recorder, the inputs are not needed.
-            if !pump.platform.is_recorded() {
-                drop(pump.node.take_steps());
+            if !run_loop.platform.is_recorded() {
+                drop(run_loop.node.take_steps());
             }
             self.stream.borrow_mut().send_waiting();
         }
     }
 
     /// Adds the addresses to a change of the members that reaches a leader. Returns the reply if they do not fit.
-    fn add_addresses(&self, pump: &Pump<ProcessPlatform>, message: &mut ToNode) -> Option<FromNode> {
+    fn add_addresses(&self, run_loop: &RunLoop<ProcessPlatform>, message: &mut ToNode) -> Option<FromNode> {
         if let ToNode::Request {
             request,
             body: Request::Admin(body),
         } = message
             && let AdminRequest::ChangeMembers(change) = &mut **body
-            && pump.node.view().role == Role::Leader
+            && run_loop.node.view().role == Role::Leader
         {
             let reply = Reply::Admin(Err(self.context.directory.complete(change).err()?));
             return Some(FromNode::Reply {

@@ -1,8 +1,9 @@
 //! The members of a cluster as one node knows them. Nodes send this to their clients as JSON.
 
 use cluster::history::{Claim, History};
+use cluster::joining::numbering::InUse;
 use cluster::joining::placement::{Seat, Seats};
-use raft_core::{LogIndex, MEMBERS_MAX, NodeId, Standing, Term};
+use raft_core::{LogIndex, NodeId, Standing, Term};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -33,6 +34,9 @@ pub struct Roster {
     pub configuration_index: u64,
     /// Whether a change of the members is in progress.
     pub is_changing: bool,
+    /// Whether the node does not know yet that the entry with these members is committed.
+    #[serde(default)]
+    pub is_uncommitted: bool,
     /// The nodes of `cluster.toml`.
     #[schema(value_type = Vec<u32>)]
     pub founders: Vec<NodeId>,
@@ -109,15 +113,18 @@ impl Roster {
         self.members.iter().find(|member| member.id == id.0)
     }
 
-    /// Returns the numbers for new members. Those of former members come last, because such a node may still run.
-    pub(crate) fn free_ids(&self) -> impl Iterator<Item = NodeId> {
-        let all = (self.highest_id.saturating_add(1)..=MEMBERS_MAX as u8).chain(1..=self.highest_id);
-        all.map(NodeId)
-            .filter(|id| self.member(*id).is_none() && !self.founders.contains(id))
+    /// Returns the number and address of each member.
+    pub(crate) fn nodes(&self) -> Vec<Member> {
+        self.members.iter().map(RosterMember::node).collect()
     }
 
-    /// Returns what decides the place of a node that joins.
-    pub(crate) fn seats(&self) -> Seats {
+    /// Returns what decides the place of a node that joins. `founders` are the nodes of `cluster.toml`.
+    pub(crate) fn seats(&self, founders: &[Member]) -> Seats {
+        let in_use = InUse {
+            members: &self.nodes(),
+            founders,
+            highest: NodeId(self.highest_id),
+        };
         let seat = |member: &RosterMember| Seat {
             node: member.node(),
             is_founder: self.founders.contains(&NodeId(member.id)),
@@ -126,8 +133,9 @@ impl Roster {
         };
         Seats {
             taken: self.members.iter().map(seat).collect(),
-            free: self.free_ids().next(),
-            highest: NodeId(self.highest_id),
+            free: in_use.free_ids().next(),
+            highest: in_use.highest,
+            is_committed: !self.is_uncommitted,
         }
     }
 
@@ -146,45 +154,6 @@ impl Roster {
     /// Reports whether the node has entries.
     pub(crate) fn has_entries(&self) -> bool {
         LogIndex(self.last_index) > LogIndex::ZERO
-    }
-}
-
-/// The address of a member in a log entry, where it is JSON.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct LoggedAddress {
-    host: String,
-    port: u16,
-    priority: u8,
-    /// The highest number that a member has had up to this entry.
-    pub(crate) highest_id: u8,
-}
-
-impl LoggedAddress {
-    /// Returns the bytes for a log entry.
-    pub(crate) fn encode(node: &Member, highest_id: u8) -> Vec<u8> {
-        let address = LoggedAddress {
-            host: node.host.clone(),
-            port: node.port,
-            priority: node.priority,
-            highest_id,
-        };
-        serde_json::to_vec(&address).expect("an address is plain data")
-    }
-
-    /// Parses the bytes of a log entry.
-    pub fn decode(bytes: &[u8]) -> Option<LoggedAddress> {
-        serde_json::from_slice(bytes).ok()
-    }
-
-    /// Returns the node with this number and this address, unless a value is impossible.
-    pub fn of(self, id: NodeId) -> Option<Member> {
-        let node = Member {
-            id,
-            host: self.host,
-            port: self.port,
-            priority: self.priority,
-        };
-        node.check().is_ok().then_some(node)
     }
 }
 

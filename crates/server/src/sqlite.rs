@@ -8,7 +8,6 @@
 mod checkpoints;
 mod copies;
 mod log_frames;
-mod promised;
 mod tables;
 
 use std::fs::{self, File};
@@ -17,9 +16,9 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use cluster::disk::{DiskError, RawFile, Refusal};
-use cluster::host::Remedy;
+use cluster::disk::{DiskError, RawFile};
 use cluster::node::OpenDisk;
+use cluster::protocol::Remedy;
 use cluster::storage::{Storage, StorageReadError};
 use cluster::wal::{self, Identity};
 use raft_core::{LogIndex, Term};
@@ -28,8 +27,8 @@ use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior, ffi};
 
 use self::checkpoints::Checkpoints;
 pub(crate) use self::copies::{copy, read_copy};
-use self::promised::FlushCounter;
 use self::tables::{Change, Tables};
+use crate::flush_counter::{CounterError, FlushCounter};
 
 /// The name of the database in the folder of a node.
 pub const FILE: &str = "node.db";
@@ -519,6 +518,17 @@ impl From<DiskError> for SqliteError {
     }
 }
 
+impl From<CounterError> for SqliteError {
+    fn from(error: CounterError) -> SqliteError {
+        match error {
+            CounterError::Disk(error) => SqliteError::File(error),
+            CounterError::Damaged => SqliteError::Damaged(format!(
+                "the file `{PROMISED_FILE}`, with the number of the last flush, is damaged in both places"
+            )),
+        }
+    }
+}
+
 impl From<SqliteError> for DiskError {
     fn from(error: SqliteError) -> DiskError {
         let what = "write to the database";
@@ -536,13 +546,5 @@ impl From<SqliteError> for DiskError {
                 },
             },
         }
-    }
-}
-
-/// Returns a function that converts the error of a file. `what` is the failed action: "the system refused to …".
-fn refused(what: &'static str) -> impl Fn(Refusal) -> DiskError {
-    move |refusal| match refusal {
-        Refusal::NoRoom(why) => DiskError::NoRoom { why },
-        Refusal::Failed(why) => DiskError::Refused { what, why },
     }
 }

@@ -14,8 +14,8 @@ use std::path::Path;
 
 use cluster::Epoch;
 use cluster::history;
-use cluster::host::Remedy;
 use cluster::node::OpenDisk;
+use cluster::protocol::Remedy;
 use cluster::storage::StorageReadError;
 use cluster::wal::{self, Identity, MemberSet, Writer};
 use ftqueue::Command;
@@ -23,6 +23,7 @@ use raft_core::{Configuration, Entry, HardState, LogIndex, NodeId, Snapshot, Ter
 
 use crate::config::{ClusterConfig, StorageKind};
 use crate::files::{COPY, Files, LOCK, SYSTEM};
+use crate::log_files::owner_of;
 use crate::sqlite;
 
 pub(crate) use damage::Damage;
@@ -68,7 +69,7 @@ impl StoredState {
     pub fn entries(&self) -> impl DoubleEndedIterator<Item = (LogIndex, &Entry<Command>)> + ExactSizeIterator {
         let first = self.snapshot_index().0 as usize + 1;
         let indexed = self.log.iter().enumerate();
-        indexed.map(move |(place, entry)| (LogIndex((first + place) as u64), entry))
+        indexed.map(move |(position, entry)| (LogIndex((first + position) as u64), entry))
     }
 
     /// Returns the last configuration with the index of its entry, if the members have ever changed.
@@ -137,6 +138,16 @@ pub enum ReadError {
     Unavailable(String),
     /// It is damaged.
     Damaged(String),
+}
+
+impl ReadError {
+    fn of(node: NodeId, error: StorageReadError) -> ReadError {
+        match error {
+            StorageReadError::Refused(why, Remedy::Wipe) => ReadError::Damaged(why),
+            StorageReadError::Refused(why, _) => ReadError::Unavailable(format!("{node}: {why}")),
+            StorageReadError::Disk(error) => ReadError::Unavailable(format!("{node}: {}", error.message_for(SYSTEM))),
+        }
+    }
 }
 
 impl From<ReadError> for String {
@@ -215,7 +226,11 @@ impl<'a> Store<'a> {
         // Earlier versions did not mark their copies.
         let is_copy = has(COPY) || !(has(LOCK) || has(sqlite::PROMISED_FILE));
         let read = match storage {
-            StorageKind::Log => Ok(self.files.read_logs(folder).map_err(unavailable)?),
+            StorageKind::Log => {
+                let flushed = self.files.read_flushed(folder).map_err(unavailable)?;
+                let files = self.files.read_logs(folder).map_err(unavailable)?;
+                flushed.and_then(|flushed| flushed.check(&files)).map(|()| files)
+            }
             _ if is_copy => {
                 let database = self.files.database_in(folder);
                 let bytes = self.files.0.length(&database.path).unwrap_or_default();
@@ -223,13 +238,9 @@ impl<'a> Store<'a> {
             }
             _ => self.files.storage_in(folder, storage).map_err(unavailable)?.read(),
         };
-        let files = read.map_err(|error| match error {
-            StorageReadError::Refused(why, Remedy::Wipe) => ReadError::Damaged(why),
-            StorageReadError::Refused(why, _) => unavailable(why),
-            StorageReadError::Disk(error) => unavailable(error.message_for(SYSTEM)),
-        })?;
+        let files = read.map_err(|error| ReadError::of(node, error))?;
         let state = self.state_in(&files, storage, node, owner)?;
-        // A node takes the cut end of its log for an interrupted write. But a copy was flushed completely, and a marker at its end says so.
+        // The log files of a copy may lack the file with their length. But a copy was flushed completely, and a marker at its end says so.
         if is_copy && !state.is_confirmed {
             return Err(ReadError::Damaged(
                 "the copy is incomplete: the end of its log is missing".to_owned(),
@@ -241,15 +252,13 @@ impl<'a> Store<'a> {
     /// Returns the data that a storage of this kind has read.
     fn state_in(
         self,
-        [first, second]: &[Vec<u8>; 2],
+        files: &[Vec<u8>; 2],
         storage: StorageKind,
         node: NodeId,
         owner: Owner,
     ) -> Result<StoredState, ReadError> {
-        // A file of an earlier version names no members, and fits the identity of the other file.
-        let identities = [first, second].into_iter().filter_map(|file| wal::identity_in(file));
-        let stored = identities.max_by_key(|identity| identity.member_set.0);
-        let identity = stored
+        let [first, second] = files;
+        let identity = owner_of(files)
             .filter(|_| owner == Owner::AnyMembers)
             .unwrap_or(self.identity(node));
         let found = wal::recover(identity, [first, second]).map_err(|damage| match damage.what.is_damage() {

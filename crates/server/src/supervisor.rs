@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 
 use cluster::batch::Batch;
 use cluster::codec::{self, MESSAGE_BYTES_MAX};
-use cluster::host::ToNode;
+use cluster::protocol::ToNode;
 use netem::LinkSettings;
 use raft_core::{MEMBERS_MAX, NodeId};
 use tokio::sync::mpsc;

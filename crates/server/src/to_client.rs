@@ -1,6 +1,6 @@
 //! The messages from a node to a connected client.
 
-use cluster::host::{Reply, RequestId};
+use cluster::protocol::{Reply, RequestId};
 use ftqueue::{LABEL_MIN, Label, Read};
 use raft_core::Term;
 use serde::{Deserialize, Serialize};

@@ -71,22 +71,22 @@ fn history(lost: bool) -> (History, Vec<(CallId, QueueId)>) {
         if open.is_empty() {
             continue;
         }
-        let place = draw(open.len() as u64) as usize;
-        if let Some(result) = open[place].answer {
-            let Open { call, operation, .. } = open.swap_remove(place);
+        let position = draw(open.len() as u64) as usize;
+        if let Some(result) = open[position].answer {
+            let Open { call, operation, .. } = open.swap_remove(position);
             if let (Operation::Write(Write::Pop { qid }), Ok(_)) = (operation, result) {
                 pops.push((call, qid));
             }
             history.answer(call, result, Instant(at));
         } else if lost && draw(LOST_ONE_OF) == 0 {
             // The client never learns whether it took effect.
-            let Open { call, operation, .. } = open.swap_remove(place);
+            let Open { call, operation, .. } = open.swap_remove(position);
             if draw(2) == 0 {
                 let _ = done(&mut queues, operation);
             }
             history.give_up(call, Instant(at));
         } else {
-            open[place].answer = Some(done(&mut queues, open[place].operation.clone()));
+            open[position].answer = Some(done(&mut queues, open[position].operation.clone()));
         }
     }
     (history, pops)

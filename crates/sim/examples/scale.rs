@@ -24,8 +24,8 @@ use std::process;
 use std::time::Instant as Wall;
 
 use cluster::Epoch;
-use cluster::host::{Reply, Request, RequestId};
 use cluster::node::{Node, NodeConfig, NodeInput, NodeOutbox};
+use cluster::protocol::{Reply, Request, RequestId};
 use ftqueue::{ITEMS_MAX, Label, Output, QueueId, Sequence, SessionId, Write};
 use raft_core::{COMPACT_AFTER_ENTRIES, Config, Instant, Machine as _, NodeId, Options, Rules, Timing};
 use serde_json::json;
@@ -250,8 +250,8 @@ struct Clients {
 impl Clients {
     fn request(&mut self, write: Write) -> Request {
         self.writes += 1;
-        let place = self.writes % self.sessions.len();
-        let (session, sequence) = &mut self.sessions[place];
+        let position = self.writes % self.sessions.len();
+        let (session, sequence) = &mut self.sessions[position];
         sequence.0 += 1;
         Request::Write {
             session: *session,

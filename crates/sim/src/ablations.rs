@@ -1,12 +1,12 @@
 //! Proves that the checkers can fail: without any one of Raft's rules, some seed violates a guarantee.
 //!
-//! [`hunt`] tries seeds for one rule. `ftq ablations` does so for all rules and writes the table in docs/ablations.md.
+//! [`hunt`] tries seeds for one rule. `ftq ablations` does so for all rules and writes the table in docs/reference/ablations.md.
 
 use raft_core::{Duration, Features, Rule};
 
 use crate::check::Violation;
-use crate::plan::Scenario;
 use crate::run::run;
+use crate::scenario::Scenario;
 use crate::settings::{FaultKind, FaultKinds, ScenarioOptions, Settings};
 
 /// Length of each run, in seconds of virtual time.

@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 
 use cluster::client::{Client, Failure};
-use cluster::host::{Request, RequestId};
+use cluster::protocol::{Request, RequestId};
 use ftqueue::{Operation, Sequence, SessionId};
 use raft_core::{Instant, NodeId};
 use trace::OpenCall;
@@ -166,7 +166,7 @@ impl SimClient {
 
     /// Returns the request that was sent `back` requests before the last one, if it is remembered.
     pub(crate) fn old_request(&self, back: u8) -> Option<(RequestId, Request)> {
-        let place = self.recent.len().checked_sub(1 + usize::from(back))?;
-        self.recent.get(place).cloned()
+        let position = self.recent.len().checked_sub(1 + usize::from(back))?;
+        self.recent.get(position).cloned()
     }
 }

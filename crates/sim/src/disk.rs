@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 /// 3. `crash` ends all flushes and applies an [`UnflushedTail`]. `boot` then prepares the disk for the next boot of its
 ///    node.
 #[derive(Clone, Debug)]
-pub(crate) struct Disk {
+pub(crate) struct SimulatedDisk {
     disk: cluster::disk::Disk<File>,
     /// Flushes in progress. They complete in the order in which they were requested.
     flushes: VecDeque<Flush>,
@@ -108,28 +108,28 @@ pub(crate) enum Harm {
     Flipped,
 }
 
-impl Disk {
+impl SimulatedDisk {
     /// Creates an empty disk.
-    pub(crate) fn new(rules: &Rules) -> Disk {
-        Disk::of([File::default(), File::default()], rules)
+    pub(crate) fn new(rules: &Rules) -> SimulatedDisk {
+        SimulatedDisk::of([File::default(), File::default()], rules)
     }
 
     /// Creates a disk whose first file has these contents, of which the first `flushed` bytes are flushed.
-    pub(crate) fn holding(file: Vec<u8>, flushed: usize, rules: &Rules) -> Disk {
+    pub(crate) fn holding(file: Vec<u8>, flushed: usize, rules: &Rules) -> SimulatedDisk {
         let file = File {
             flushed,
             bytes: file,
             ..File::default()
         };
-        Disk::of([file, File::default()], rules)
+        SimulatedDisk::of([file, File::default()], rules)
     }
 
-    fn of(files: [File; 2], rules: &Rules) -> Disk {
+    fn of(files: [File; 2], rules: &Rules) -> SimulatedDisk {
         let mut disk = cluster::disk::Disk::new(files).expect("these files know their size");
         if !rules.believe_only_plausible_counts {
             disk.trust_write_counts();
         }
-        Disk {
+        SimulatedDisk {
             disk,
             flushes: VecDeque::new(),
             damaged: false,
@@ -418,8 +418,8 @@ impl File {
         harm
     }
 
-    fn flip(&mut self, place: usize, bit: u8) {
-        if let Some(byte) = self.bytes.get_mut(place) {
+    fn flip(&mut self, position: usize, bit: u8) {
+        if let Some(byte) = self.bytes.get_mut(position) {
             *byte ^= 1 << (bit % 8);
         }
     }

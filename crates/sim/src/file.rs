@@ -4,11 +4,11 @@
 
 use std::fmt;
 
-use cluster::host::WORKERS_MAX;
-use cluster::metered::{MeteredError, take_within};
+use cluster::bounded_decode::{BoundedDecodeError, take_within};
+use cluster::protocol::WORKERS_MAX;
 use raft_core::{EmptyDisk, Features, Instant, NodeId, PRIORITY_MAX, Revision, TimingError};
 
-use crate::plan::{FaultSpec, Scenario, TAIL_US_MAX, nodes_in};
+use crate::scenario::{FaultSpec, Scenario, TAIL_US_MAX, nodes_in};
 use crate::settings::{Histories, RATE_MAX, SECONDS_MAX, Wipes, skewed};
 
 /// The first bytes of every file.
@@ -105,8 +105,8 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
         return Err(FileError::Damaged);
     }
     let refusal = |why| match why {
-        MeteredError::Spent => FileError::TooMuch,
-        MeteredError::Malformed => FileError::Damaged,
+        BoundedDecodeError::Spent => FileError::TooMuch,
+        BoundedDecodeError::Malformed => FileError::Damaged,
     };
     let (mut scenario, rest) = take_within::<Scenario>(body, MEMORY_BYTES_MAX).map_err(refusal)?;
     let (extensions, rest) = match *version {
@@ -289,7 +289,7 @@ mod tests {
     use raft_core::{Duration, Timing};
 
     use super::*;
-    use crate::plan::Fault;
+    use crate::scenario::Fault;
     use crate::settings::{FaultKinds, ScenarioOptions};
 
     #[test]
@@ -323,9 +323,9 @@ mod tests {
         let mut newer = bytes.clone();
         newer[MAGIC.len()] = VERSION + 1;
         assert_eq!(read(&newer), Err(FileError::Version(VERSION + 1)));
-        for place in MAGIC.len() + 1..bytes.len() {
+        for position in MAGIC.len() + 1..bytes.len() {
             let mut wrong = bytes.clone();
-            wrong[place] ^= 4;
+            wrong[position] ^= 4;
             assert_eq!(read(&wrong), Err(FileError::Damaged));
         }
         let mut absurd = scenario;

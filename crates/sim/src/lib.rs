@@ -9,8 +9,8 @@
 //!    does not need.
 //!
 //! A scenario can be saved in a file ([`mod@file`]). A [`World`] can also continue any recorded run from one of its
-//! instants; such a branch has no plan, and a person acts on it. [`chronicle`] runs the same checkers on live runs and
-//! on branches.
+//! instants; such a branch has no plan, and a person acts on it. [`checked_run`] runs the same checkers on live runs and
+//! on branches. [`joins`] simulates servers that join and move.
 //!
 //! *Architecture Invariant:* the checkers share no logic with the core. They read what nodes show, send and write.
 //! [`ablations`] proves that they can fail: without any one of Raft's rules, some seed violates a guarantee. A second
@@ -22,33 +22,36 @@
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
 pub mod ablations;
-mod agenda;
+mod ack_rates;
 pub mod check;
-pub mod chronicle;
+pub mod checked_run;
 mod clients;
 mod commit_times;
 mod coverage;
 mod disk;
+mod event_queue;
 pub mod file;
 mod hash;
 mod healthy_set;
+pub mod joins;
 mod leader_time;
 mod lineages;
-mod plan;
 mod run;
-mod service;
+mod scenario;
 mod settings;
 pub mod shrink;
 mod world;
 
+pub use ack_rates::AckRates;
 pub use commit_times::CommitTimes;
 pub use coverage::Coverage;
 pub use disk::{UnflushedTail, WriteCountFault};
 pub use healthy_set::HealthySet;
 pub use leader_time::LeaderTime;
-pub use plan::{Fault, FaultSpec, Scenario};
-pub use run::{Outcome, Progress, run, run_observed, run_observed_async, run_recorded, run_recorded_async, run_up_to};
-pub use service::AckRates;
+pub use run::{
+    Progress, RunOutcome, run, run_observed, run_observed_async, run_recorded, run_recorded_async, run_up_to,
+};
+pub use scenario::{Fault, FaultSpec, Scenario};
 pub use settings::{
     FaultKind, FaultKinds, Histories, Priorities, RATE_MAX, SECONDS_MAX, ScenarioOptions, Settings, Wipes,
 };

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::Replica;
-use cluster::host::Fact;
+use cluster::protocol::Fact;
 use ftqueue::{Command, SessionId};
 use raft_core::{Entry, Event, Instant, LogIndex, NodeId, Payload, Role, Term, View};
 

@@ -19,7 +19,7 @@ use crate::check::{Property, Violation};
 use crate::coverage::Coverage;
 use crate::leader_time::LeaderTime;
 use crate::lineages::TWO_HISTORIES;
-use crate::plan::Scenario;
+use crate::scenario::Scenario;
 use crate::settings::Settings;
 use crate::world::{SentWrite, World};
 
@@ -62,7 +62,7 @@ impl Progress {
 /// `linearizable` and `converged` are `None` if the run ended early or the checkers could not decide. `unjudged` and
 /// `convergence_unjudged` then have the reason.
 #[derive(Clone, Debug)]
-pub struct Outcome {
+pub struct RunOutcome {
     /// Virtual time that passed.
     pub virtual_time: Duration,
     /// Number of events: inputs of nodes, client operations and faults.
@@ -111,7 +111,7 @@ pub struct Outcome {
 /// Carries out a scenario.
 ///
 /// Calls `progress` after each second of virtual time; the run ends early when it returns false.
-pub fn run(scenario: &Scenario, progress: impl FnMut(Progress) -> bool) -> Outcome {
+pub fn run(scenario: &Scenario, progress: impl FnMut(Progress) -> bool) -> RunOutcome {
     carry_out(&mut started(World::new(scenario)), progress, |_| ())
 }
 
@@ -120,14 +120,18 @@ pub fn run_observed(
     scenario: &Scenario,
     progress: impl FnMut(Progress) -> bool,
     on_event: impl FnMut(RunEvent),
-) -> Outcome {
+) -> RunOutcome {
     carry_out(&mut started(World::watched(scenario)), progress, on_event)
 }
 
 /// Carries out a scenario up to `last`, or to its end if that comes first.
 ///
 /// Returns the world as it is then, and the result so far.
-pub fn run_up_to(scenario: &Scenario, last: Instant, progress: impl FnMut(Progress) -> bool) -> (World<'_>, Outcome) {
+pub fn run_up_to(
+    scenario: &Scenario,
+    last: Instant,
+    progress: impl FnMut(Progress) -> bool,
+) -> (World<'_>, RunOutcome) {
     let mut world = started(World::new(scenario));
     world.ends_at(last);
     let outcome = carry_out(&mut world, progress, |_| ());
@@ -139,7 +143,7 @@ pub async fn run_observed_async(
     scenario: &Scenario,
     mut progress: impl AsyncFnMut(Progress) -> bool,
     on_event: impl FnMut(RunEvent),
-) -> Outcome {
+) -> RunOutcome {
     let mut world = started(World::watched(scenario));
     let progress = async |world: &mut World<'_>| progress(Progress::of(world)).await;
     carry_out_in(&mut world, progress, on_event).await
@@ -166,7 +170,7 @@ fn carry_out<'a>(
     world: &mut World<'a>,
     mut progress: impl FnMut(Progress) -> bool,
     on_event: impl FnMut(RunEvent),
-) -> Outcome {
+) -> RunOutcome {
     let mut progress = |world: &mut World<'a>| progress(Progress::of(world));
     run_to_completion(carry_out_in(
         world,
@@ -176,7 +180,7 @@ fn carry_out<'a>(
 }
 
 /// Returns the result of a run whose callbacks never pause.
-fn run_to_completion(run: impl Future<Output = Outcome>) -> Outcome {
+fn run_to_completion(run: impl Future<Output = RunOutcome>) -> RunOutcome {
     match pin!(run).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(outcome) => outcome,
         Poll::Pending => unreachable!("the callbacks never pause"),
@@ -187,8 +191,8 @@ async fn carry_out_in<'a>(
     world: &mut World<'a>,
     mut progress: impl AsyncFnMut(&mut World<'a>) -> bool,
     mut on_event: impl FnMut(RunEvent),
-) -> Outcome {
-    let mut outcome = Outcome {
+) -> RunOutcome {
+    let mut outcome = RunOutcome {
         virtual_time: Duration(0),
         events: 0,
         elections: 0,
@@ -218,7 +222,7 @@ async fn carry_out_in<'a>(
     .await;
     outcome.violation = match ended {
         Err(Cut::Broken(violation)) => Some(violation),
-        _ => world.conduct.first_breach.clone(),
+        _ => world.extension_checker.first_breach.clone(),
     };
     outcome.leader_time = world.leader_time();
     world.take_events().for_each(&mut on_event);
@@ -252,7 +256,7 @@ async fn carry_out_in<'a>(
 
 async fn phases<'a>(
     world: &mut World<'a>,
-    outcome: &mut Outcome,
+    outcome: &mut RunOutcome,
     mut progress: impl AsyncFnMut(&mut World<'a>) -> bool,
 ) -> Result<(), Cut> {
     let end = Instant(world.settings().duration.0);
@@ -304,7 +308,7 @@ fn settle_answers(world: &mut World<'_>) -> Result<(), Violation> {
     if world.has_two_histories() {
         return Ok(());
     }
-    world.audit.settle(world.now(), Instant::NEVER)
+    world.history_checker.settle(world.now(), Instant::NEVER)
 }
 
 /// Returns the time that a cluster gets to agree. Slow timers and slow disks extend it.
@@ -362,11 +366,14 @@ async fn drain<'a>(world: &mut World<'a>, progress: &mut impl AsyncFnMut(&mut Wo
 
 /// Checks what only a finished run can show: equal queues on all members, the clients' answers, and where every item
 /// went.
-fn finish(world: &mut World<'_>, outcome: &mut Outcome) -> Result<(), Violation> {
+fn finish(world: &mut World<'_>, outcome: &mut RunOutcome) -> Result<(), Violation> {
     let members = world.leading_node().map(|leader| leader.view().configuration);
     let is_member = |id| members.is_none_or(|members| members.member(id).is_some());
     for node in world.nodes().filter(|node| is_member(node.view().id)) {
-        let same = world.audit.queues().map(|items| items.copied().collect::<Vec<i64>>());
+        let same = world
+            .history_checker
+            .queues()
+            .map(|items| items.copied().collect::<Vec<i64>>());
         let held = node
             .queues()
             .queues()
@@ -378,13 +385,13 @@ fn finish(world: &mut World<'_>, outcome: &mut Outcome) -> Result<(), Violation>
         }
     }
     judge(world, outcome)?;
-    world.audit.account(world.now())
+    world.history_checker.account(world.now())
 }
 
 /// Checks the answers to clients for linearizability.
-fn judge(world: &mut World<'_>, outcome: &mut Outcome) -> Result<(), Violation> {
-    let judged = world.audit.judge(world.now(), Instant::NEVER);
-    outcome.unjudged = world.audit.judged().unjudged.clone();
+fn judge(world: &mut World<'_>, outcome: &mut RunOutcome) -> Result<(), Violation> {
+    let judged = world.history_checker.judge(world.now(), Instant::NEVER);
+    outcome.unjudged = world.history_checker.judged().unjudged.clone();
     outcome.linearizable = outcome.unjudged.is_none().then_some(judged.is_ok());
     judged
 }
@@ -398,7 +405,7 @@ pub fn run_recorded(
     events_max: u64,
     on_event: impl FnMut(RunEvent),
     mut save: impl FnMut(Vec<NodeSegment>),
-) -> Outcome {
+) -> RunOutcome {
     run_to_completion(run_recorded_async(
         scenario,
         events_max,
@@ -413,7 +420,7 @@ pub async fn run_recorded_async(
     events_max: u64,
     on_event: impl FnMut(RunEvent),
     mut save: impl AsyncFnMut(Vec<NodeSegment>, Vec<SentWrite>, Progress),
-) -> Outcome {
+) -> RunOutcome {
     let mut world = started(World::watched(scenario));
     world.record_inputs();
     let outcome = carry_out_in(

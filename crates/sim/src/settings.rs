@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use cluster::host::WORKERS_MAX;
+use cluster::protocol::WORKERS_MAX;
 use raft_core::{Duration, EmptyDisk, Feature, Features, NodeId, PRIORITY_DEFAULT, Revision, Rule, Rules, Timing};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};

@@ -8,8 +8,8 @@ use ftqueue::Operation;
 use raft_core::{Duration, Instant, NodeId};
 
 use crate::check::Violation;
-use crate::plan::{Fault, FaultSpec, Scenario};
 use crate::run::run;
+use crate::scenario::{Fault, FaultSpec, Scenario};
 
 /// The usual limit of runs to try: more than most failures need.
 pub const TRIES_MAX: u32 = 2_000;
@@ -235,9 +235,9 @@ impl<M: FnMut(&Shrunk) -> bool> Search<M> {
 
     /// Tries to halve the duration of each remaining fault.
     fn calmer_faults(&mut self) {
-        for place in 0..self.best.scenario.faults.len() {
+        for position in 0..self.best.scenario.faults.len() {
             let mut calmer = self.best.scenario.clone();
-            calmer.faults[place].lasts = Duration(calmer.faults[place].lasts.0 / 2);
+            calmer.faults[position].lasts = Duration(calmer.faults[position].lasts.0 / 2);
             self.try_it(calmer);
         }
     }

@@ -35,8 +35,8 @@ use std::borrow::Cow;
 
 use cluster::Epoch;
 use cluster::admin::Admin;
-use cluster::host::{AdminRequest, Fact, Request, RequestId};
 use cluster::node::{Node, NodeConfig, NodeOutbox};
+use cluster::protocol::{AdminRequest, Fact, Reply, Request, RequestId};
 use cluster::slow_disks::SlowDisks;
 use netem::{Fate, Link, LinkSettings};
 use raft_core::{Config, Duration, EmptyDisk, Instant, LogIndex, NodeId, Options, Refusal};
@@ -47,14 +47,14 @@ use trace::{Faults, RunEvent};
 
 use self::events::Event;
 pub use self::in_progress::SentWrite;
-use crate::agenda::EventQueue;
-use crate::check::{Call, Checker, Conduct, ConfigurationKey, History, HistoryChecker, Property, Violation};
+use crate::check::{Call, Checker, ConfigurationKey, ExtensionChecker, History, HistoryChecker, Property, Violation};
 use crate::clients::SimClient;
 use crate::coverage::Coverage;
-use crate::disk::{Disk, UnflushedTail};
+use crate::disk::{SimulatedDisk, UnflushedTail};
+use crate::event_queue::EventQueue;
 use crate::hash::Hash;
 use crate::leader_time::LeaderTime;
-use crate::plan::{FIRST_FAULT, Fault, FaultSpec, Scenario};
+use crate::scenario::{FIRST_FAULT, Fault, FaultSpec, Scenario};
 use crate::settings::{FaultKind, Histories, Settings, Wipes};
 
 /// The random stream of disks and of messages between clients and nodes, separate from that of the plan.
@@ -64,6 +64,9 @@ const SEED_STRIDE: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// The client number in the requests of faults. The rest of a request's id is the number of its fault.
 const FAULTS_NUMBER: u16 = cluster::admin::ADMIN_NUMBER - 1;
+
+/// The client number in the requests of [`World::request_now`].
+const DIRECT_NUMBER: u16 = FAULTS_NUMBER - 1;
 
 /// The first number of faults that a person causes. It is above the numbers of any plan and of any run that this one
 /// continues.
@@ -99,6 +102,8 @@ pub struct World<'a> {
     admin: Admin,
     /// Its requests that have ended: when, and with which result.
     admin_results: Vec<(Instant, AdminRequest, Result<(), Refusal>)>,
+    /// The replies to [`World::request_now`] that have arrived.
+    pub(crate) direct_replies: Vec<(RequestId, Reply)>,
     /// Whether a person has made all answers to clients get lost.
     loses_answers: bool,
     /// Events whose time is known: frames, requests, replies, restarts and the ends of faults.
@@ -160,8 +165,8 @@ pub struct World<'a> {
     trial: Option<Box<liveness::Trial>>,
     /// The numbers of operations that were due and answered when a wipe first left no working majority.
     pub(crate) served_until_loss: Option<(u64, u64)>,
-    pub(crate) conduct: Conduct,
-    pub(crate) audit: HistoryChecker,
+    pub(crate) extension_checker: ExtensionChecker,
+    pub(crate) history_checker: HistoryChecker,
     pub(crate) coverage: Coverage,
     pub(crate) slow_disks: SlowDisks,
 }
@@ -171,7 +176,7 @@ pub struct World<'a> {
 struct NodeSlot {
     id: NodeId,
     node: Option<Node>,
-    disk: Disk,
+    disk: SimulatedDisk,
     /// The duration of each flush, if a person has made the disk slow.
     flush_takes: Option<Duration>,
     boot: u32,
@@ -185,7 +190,7 @@ struct NodeSlot {
     doomed: Option<UnflushedTail>,
     /// The disk for the present epoch, if `disk` has the log of an earlier one. It replaces `disk` when the node has
     /// refused that log.
-    restored_disk: Option<Disk>,
+    restored_disk: Option<SimulatedDisk>,
 }
 
 /// A message that was sent: sender, receiver and bytes.
@@ -219,7 +224,7 @@ impl<'a> World<'a> {
             checker.expect_old_snapshots();
         }
         world.reported = watched.then(Vec::new);
-        world.audit.history.reported = watched.then(Vec::new);
+        world.history_checker.history.reported = watched.then(Vec::new);
         for id in world.ids() {
             world.boot_first(id)?;
         }
@@ -235,7 +240,7 @@ impl<'a> World<'a> {
         let members: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         random.set_stream(WORLD_STREAM);
-        let link = |place: u64| new_link(seed, place);
+        let link = |position: u64| new_link(seed, position);
         let caller = |number: u16| SimClient::new(number, seed.wrapping_add(u64::from(number)), members.clone());
         let mut world = World {
             now: Instant(0),
@@ -252,6 +257,7 @@ impl<'a> World<'a> {
             callers: (clients_from..clients_from + clients).map(caller).collect(),
             admin: Admin::new(seed),
             admin_results: Vec::new(),
+            direct_replies: Vec::new(),
             loses_answers: false,
             scheduled: EventQueue::new(),
             due: due::DeadlineCache::not_asked(),
@@ -288,8 +294,8 @@ impl<'a> World<'a> {
             leader_time: LeaderTime::default(),
             trial: None,
             served_until_loss: None,
-            conduct: Conduct::default(),
-            audit: HistoryChecker::default(),
+            extension_checker: ExtensionChecker::default(),
+            history_checker: HistoryChecker::default(),
             coverage: Coverage::default(),
             slow_disks: SlowDisks::default(),
             scenario,
@@ -330,7 +336,7 @@ impl<'a> World<'a> {
 
     /// Returns the calls of all clients, except for those that were judged and released.
     pub fn history(&self) -> &History {
-        &self.audit.history
+        &self.history_checker.history
     }
 
     /// Returns the number of planned operations that were due so far.
@@ -432,7 +438,7 @@ impl<'a> World<'a> {
 
     /// Returns the leader of the latest term, if there is one.
     pub(crate) fn leading_node(&self) -> Option<&Node> {
-        self.slots[place(self.leader()?)].node.as_ref()
+        self.slots[position(self.leader()?)].node.as_ref()
     }
 
     /// Repairs everything: ends all faults, prevents new ones, and boots every member that is not lost.
@@ -453,10 +459,10 @@ impl<'a> World<'a> {
             self.fault_ends(fault, active.what)?;
         }
         self.set_links();
-        for place in 0..self.slots.len() {
-            self.slots[place].doomed = None;
-            if self.slots[place].node.is_none() && !self.slots[place].lost {
-                self.boot(place)?;
+        for position in 0..self.slots.len() {
+            self.slots[position].doomed = None;
+            if self.slots[position].node.is_none() && !self.slots[position].lost {
+                self.boot(position)?;
             }
         }
         self.expect_leader();
@@ -476,10 +482,10 @@ impl<'a> World<'a> {
 
     /// Gives an operation to a client, which carries it out after those that it already has.
     pub(crate) fn submit(&mut self, client: u16, operation: ftqueue::Operation) {
-        let place = usize::from(client) % self.callers.len();
-        self.callers[place].enqueue(operation);
-        self.client_works(place);
-        self.refresh_deadlines(due::Touched::Client(place));
+        let position = usize::from(client) % self.callers.len();
+        self.callers[position].enqueue(operation);
+        self.client_works(position);
+        self.refresh_deadlines(due::Touched::Client(position));
     }
 }
 
@@ -503,7 +509,7 @@ impl NodeSlot {
         NodeSlot {
             id,
             node: None,
-            disk: Disk::new(&settings.rules),
+            disk: SimulatedDisk::new(&settings.rules),
             flush_takes: None,
             boot: 0,
             config: NodeConfig {
@@ -525,7 +531,7 @@ impl NodeSlot {
     }
 }
 
-fn place(id: NodeId) -> usize {
+fn position(id: NodeId) -> usize {
     usize::from(id.0) - 1
 }
 
@@ -533,6 +539,6 @@ fn new_link(seed: u64, number: u64) -> Link {
     Link::new(LinkSettings::PERFECT, (seed ^ (number << 32)).wrapping_mul(SEED_STRIDE))
 }
 
-fn link_place(nodes: usize, from: NodeId, to: NodeId) -> usize {
-    place(from) * nodes + place(to)
+fn link_position(nodes: usize, from: NodeId, to: NodeId) -> usize {
+    position(from) * nodes + position(to)
 }

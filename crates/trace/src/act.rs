@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use cluster::host::{AdminRequest, MessageAction, MessageId};
+use cluster::protocol::{AdminRequest, MessageAction, MessageId};
 use ftqueue::Operation;
 use netem::LinkSettings;
 use raft_core::{Duration, Features, NodeId, Rules, Timing};
@@ -41,7 +41,8 @@ pub enum UserAction {
         /// The message.
         message: MessageId,
         /// The action on the message.
-        surgery: MessageAction,
+        #[serde(rename = "surgery")]
+        action: MessageAction,
     },
     /// Makes the timer of a node run out.
     FireTimer(NodeId),
@@ -111,8 +112,8 @@ impl fmt::Display for UserAction {
                 timing.election_min.as_millis_f64(),
                 timing.election_max.as_millis_f64()
             ),
-            UserAction::AlterMessage { to, message, surgery } => {
-                let verb = match surgery {
+            UserAction::AlterMessage { to, message, action } => {
+                let verb = match action {
                     MessageAction::Drop => "drop",
                     MessageAction::Hold => "hold",
                     MessageAction::Release => "release",

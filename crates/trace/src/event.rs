@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use cluster::host::{Fact, Recovery};
+use cluster::protocol::{Fact, Recovery};
 use ftqueue::{Answer, Operation, QueueError};
 use raft_core::{Instant, NodeId, Role};
 use serde::Serialize;

@@ -1,6 +1,6 @@
 //! What clients were waiting for at an instant. The states of the nodes do not say that, so a branch gets it beside them.
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use ftqueue::{Operation, Sequence, SessionId};
 use serde::{Deserialize, Serialize};
 

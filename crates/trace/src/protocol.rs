@@ -13,7 +13,7 @@ mod timeline;
 
 use cluster::Epoch;
 use cluster::clock::ClockSetting;
-use cluster::host::{AdminRequest, Resume, ToNode};
+use cluster::protocol::{AdminRequest, Resume, ToNode};
 use raft_core::{Instant, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 

@@ -13,16 +13,16 @@
 //! receives a message before its sender has sent it; nodes on several processors have no other common order.
 
 mod ablations;
+mod added_nodes;
 mod disks;
-mod growth;
 mod incarnation;
 mod reader;
 mod store;
 
 pub use ablations::Ablations;
 use cluster::codec::{self, DecodeError};
-use cluster::host::{Fact, Recovery};
 use cluster::node::{BootError, Node, NodeInput, WriteId};
+use cluster::protocol::{Fact, Recovery};
 use cluster::record::Step;
 pub use cluster::record::{Durability, NodeSegment, Origin, TapeSegment};
 pub use disks::{DiskState, mark_wiped};
@@ -278,16 +278,16 @@ impl Tape {
     pub fn replay_next(&mut self, facts: &mut Vec<(Instant, Fact)>) -> Option<Turn> {
         facts.clear();
         let mut next: Option<(Instant, usize)> = None;
-        for (place, slot) in self.slots.iter().enumerate() {
+        for (position, slot) in self.slots.iter().enumerate() {
             let Some(at) = slot.current().and_then(Incarnation::next_at) else {
                 continue;
             };
             if next.is_none_or(|(earliest, _)| at < earliest) && !self.is_ahead(slot) {
-                next = Some((at, place));
+                next = Some((at, position));
             }
         }
-        let (at, place) = next?;
-        let slot = &mut self.slots[place];
+        let (at, position) = next?;
+        let slot = &mut self.slots[position];
         let incarnation = slot.incarnations.get_mut(slot.current)?;
         let what = incarnation.replay_next(&mut self.store, facts);
         self.ablations.observe(at, incarnation.head());
@@ -419,7 +419,7 @@ impl Tape {
 
     /// Returns the part of the tape between two instants, member by member, as segments for another tape. It begins
     /// with the states of the nodes at `from`.
-    pub fn pieces(&self, from: Instant, until: Instant) -> Vec<NodeSegment> {
+    pub fn segments(&self, from: Instant, until: Instant) -> Vec<NodeSegment> {
         self.reader(from, until).into_segments_by_member()
     }
 
@@ -448,7 +448,7 @@ impl Tape {
         let is_between = |change: &&DiskChange| change.at > from && change.at <= until;
         let changes = slot.changes.iter().filter(is_between);
         let mut incarnations: Vec<IncarnationReader> = disk
-            .map(|disk| IncarnationReader::down(boot.unwrap_or_default(), from, disk.pieces(from)))
+            .map(|disk| IncarnationReader::down(boot.unwrap_or_default(), from, disk.segments(from)))
             .into_iter()
             .chain(slot.incarnations.iter().filter_map(|one| one.reader(from, until)))
             .chain(changes.map(|change| IncarnationReader::down(change.boot, change.at, [change.segment()])))

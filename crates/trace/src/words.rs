@@ -1,6 +1,6 @@
 //! The keys in the page's glossary for things that both the page and the timeline draw.
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use raft_core::Role;
 
 /// Returns the key for a message.

@@ -1,6 +1,6 @@
 //! Unusual events in each format.
 
-use cluster::host::{DropReason, Fact, MessageId, MessageSummary, Reply, RequestId};
+use cluster::protocol::{DropReason, Fact, MessageId, MessageSummary, Reply, RequestId};
 use ftqueue::{Answer, Label, Operation, QueueError, QueueId, Read, SessionId, Write};
 use netem::Fate;
 use raft_core::{Instant, LogIndex, NodeId, Term};

@@ -13,8 +13,8 @@ use raft_core::{LogIndex, NodeId};
 use recorder::{Recorder, ReplayedRun};
 use trace::protocol::{FromRecorder, Request, Shown, ToRecorder};
 
-use crate::ends::send;
 use crate::servers::{PATIENCE, Servers, WITHIN, eventually, new_queue};
+use crate::signals::send;
 
 /// Returns the process id of a node. `folder` is the folder of its cluster.
 pub(crate) fn process_of(folder: &Path, id: u8) -> u32 {
@@ -32,7 +32,7 @@ pub(crate) fn process_of(folder: &Path, id: u8) -> u32 {
 /// Returns the instant that the page shows.
 fn shown(page: &mut Recorder) -> Box<Shown> {
     page.frame(1.0);
-    let shown = page.take_out().into_iter().find_map(|printed| match printed {
+    let shown = page.recording.take_out().into_iter().find_map(|printed| match printed {
         FromRecorder::Shown(shown) => shown,
         _ => None,
     });
@@ -71,11 +71,11 @@ fn the_recorded_run_opens_on_the_page() {
     assert_eq!(repeated.hash(), repeated.kept_hash());
     let mut page = Recorder::new(vec![NodeId(1)], Clock::new(ClockSetting::starting_at(0.0)));
     let name = "run.ftq".to_owned();
-    page.hear(ToRecorder::OpenFile { name, bytes: file });
+    page.receive(ToRecorder::OpenFile { name, bytes: file });
     // The file opens while the nodes still ran, not after all of them had ended.
     let before = shown(&mut page);
     assert!(before.nodes.iter().any(|node| node.runs));
-    page.hear(ToRecorder::Do(Request::LookAt(Some(before.end))));
+    page.receive(ToRecorder::Do(Request::LookAt(Some(before.end))));
     let shown = shown(&mut page);
     assert!(shown.nodes.iter().all(|node| !node.runs));
     let last = |id: usize| shown.nodes[id - 1].status.as_ref().unwrap().last_index;

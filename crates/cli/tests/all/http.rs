@@ -382,7 +382,7 @@ fn the_notebook_runs() {
     let servers = Servers::started(3);
     servers.leader_within(WITHIN);
     let (_front, front) = front(&servers);
-    let notebook = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/ftqueue.ipynb");
+    let notebook = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/ftqueue.ipynb");
     let run = "import sys, nbformat, nbclient\n\
                nbclient.NotebookClient(nbformat.read(sys.argv[1], 4), timeout=120, kernel_name='python3').execute()";
     python(&["-c", run, notebook], &front);

@@ -3,9 +3,9 @@
 use raft_core::NodeId;
 use serde_json::json;
 
-use crate::ends::send;
 use crate::http::{addresses, get, post};
 use crate::servers::{Servers, WITHIN, eventually, new_queue};
+use crate::signals::send;
 use crate::stops::Connection;
 
 const POP: &str = "/v1/queues/1/pop";

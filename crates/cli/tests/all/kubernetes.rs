@@ -106,7 +106,7 @@ fn the_wait_for_the_job_ends_whether_it_fails_or_not() {
         .lines()
         .find_map(|line| line.strip_prefix("#   until "))
         .unwrap();
-    assert!(include_str!("../../../../docs/containers.md").contains(wait));
+    assert!(include_str!("../../../../docs/operate/containers.md").contains(wait));
     if !env::split_paths(&env::var_os("PATH").unwrap()).any(|folder| folder.join("kubectl").exists()) {
         println!("skipped: this machine has no kubectl");
         return;

@@ -419,6 +419,39 @@ fn a_cluster_in_memory_recovers_by_itself_although_a_machine_is_gone() {
 }
 
 #[test]
+fn a_cluster_in_memory_recovers_from_a_learner() {
+    let mut servers = Servers::with(3, StorageKind::Memory).start_all();
+    let contact = servers.config.nodes[0].address();
+    servers.ask("create_queue 7");
+    servers.ask("push 1 42");
+    let _learner = Node::start(&servers.file(), &["--join", &contact, "--learner"]);
+    servers.wait_until_ready(4);
+    servers.kill_all();
+    let servers = servers.start_all();
+    assert_eq!(servers.ask("top 1"), Answer::Item(42));
+}
+
+/// Nodes that have joined know only the founders when they have lost their logs.
+#[test]
+fn voters_in_memory_find_a_learner_without_any_founder() {
+    let mut servers = Servers::with(1, StorageKind::Memory).start_all();
+    let (file, contact) = (servers.file(), servers.config.nodes[0].address());
+    servers.ask("create_queue 7");
+    servers.ask("push 1 42");
+    let voters = [&[1, 2][..], &[1, 2, 3]].map(|voters| {
+        let node = Node::start(&file, &["--join", &contact]);
+        servers.wait_for_voters(voters);
+        node
+    });
+    let _learner = Node::start(&file, &["--join", &contact, "--learner"]);
+    servers.wait_until_ready(4);
+    servers.kill_all();
+    drop(voters);
+    let _voters = ["2", "3"].map(|id| Node::start(&file, &["--id", id]));
+    assert_eq!(servers.ask("top 1"), Answer::Item(42));
+}
+
+#[test]
 fn a_majority_founds_a_cluster_and_a_late_founder_can_be_declared_new() {
     let servers = Servers::new(3);
     let start = |args: &[&str]| Node::start(&servers.file(), args);

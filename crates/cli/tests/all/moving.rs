@@ -66,11 +66,11 @@ fn the_log_gets_the_addresses_of_members_that_move_one_by_one() {
     let (servers, new) = (Servers::new(1), new_addresses());
     let mut nodes = servers.grown();
     for (id, address) in (2..=3).zip(&new[1..]) {
-        let (place, (host, port)) = (usize::from(id) - 1, address.split_once(':').unwrap());
-        nodes[place] = None;
+        let (position, (host, port)) = (usize::from(id) - 1, address.split_once(':').unwrap());
+        nodes[position] = None;
         let text = format!("id = {id}\nhost = \"{host}\"\nport = {port}\n");
         fs::write(servers.path(&format!("{id}/joined/node-{id}.toml")), text).unwrap();
-        nodes[place] = Some(servers.run(id, &[]));
+        nodes[position] = Some(servers.run(id, &[]));
         servers.wait_until_logged(id, std::slice::from_ref(address));
     }
     servers.wait_until_logged(2, &new[1..]);

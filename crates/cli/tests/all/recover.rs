@@ -62,11 +62,11 @@ fn damage(servers: &Servers, node: u8, item: i64) -> PathBuf {
         }
     };
     let (mut bytes, encoded) = (fs::read(&file).unwrap(), cluster::codec::encode(&item).split_off(1));
-    let places: Vec<usize> = (0..bytes.len())
+    let positions: Vec<usize> = (0..bytes.len())
         .filter(|at| bytes[*at..].starts_with(&encoded))
         .collect();
-    assert!(!places.is_empty());
-    places.into_iter().for_each(|at| bytes[at + 1] ^= 1);
+    assert!(!positions.is_empty());
+    positions.into_iter().for_each(|at| bytes[at + 1] ^= 1);
     fs::write(&file, bytes).unwrap();
     file
 }
@@ -104,11 +104,6 @@ fn logs_that_are_all_damaged_are_merged() {
     let plan = ["Node 3: damaged", "the intact records of all copies"];
     let printed = servers.store(&["recover", "--dry-run"]);
     assert_says(&printed, 0, &plan);
-    assert_eq!(
-        printed.1.matches("no log file has lost its end").count(),
-        1,
-        "{printed:?}"
-    );
     assert_says(&servers.store(&["recover"]), 2, &["add --yes"]);
     assert_eq!(read(), damaged);
     assert_says(&servers.store(&["recover", "--yes"]), 0, &["recovered 3 nodes"]);
@@ -119,6 +114,26 @@ fn logs_that_are_all_damaged_are_merged() {
     let servers = servers.start_all();
     assert_has_items(&servers);
     assert_says(&servers.store(&["recover", "--yes"]), 2, &["already runs"]);
+}
+
+/// Cuts a log file at the start of the record with the last item.
+fn cut_end(servers: &Servers, node: u8) {
+    let file = servers.config.folder_of(NodeId(node)).join("first.wal");
+    let (bytes, item) = (fs::read(&file).unwrap(), cluster::codec::encode(&ITEMS[2]).split_off(1));
+    let at = (0..bytes.len()).find(|at| bytes[*at..].starts_with(&item)).unwrap();
+    let record = (0..at).rfind(|at| bytes[*at..].starts_with(&cluster::wal::RECORD_MAGIC));
+    fs::write(&file, &bytes[..record.unwrap()]).unwrap();
+}
+
+#[test]
+fn a_log_that_has_lost_its_end_counts_as_damaged() {
+    let mut servers = stopped(StorageKind::Log);
+    [1, 2].into_iter().for_each(|node| cut_end(&servers, node));
+    let printed = refusal(&mut servers, 1);
+    assert!(printed.contains("the end of the write-ahead log is lost"), "{printed}");
+    let plan = ["Node 2: damaged", "copy: Node 1, Node 2\n", "may be lost"];
+    assert_says(&servers.store(&["recover", "--yes"]), 0, &plan);
+    assert_has_items(&servers.start_all());
 }
 
 #[test]
@@ -184,8 +199,8 @@ fn a_node_that_is_recovered_again_into_a_running_epoch_waits_for_a_leader() {
         recover(&servers, data, id, &epoch);
     }
     let file = servers.file();
-    let start = |place: usize| {
-        let (id, data) = &machines[place];
+    let start = |position: usize| {
+        let (id, data) = &machines[position];
         Node::start(&file, &["--id", id, "--data", data.to_str().unwrap()])
     };
     let [first, third] = [0, 2].map(start);
@@ -201,8 +216,9 @@ fn a_node_that_is_recovered_again_into_a_running_epoch_waits_for_a_leader() {
     // Node 2 starts first, so Node 3 often refuses it before it asks itself.
     let second = start(1);
     second.says("Node 2 runs");
-    let _third = start(2);
+    let third = start(2);
     second.says("does not vote until a leader has sent it the log");
+    third.says("for good, stop all nodes and run `ftq store recover`");
     let _first = start(0);
     assert_eq!(ask(&servers, "qsize 1"), Answer::Size(5));
 }

@@ -71,10 +71,10 @@ fn configured_like(mut servers: Servers, folder: &Path) -> Servers {
         .iter()
         .zip(ClusterConfig::read(&stored).unwrap().nodes)
     {
-        let place = |host: &str, port: u16| format!("host = \"{host}\"\nport = {port}\n");
-        let stored = place(&stored.host, stored.port);
+        let address = |host: &str, port: u16| format!("host = \"{host}\"\nport = {port}\n");
+        let stored = address(&stored.host, stored.port);
         assert!(text.contains(&stored), "{text}");
-        text = text.replace(&stored, &place(&node.host, node.port));
+        text = text.replace(&stored, &address(&node.host, node.port));
     }
     fs::write(&file, text).unwrap();
     servers.config = Arc::new(ClusterConfig::read(&file).unwrap());
@@ -291,8 +291,8 @@ fn run_commands(release: &str) {
         .nodes
         .iter()
         .map(|node| format!("{}:{}", node.host, node.port));
-    let places: Vec<String> = [format!("127.0.0.1:{port}")].into_iter().chain(others).collect();
-    Program::start(release, "commands.sh", &places, folder.path()).succeeds();
+    let addresses: Vec<String> = [format!("127.0.0.1:{port}")].into_iter().chain(others).collect();
+    Program::start(release, "commands.sh", &addresses, folder.path()).succeeds();
 }
 
 /// The list has those of the earlier release, too.
@@ -351,35 +351,35 @@ fn scripts_with_every_http_route_of_each_release_run() {
 /// fields. A new field of a body that a program must send is a difference, too.
 fn missing(then: &Value, now: &Value) -> Vec<String> {
     let mut missing = Vec::new();
-    let mut compare = |place: String, is_there: bool| {
+    let mut compare = |subject: String, is_there: bool| {
         if !is_there {
-            missing.push(place);
+            missing.push(subject);
         }
     };
     for (path, methods) in then["paths"].as_object().unwrap() {
         for (method, route) in methods.as_object().unwrap() {
-            let (place, same) = (format!("{method} {path}"), &now["paths"][path][method]);
-            compare(place.clone(), same.is_object());
+            let (subject, same) = (format!("{method} {path}"), &now["paths"][path][method]);
+            compare(subject.clone(), same.is_object());
             for parameter in list(&route["parameters"]) {
                 let is_it = |other: &Value| other["name"] == parameter["name"] && other["in"] == parameter["in"];
                 compare(
-                    format!("{place}: {}", parameter["name"]),
+                    format!("{subject}: {}", parameter["name"]),
                     list(&same["parameters"]).iter().any(is_it),
                 );
             }
             let (sent, accepted) = (schema(then, &route["requestBody"]), schema(now, &same["requestBody"]));
             compare(
-                format!("{place}: an optional field"),
+                format!("{subject}: an optional field"),
                 contains(&sent["required"], &accepted["required"]),
             );
-            compare(format!("{place}: a field of the body"), has_fields(&accepted, &sent));
+            compare(format!("{subject}: a field of the body"), has_fields(&accepted, &sent));
             for (status, response) in route["responses"].as_object().unwrap() {
                 let answer = &same["responses"][status];
-                compare(format!("{place}: {status}"), answer.is_object());
+                compare(format!("{subject}: {status}"), answer.is_object());
                 let (then, now) = (schema(then, response), schema(now, answer));
-                compare(format!("{place}: {status}: a field"), has_fields(&now, &then));
+                compare(format!("{subject}: {status}: a field"), has_fields(&now, &then));
                 compare(
-                    format!("{place}: {status}: a field in each answer"),
+                    format!("{subject}: {status}: a field in each answer"),
                     contains(&now["required"], &then["required"]),
                 );
             }

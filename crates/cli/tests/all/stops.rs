@@ -9,9 +9,9 @@ use std::time::Instant;
 use ftqueue::{Answer, Operation, QueueId, Read, Write};
 use raft_core::NodeId;
 
-use crate::ends::send;
 use crate::http::{addresses, front};
 use crate::servers::{PATIENCE, Servers, WITHIN, eventually, new_queue};
+use crate::signals::send;
 
 const CLIENTS: usize = 8;
 const ITEMS: u64 = 20_000;

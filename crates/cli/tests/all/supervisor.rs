@@ -13,8 +13,8 @@ use raft_core::NodeId;
 use server::activity::activity_file;
 
 use crate::cluster_run::process_of;
-use crate::ends::{send, wait};
 use crate::servers::{Servers, WITHIN, eventually, new_queue};
+use crate::signals::{send, wait};
 
 /// A command in a terminal.
 struct Terminal {

@@ -4,7 +4,7 @@ use ftqueue::{Operation, Sequence, SessionId};
 use raft_core::{Instant, NodeId};
 
 use super::{Busy, Client, Phase};
-use crate::host::RequestId;
+use crate::protocol::RequestId;
 
 impl Client {
     /// Continues an operation that another client has begun. That client must not continue, too.

@@ -424,7 +424,7 @@ fn clients_with_different_numbers_never_use_the_same_request_id() {
 
 /// A model of the worst possible cluster. It commits accepted commands now, later, after the leader's crash, or never. Requests and replies
 /// are lost, late or repeated, and nodes name an outdated leader.
-struct Cluster {
+struct ClusterModel {
     machine: FtQueue,
     last_index: u64,
     leader: Option<NodeId>,
@@ -467,16 +467,16 @@ enum Event {
 }
 
 fn event() -> impl Strategy<Value = Event> {
-    let place = 0..12usize;
+    let position = 0..12usize;
     let node = 1..=5u8;
     prop_oneof![
-        9 => (place.clone(), prop::option::of(node.clone()), prop::bool::weighted(0.1))
+        9 => (position.clone(), prop::option::of(node.clone()), prop::bool::weighted(0.1))
             .prop_map(|(request, hint, busy)| Event::Deliver { request, hint, busy }),
-        1 => place.clone().prop_map(Event::LoseRequest),
-        9 => (place.clone(), any::<bool>()).prop_map(|(taken, reply)| Event::Commit { taken, reply }),
-        1 => (place.clone(), any::<bool>()).prop_map(|(taken, reply)| Event::Overwrite { taken, reply }),
-        9 => (place.clone(), prop::bool::weighted(0.1)).prop_map(|(reply, again)| Event::Reply { reply, again }),
-        1 => place.prop_map(Event::LoseReply),
+        1 => position.clone().prop_map(Event::LoseRequest),
+        9 => (position.clone(), any::<bool>()).prop_map(|(taken, reply)| Event::Commit { taken, reply }),
+        1 => (position.clone(), any::<bool>()).prop_map(|(taken, reply)| Event::Overwrite { taken, reply }),
+        9 => (position.clone(), prop::bool::weighted(0.1)).prop_map(|(reply, again)| Event::Reply { reply, again }),
+        1 => position.prop_map(Event::LoseReply),
         1 => node.clone().prop_map(Event::Crash),
         2 => node.clone().prop_map(Event::Restart),
         3 => (node, prop::bool::weighted(0.8)).prop_map(|(leader, announced)| Event::Elect { leader, announced }),
@@ -486,9 +486,9 @@ fn event() -> impl Strategy<Value = Event> {
     ]
 }
 
-impl Cluster {
-    fn new() -> Cluster {
-        let mut cluster = Cluster {
+impl ClusterModel {
+    fn new() -> ClusterModel {
+        let mut cluster = ClusterModel {
             machine: FtQueue::default(),
             last_index: 0,
             leader: None,
@@ -569,14 +569,14 @@ impl Cluster {
 }
 
 /// Removes and returns any message of a list.
-fn take<T>(list: &mut Vec<T>, place: usize) -> Option<T> {
-    let place = place.checked_rem(list.len())?;
-    Some(list.remove(place))
+fn take<T>(list: &mut Vec<T>, position: usize) -> Option<T> {
+    let position = position.checked_rem(list.len())?;
+    Some(list.remove(position))
 }
 
 /// The cluster with its only client and the results of all operations.
 struct World {
-    cluster: Cluster,
+    cluster: ClusterModel,
     client: Client,
     now: Instant,
     terms: u64,
@@ -587,7 +587,7 @@ struct World {
 impl World {
     fn new(operations: &[Operation]) -> World {
         World {
-            cluster: Cluster::new(),
+            cluster: ClusterModel::new(),
             client: Client::new(1, 1, members(5)),
             now: Instant(0),
             terms: 0,
@@ -596,7 +596,7 @@ impl World {
         }
     }
 
-    fn happen(&mut self, event: Event) {
+    fn handle_event(&mut self, event: Event) {
         match event {
             Event::Deliver { request, hint, busy } => self.cluster.deliver(request, hint.map(NodeId), busy),
             Event::LoseRequest(request) => {
@@ -665,8 +665,8 @@ impl World {
 
     /// Ends all faults, and delivers everything that is still in flight.
     fn heal(&mut self) {
-        (1..=5).for_each(|node| self.happen(Event::Restart(node)));
-        self.happen(Event::Elect {
+        (1..=5).for_each(|node| self.handle_event(Event::Restart(node)));
+        self.handle_event(Event::Elect {
             leader: 4,
             announced: false,
         });
@@ -675,17 +675,17 @@ impl World {
                 break;
             }
             if !self.cluster.replies.is_empty() {
-                self.happen(Event::Reply { reply: 0, again: false });
+                self.handle_event(Event::Reply { reply: 0, again: false });
             } else if !self.cluster.taken.is_empty() {
-                self.happen(Event::Commit { taken: 0, reply: true });
+                self.handle_event(Event::Commit { taken: 0, reply: true });
             } else if !self.cluster.requests.is_empty() {
-                self.happen(Event::Deliver {
+                self.handle_event(Event::Deliver {
                     request: 0,
                     hint: Some(4),
                     busy: false,
                 });
             } else {
-                self.happen(Event::Sleep);
+                self.handle_event(Event::Sleep);
             }
         }
         while !self.cluster.taken.is_empty() {
@@ -707,12 +707,12 @@ impl World {
 fn operations() -> impl Strategy<Value = Vec<Operation>> {
     let kinds = prop::collection::vec(0..6u8, 1..12);
     kinds.prop_map(|kinds| {
-        let operation = |(place, kind)| match kind {
+        let operation = |(position, kind)| match kind {
             0 => TOP,
             1 | 2 => Operation::Write(Write::Pop { qid: QueueId(1) }),
             _ => Operation::Write(Write::Push {
                 qid: QueueId(1),
-                item: place as i64,
+                item: position as i64,
             }),
         };
         kinds.into_iter().enumerate().map(operation).collect()
@@ -728,7 +728,7 @@ proptest! {
     ) {
         let mut world = World::new(&operations);
         world.carry();
-        events.into_iter().for_each(|event| world.happen(event));
+        events.into_iter().for_each(|event| world.handle_event(event));
         world.heal();
 
         let returned: Vec<Operation> = world.done.iter().map(|done| done.operation.clone()).collect();

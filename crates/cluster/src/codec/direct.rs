@@ -13,7 +13,7 @@ use raft_core::{
 
 use super::{Envelope, append_value};
 use crate::Epoch;
-use crate::host::{MessageId, PROTOCOL_VERSION};
+use crate::protocol::{MessageId, PROTOCOL_VERSION};
 
 /// Whether this target uses the module.
 pub(crate) const IS_USED: bool = !cfg!(target_family = "wasm");
@@ -251,9 +251,9 @@ impl Reader<'_> {
     #[inline(always)]
     fn number(&mut self) -> Option<u64> {
         let mut number = 0;
-        for place in 0..9 {
+        for position in 0..9 {
             let byte = self.byte()?;
-            number |= u64::from(byte & 0x7f) << (7 * place);
+            number |= u64::from(byte & 0x7f) << (7 * position);
             if byte < 0x80 {
                 return Some(number);
             }
@@ -343,12 +343,12 @@ mod tests {
             changes in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>(), 0..3), 1..3),
         ) {
             let mut bytes = codec::encode(&envelope);
-            for (place, byte, kind) in changes {
-                let place = place.index(bytes.len());
+            for (position, byte, kind) in changes {
+                let position = position.index(bytes.len());
                 match kind {
-                    0 => bytes[place] = byte,
-                    1 => bytes.insert(place + 1, byte),
-                    _ => bytes.truncate(place + 1),
+                    0 => bytes[position] = byte,
+                    1 => bytes.insert(position + 1, byte),
+                    _ => bytes.truncate(position + 1),
                 }
             }
             if let Some(decoded) = decode_envelope(&bytes) {

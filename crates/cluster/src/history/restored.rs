@@ -1,74 +1,38 @@
-//! Decides whether a node that is still as its restore has left it may vote.
+//! Turns a log into the start of a new history, for a restore or a recovery of servers.
 //!
-//! It may have run in this epoch, lost its disk, and been restored again. So it rejoins if the epoch has had a leader, like an empty founder
-//! that hears of data. The voters of the first leader are in a later term, so a majority remains.
+//! The log loses its name, and its entries do not count as data of the new history. So a restored node is like an empty founder: the first
+//! leader draws a name, and a node that hears of a name without it rejoins. This matters if a node runs, loses its disk, and is restored
+//! again into the same epoch. Together with nodes that have not run yet, it can found a second history, but the two never mix.
 
 use ftqueue::Command;
-use raft_core::{LogIndex, Message, Term};
+use raft_core::{Entry, HardState, Machine as _, Payload, Snapshot, Term};
 
-/// What a node does with a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Reaction {
-    Accept,
-    /// The epoch has had a leader. The node starts to rejoin, and then accepts the message.
-    Rejoin,
-    /// The node would adopt the term of this refusal, and forget that it was restored. The next request of the sender shows more.
-    Ignore,
-}
+use crate::Replica;
+use crate::mark::nonce_in;
 
-/// Returns the reaction of a node with this term and this last entry.
-pub(crate) fn reaction(term: Term, last_index: LogIndex, message: &Message<Command>) -> Reaction {
-    if term == Term(0) || term != Term::first_of_epoch(term.epoch()) {
-        return Reaction::Accept;
-    }
-    let has_had_leader = match message {
-        Message::PreVoteReply(reply) if !reply.granted => return Reaction::Ignore,
-        Message::PreVote(request) => request.last_log_term > term,
-        Message::RequestVote(request) | Message::RequestVoteNow(request) => request.last_log_term > term,
-        Message::AppendEntries(append) => append.prev_log_term > term || append.leader_commit > last_index,
-        Message::InstallSnapshot(part) => part.last_included_term > term,
-        _ => false,
-    };
-    if has_had_leader {
-        Reaction::Rejoin
-    } else {
-        Reaction::Accept
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use raft_core::{Instant, PreVoteReply, RequestVote};
-
-    use super::*;
-
-    #[test]
-    fn only_a_node_in_the_first_term_of_a_later_epoch_is_careful() {
-        let (first, last) = (Term::first_of_epoch(7), LogIndex(5));
-        let request = |last_log_term| {
-            Message::RequestVote(RequestVote {
-                term: first.next().next(),
-                last_log_index: last,
-                last_log_term,
-            })
-        };
-        let answer = |granted| {
-            Message::PreVoteReply(PreVoteReply {
-                term: first.next(),
-                granted,
-                asked_at: Instant(0),
-            })
-        };
-        for (message, expected) in [
-            (request(first), Reaction::Accept),
-            (request(first.next()), Reaction::Rejoin),
-            (answer(true), Reaction::Accept),
-            (answer(false), Reaction::Ignore),
-        ] {
-            assert_eq!(reaction(first, last, &message), expected, "{message:?}");
-            for term in [Term(0), Term(1), first.next()] {
-                assert_eq!(reaction(term, last, &message), Reaction::Accept, "{message:?}");
-            }
+/// Moves a log into an epoch, and removes its name and its changes of the members. Returns the term and vote of each node that gets it.
+pub fn begin(epoch: u64, snapshot: Option<&mut Snapshot>, log: &mut [Entry<Command>]) -> HardState {
+    // The new epoch can be lower than the old one, and no entry may have a later term than its node.
+    let term = Term::first_of_epoch(epoch);
+    for entry in log {
+        entry.term = term;
+        if entry.configuration().is_some() || nonce_in(entry).is_some() {
+            entry.payload = Payload::NoOp;
         }
     }
+    if let Some(snapshot) = snapshot {
+        snapshot.last_included_term = term;
+        if let Some((_, queues)) = snapshot.contents() {
+            let unnamed = Replica::default()
+                .restored(queues)
+                .map(|it| it.without_name().snapshot());
+            snapshot.data = Snapshot::pack(None, unnamed.unwrap_or_else(|| queues.to_vec()));
+        }
+    }
+    HardState { term, voted_for: None }
+}
+
+/// Reports whether entries of this term come from [`begin`]. No node leads the first term of an epoch.
+pub(crate) fn is_restored(term: Term) -> bool {
+    term == Term::first_of_epoch(term.epoch())
 }

@@ -5,6 +5,7 @@ use std::cmp::min;
 use ftqueue::Command;
 use raft_core::{Entry, LogIndex, Message, Payload, Term, View};
 
+use super::restored::is_restored;
 use crate::Replica;
 use crate::mark::{Mark, nonce_in};
 
@@ -18,10 +19,11 @@ pub(crate) enum Verdict {
     Stranger,
 }
 
-/// Reports whether a node has more than the entries with which every history starts.
+/// Reports whether a node has more than the entries with which its history has started.
 pub(crate) fn has_data(view: &View<'_, Replica>) -> bool {
     let is_data = |entry: &Entry<Command>| entry.payload != Payload::NoOp && nonce_in(entry).is_none();
-    view.snapshot.is_some() || view.log.iter().any(is_data)
+    let mut own = view.log.iter().rev().take_while(|entry| !is_restored(entry.term));
+    view.snapshot.is_some_and(|it| !is_restored(it.last_included_term)) || own.any(is_data)
 }
 
 /// Judges a message whose sender has another name than the node, or of which only one has a name.

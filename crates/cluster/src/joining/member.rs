@@ -81,6 +81,11 @@ impl Member {
         }
     }
 
+    /// Reports whether two nodes share their number or their address, but not both.
+    pub(super) fn conflicts_with(&self, other: &Member) -> bool {
+        (self.id == other.id) != (self.address() == other.address())
+    }
+
     /// Returns the keys of the node in TOML.
     pub fn to_toml(&self) -> String {
         let Member {

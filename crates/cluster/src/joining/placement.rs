@@ -31,6 +31,8 @@ pub struct Seats {
     pub free: Option<NodeId>,
     /// The highest number that a member has ever had.
     pub highest: NodeId,
+    /// Whether the entry with these members is known to be committed.
+    pub is_committed: bool,
 }
 
 /// What the cluster says about one member.
@@ -85,6 +87,8 @@ pub enum Objection {
     Runs(Member),
     /// This member of the same host does not run. The node may be that member without its folder.
     MayBeFormer(Member),
+    /// The node would be this member, which the cluster may still drop. Another node could then get its number. Ask again.
+    Uncommitted(Member),
     /// The folder has data under a number that the new node can get.
     Leftover(NodeId),
     /// All numbers are in use.
@@ -101,6 +105,10 @@ pub fn place(wish: &Wish, seats: &Seats, found: &Findings) -> Result<Place, Obje
     let wished = Member::at(NodeId::NOBODY, wish.host.clone(), port.unwrap_or(0));
     let is_in = |set: &BTreeSet<NodeId>, seat: &Seat| set.contains(&seat.node.id);
     let neighbours = || seats.taken.iter().filter(|seat| is_in(&found.neighbours, seat));
+    let check_committed = |seat: &Seat| match seat.has_never_run && !seats.is_committed {
+        true => Err(Objection::Uncommitted(seat.node.clone())),
+        false => Ok(()),
+    };
     check_host(&wished)?;
     let owner = neighbours().find(|seat| Some(seat.node.port) == port);
     if let Some(owner) = owner.filter(|owner| wish.id.is_some_and(|id| id != owner.node.id)) {
@@ -121,6 +129,7 @@ pub fn place(wish: &Wish, seats: &Seats, found: &Findings) -> Result<Place, Obje
         if named.is_some() {
             (node.host, node.port) = (wished.host, wished.port);
         }
+        check_committed(seat)?;
         return Ok(Place::Former(node));
     }
     if wish.id.is_none() && port.is_none() {
@@ -128,6 +137,7 @@ pub fn place(wish: &Wish, seats: &Seats, found: &Findings) -> Result<Place, Obje
         let is_absent =
             |seat: &&Seat| !is_in(&found.listening, seat) && !is_in(&found.joined, seat) && !seat.is_founder;
         let absent: Vec<&Seat> = neighbours().filter(is_absent).collect();
+        absent.iter().copied().try_for_each(check_committed)?;
         if let Some(seat) = absent.iter().find(|seat| is_unfinished(seat, found)) {
             return Ok(Place::Former(seat.node.clone()));
         }
@@ -184,6 +194,11 @@ impl fmt::Display for Objection {
             Objection::NoHost(host) => write!(
                 f,
                 "{host} is not the address of one machine. Name the host at which the others reach the node"
+            ),
+            Objection::Uncommitted(node) => write!(
+                f,
+                "no leader has committed the entry that adds {}. Repeat the command when the cluster has a leader",
+                node.id
             ),
             Objection::OnlyLocal(other) => write!(
                 f,
@@ -244,6 +259,7 @@ mod tests {
             taken: vec![seat(1, "one"), seat(4, "four")],
             free: Some(NodeId(5)),
             highest: FOUR,
+            is_committed: true,
         }
     }
 

@@ -5,7 +5,7 @@ use raft_core::{Input, NodeId, Outcome, PENDING_REQUESTS_MAX};
 
 use super::{Node, NodeInput, NodeOutbox, WriteId};
 use crate::codec;
-use crate::host::{AdminRequest, DropReason, Fact, MessageAction, MessageId, Reply, Request, RequestId};
+use crate::protocol::{AdminRequest, DropReason, Fact, MessageAction, MessageId, Reply, Request, RequestId};
 
 impl Node {
     pub(super) fn set_link(&mut self, peer: NodeId, settings: LinkSettings) {
@@ -14,17 +14,17 @@ impl Node {
         }
     }
 
-    pub(super) fn alter_message(&mut self, message: MessageId, surgery: MessageAction) {
-        if !self.inbound.alter(self.now, message, surgery) {
+    pub(super) fn alter_message(&mut self, message: MessageId, action: MessageAction) {
+        if !self.inbound.alter(self.now, message, action) {
             return;
         }
-        let fact = match surgery {
+        let fact = match action {
             MessageAction::Drop => Fact::Dropped {
                 message: Some(message),
                 from: message.from,
                 why: DropReason::ByHand,
             },
-            _ => Fact::Altered { message, surgery },
+            _ => Fact::Altered { message, action },
         };
         self.report_builder.add(self.now, fact);
     }

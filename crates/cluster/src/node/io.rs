@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
 use crate::history::Naming;
-use crate::host::{Boot, MessageAction, MessageId, Reply, Request, RequestId};
+use crate::protocol::{Boot, MessageAction, MessageId, Reply, Request, RequestId};
 use crate::wal;
 
 /// The configuration of a node at boot.
@@ -109,7 +109,8 @@ pub enum NodeInput {
         /// The message. Nothing happens if it has already arrived.
         message: MessageId,
         /// The action.
-        surgery: MessageAction,
+        #[serde(rename = "surgery")]
+        action: MessageAction,
     },
     /// Makes the timer expire now: a follower starts an election, a leader sends heartbeats.
     FireTimer,

@@ -4,10 +4,10 @@ use ftqueue::{Command, HistoryId};
 use raft_core::{Input, LogIndex, Role};
 
 use super::{Node, NodeOutbox};
-use crate::history::restored::{self, Reaction};
+use crate::history::restored_with_name::{self, Reaction};
 use crate::history::{self, Mark, Naming, Verdict};
-use crate::host::{DropReason, Fact};
 use crate::inbound_queue::Due;
+use crate::protocol::{DropReason, Fact};
 
 impl Node {
     /// Returns the name of the node's history, once the node knows that it is committed.
@@ -79,10 +79,9 @@ impl Node {
         }
         self.report_builder
             .add(self.now, Fact::Received { message: due.message });
-        // Only servers have names, and only they are restored machine by machine.
-        if due.mark.is_some() {
+        if ours.is_some() && due.mark.is_some() {
             let view = self.view();
-            match restored::reaction(view.term, view.last_index(), &due.frame) {
+            match restored_with_name::reaction(view.term, view.last_index(), &due.frame) {
                 Reaction::Accept => {}
                 Reaction::Rejoin => self.step_core(Input::Rejoin, out),
                 Reaction::Ignore => return,

@@ -6,7 +6,7 @@ use raft_core::{Event, HardState, Input, Instant, Message, NodeId, Persist, Pers
 
 use super::{Node, NodeOutbox, PendingWrite, WriteId};
 use crate::codec::{self, Envelope};
-use crate::host::{Fact, MessageId, MessageSummary};
+use crate::protocol::{Fact, MessageId, MessageSummary};
 
 impl Node {
     /// Gives the core an input and processes its output.

@@ -4,7 +4,7 @@ use raft_core::Revision;
 
 use super::Node;
 use crate::codec::{self, DecodeError};
-use crate::host::PROTOCOL_VERSION;
+use crate::protocol::PROTOCOL_VERSION;
 
 impl Node {
     /// Returns the node as bytes. [`Node::load`] restores it, and the restored node behaves exactly like this one.

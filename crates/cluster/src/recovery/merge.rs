@@ -23,7 +23,7 @@ const BATCH_START_BYTES_MAX: usize = 20;
 const OVERLAP_MIN: usize = 2;
 
 /// The term and the index of an entry. The later of two logs has the greater last entry.
-pub type Place = (Term, LogIndex);
+pub type TermAndIndex = (Term, LogIndex);
 
 /// A log without holes.
 #[derive(Clone, Debug, Default)]
@@ -38,13 +38,13 @@ pub struct Log {
 #[derive(Debug)]
 pub struct Reach {
     /// The last entry that has a place.
-    pub last: Place,
+    pub last: TermAndIndex,
     /// Whether this is the end of the file, and its node had caught up.
     pub is_complete: bool,
 }
 
 /// The complete snapshots, by their last entry.
-type Snapshots = BTreeMap<Place, Rc<Snapshot>>;
+type Snapshots = BTreeMap<TermAndIndex, Rc<Snapshot>>;
 
 /// Returns the latest log, and what each file gives. `best` is the latest log of the intact copies.
 pub fn merge(mut best: Log, files: &[&[Piece]]) -> (Log, Vec<Reach>) {
@@ -68,7 +68,7 @@ pub fn merge(mut best: Log, files: &[&[Piece]]) -> (Log, Vec<Reach>) {
 
 /// Returns the snapshots of which each part is intact in some file.
 fn snapshots_in(files: &[&[Piece]]) -> Snapshots {
-    let mut parts = BTreeMap::<Place, BTreeMap<usize, (&[u8], bool)>>::new();
+    let mut parts = BTreeMap::<TermAndIndex, BTreeMap<usize, (&[u8], bool)>>::new();
     for piece in files.iter().copied().flatten() {
         if let Piece::Record(
             offset,
@@ -113,13 +113,15 @@ impl Log {
     }
 
     /// Returns the last entry that the snapshot replaces.
-    fn base(&self) -> Place {
+    fn base(&self) -> TermAndIndex {
         let snapshot = self.snapshot.as_ref();
-        snapshot.map_or_else(Place::default, |it| (it.last_included_term, it.last_included_index))
+        snapshot.map_or_else(TermAndIndex::default, |it| {
+            (it.last_included_term, it.last_included_index)
+        })
     }
 
     /// Returns the last entry.
-    pub fn last(&self) -> Place {
+    pub fn last(&self) -> TermAndIndex {
         let (term, index) = self.base();
         let term = self.entries.last().map_or(term, |entry| entry.term);
         (term, LogIndex(index.0 + self.entries.len() as u64))
@@ -142,14 +144,14 @@ impl Log {
     /// Returns the log that ends with these entries, if they overlap with this log in exactly one place.
     fn continued_by(&self, loose: &[Entry<Command>]) -> Option<Log> {
         let is_command = |(_, entry): &(usize, &Entry<Command>)| matches!(entry.payload, Payload::Command(_));
-        let mut places = BTreeMap::<Vec<u8>, Vec<usize>>::new();
+        let mut positions = BTreeMap::<Vec<u8>, Vec<usize>>::new();
         for (ours, entry) in self.entries.iter().enumerate().filter(is_command) {
-            places.entry(codec::encode(entry)).or_default().push(ours);
+            positions.entry(codec::encode(entry)).or_default().push(ours);
         }
         // The first entry of the overlap, in this log and in the loose entries. One of the two numbers is 0.
         let mut starts = BTreeSet::new();
         for (theirs, entry) in loose.iter().enumerate().filter(is_command) {
-            let equal = places.get(&codec::encode(entry)).into_iter().flatten();
+            let equal = positions.get(&codec::encode(entry)).into_iter().flatten();
             starts.extend(equal.map(|ours| (ours.saturating_sub(theirs), theirs.saturating_sub(*ours))));
         }
         starts.retain(|&(ours, theirs)| {

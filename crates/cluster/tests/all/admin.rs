@@ -1,7 +1,7 @@
 //! The client that changes members finds the leader, and ends each request once.
 
 use cluster::admin::Admin;
-use cluster::host::{AdminRequest, Reply};
+use cluster::protocol::{AdminRequest, Reply};
 use raft_core::{Instant, NodeId, Refusal};
 
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];

@@ -1,8 +1,8 @@
 //! Tests the guarantees of a whole cluster under a virtual clock, with crashes, cut links and slow disks.
 
 use crate::world::{Unflushed, World};
-use cluster::host::{Reply, Request};
 use cluster::node::{BootError, NodeInput};
+use cluster::protocol::{Reply, Request};
 use cluster::wal::{Flaw, HEADER_BYTES};
 use ftqueue::{Answer, Label, QueueError, QueueId, Read, SessionId};
 use raft_core::{Duration, NodeId, Role, Rule, Rules};

@@ -3,7 +3,7 @@
 use crate::strategies::envelope;
 use cluster::Epoch;
 use cluster::codec::{self, DecodeError, Envelope, FRAME_BYTES_MAX, MESSAGE_BYTES_MAX};
-use cluster::host::{MessageId, PROTOCOL_VERSION, Reply, Request, RequestId, ToNode};
+use cluster::protocol::{MessageId, PROTOCOL_VERSION, Reply, Request, RequestId, ToNode};
 use ftqueue::{Answer, QueueError, QueueId, Read};
 use proptest::prelude::*;
 use raft_core::{Instant, Message, NodeId, RequestVote, Term};

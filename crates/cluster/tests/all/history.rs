@@ -1,8 +1,9 @@
 //! Tests that nodes name their history, and that two histories never mix.
 
-use cluster::history::{Naming, nonce_in};
-use cluster::host::{Reply, Request};
+use cluster::history::{Naming, nonce_in, restored};
 use cluster::node::{Node, NodeInput};
+use cluster::protocol::{Reply, Request};
+use cluster::wal::{Identity, Writer};
 use ftqueue::{Answer, HistoryId};
 use raft_core::{Duration, EmptyDisk, Features, NodeId, Options};
 
@@ -72,6 +73,79 @@ fn a_node_of_an_earlier_history_takes_no_part_and_keeps_its_log() {
             assert!(stay_apart(seed, Some(false), compact_after), "seed {seed}");
         }
         assert!(!stay_apart(seed, None, 4_096), "seed {seed} needs no name");
+    }
+}
+
+/// Returns stopped servers that have the items 1 and 2 from one backup, the name of its history, and a function that restores a node again.
+fn restored_servers(nodes: u8, seed: u64) -> (World, HistoryId, impl Fn(&mut World, NodeId)) {
+    let mut world = World::new(nodes, seed);
+    world.options = servers(seed, None).options;
+    world.options.features.pre_vote = seed % 4 < 2;
+    (world.naming, world.compact_after) = (Some(false), [2, 4_096][seed as usize % 2]);
+    world.start_all();
+    fill(&mut world, [1, 2]);
+    let (view, name) = (world.node(ONE).view(), world.node(ONE).history().unwrap());
+    let (mut snapshot, mut log) = (view.snapshot.cloned(), view.log.to_vec());
+    let hard_state = restored::begin(7, snapshot.as_mut(), &mut log);
+    let restore = move |world: &mut World, id| {
+        let identity = Identity::new(id, &world.members(), cluster::Epoch::default());
+        let disk = world.disk(id);
+        *disk = Disk::default();
+        Writer::new(identity, 0, 0).whole(snapshot.as_ref(), hard_state, &log, &mut disk.file);
+        disk.flushed = disk.file.len();
+    };
+    world.crash_all(Unflushed::Kept);
+    world.members().into_iter().for_each(|id| restore(&mut world, id));
+    (world, name, restore)
+}
+
+fn push(world: &mut World, items: impl IntoIterator<Item = i64>) {
+    let client = world.client();
+    for item in items {
+        world.answer(client, &format!("push 1 {item}"));
+    }
+    rest(world);
+}
+
+#[test]
+fn nodes_that_are_restored_again_found_a_history_that_stays_apart() {
+    for seed in 0..12 {
+        let (mut world, first, restore) = restored_servers(3, seed);
+        start(&mut world, &[ONE, TWO]);
+        push(&mut world, [3]);
+        let (log, second) = (world.node(ONE).view().log.to_vec(), world.node(ONE).history());
+        world.crash_all(Unflushed::Kept);
+        restore(&mut world, TWO);
+        start(&mut world, &[TWO, THREE]);
+        push(&mut world, [11, 12]);
+        start(&mut world, &[ONE]);
+        rest(&mut world);
+        let stranger = world.node(ONE).view();
+        assert!(stranger.log == log && stranger.leader.is_none(), "seed {seed}");
+        assert_eq!(world.items(THREE, 1), [1, 2, 11, 12], "seed {seed}");
+        assert!(second != Some(first) && second != world.node(THREE).history());
+    }
+}
+
+#[test]
+fn a_node_that_is_restored_again_helps_no_candidate_that_is_behind() {
+    for seed in 0..12 {
+        let (mut world, _, restore) = restored_servers(3, seed);
+        world.start_all();
+        push(&mut world, [3]);
+        world.crash(THREE, Unflushed::Kept);
+        push(&mut world, [4]);
+        world.crash_all(Unflushed::Kept);
+        restore(&mut world, TWO);
+        // Without pre-votes, the node leaves the term of its restore meanwhile.
+        start(&mut world, &[TWO]);
+        rest(&mut world);
+        start(&mut world, &[THREE]);
+        rest(&mut world);
+        assert_eq!(world.leader(), None, "seed {seed}");
+        start(&mut world, &[ONE]);
+        push(&mut world, [5]);
+        assert_eq!(world.items(TWO, 1), [1, 2, 3, 4, 5], "seed {seed}");
     }
 }
 

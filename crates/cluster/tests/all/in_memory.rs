@@ -1,8 +1,9 @@
 //! Tests that a cluster with its logs in memory recovers by itself, from the best copy that answers.
 
 use cluster::node::NodeInput;
+use cluster::protocol::{AdminRequest, Request};
 use ftqueue::Answer;
-use raft_core::{Duration, EmptyDisk, Features, NodeId, Options};
+use raft_core::{Change, Duration, EmptyDisk, Features, NodeId, Options, Standing};
 
 use crate::world::{Disk, Unflushed, World};
 
@@ -60,6 +61,34 @@ fn the_best_of_two_copies_is_kept() {
             assert_eq!(world.items(id, 1), [1, 2, 3, 4], "seed {seed}, {id}");
             assert!(!world.node(id).view().is_rejoining);
         }
+    }
+}
+
+#[test]
+fn the_copy_of_a_learner_is_kept_if_it_is_the_only_one_or_the_best() {
+    for (seed, is_only) in (0..20).flat_map(|seed| [(seed, false), (seed, true)]) {
+        let (mut world, ids) = filled(4, seed);
+        let (behind, learner) = (ids[2], ids[3]);
+        let change = Change {
+            goals: vec![(learner, Standing::Learner)],
+            addresses: Vec::new(),
+        };
+        world.ask(ids[0], Request::Admin(Box::new(AdminRequest::ChangeMembers(change))));
+        call(&mut world, &[]);
+        assert_eq!(
+            world.node(behind).view().configuration.standing(learner),
+            Standing::Learner
+        );
+        world.isolate(behind);
+        call(&mut world, &["push 1 3"]);
+        world.rejoin(behind);
+        restart(&mut world, &ids[..2 + usize::from(is_only)]);
+        call(&mut world, &["push 1 4"]);
+        for id in ids {
+            assert_eq!(world.items(id, 1), [1, 2, 3, 4], "seed {seed}, {id}");
+            assert!(!world.node(id).view().is_rejoining);
+        }
+        assert_ne!(world.leader(), Some(learner));
     }
 }
 

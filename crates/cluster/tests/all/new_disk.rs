@@ -1,8 +1,8 @@
 //! Tests that a node can move to a new disk, and that the new file contains its state exactly once.
 
 use cluster::Epoch;
-use cluster::host::{Request, RequestId};
 use cluster::node::{Node, NodeConfig, NodeInput, NodeOutbox};
+use cluster::protocol::{Request, RequestId};
 use raft_core::{Config, Duration, Entry, Instant, NodeId, Rules, Timing};
 
 const ONLY: NodeId = NodeId(1);

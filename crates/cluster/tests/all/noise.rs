@@ -3,8 +3,8 @@
 use crate::strategies::{command, message};
 use cluster::Epoch;
 use cluster::codec::{self, Envelope};
-use cluster::host::{MessageId, Request, RequestId};
 use cluster::node::{Node, NodeConfig, NodeInput, NodeOutbox, WriteId};
+use cluster::protocol::{MessageId, Request, RequestId};
 use cluster::wal::{Identity, recover};
 use ftqueue::Command;
 use netem::LinkSettings;

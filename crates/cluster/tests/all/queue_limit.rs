@@ -1,7 +1,7 @@
 //! A cluster raises its limit of queues when it first needs more, and only if all members can.
 
-use cluster::host::{Reply, Request};
 use cluster::node::{Node, NodeInput};
+use cluster::protocol::{Reply, Request};
 use ftqueue::{Answer, Command, FIRST_QUEUES_MAX, Label, QueueError, QueueId, Sequence, Write};
 use raft_core::{Duration, Machine as _, NodeId, Payload};
 

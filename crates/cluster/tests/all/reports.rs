@@ -3,8 +3,8 @@
 use crate::world::{Unflushed, World};
 use cluster::Epoch;
 use cluster::codec::{self, Envelope};
-use cluster::host::{DropReason, Fact, LogPatch, MessageId, PROTOCOL_VERSION, Reply, Request, Status};
 use cluster::node::NodeInput;
+use cluster::protocol::{DropReason, Fact, LogPatch, MessageId, PROTOCOL_VERSION, Reply, Request, Status};
 use cluster::{ActivityLine, FACTS_BETWEEN_REPORTS_MAX, WAITING_BYTES_MAX};
 use ftqueue::{Command, QueueId, Read};
 use raft_core::{
@@ -170,7 +170,7 @@ fn invalid_frames_change_nothing() {
     let mut trailing = good.clone();
     trailing.push(0);
     let mut newer = good.clone();
-    newer[0] = cluster::host::PROTOCOL_VERSION + 1;
+    newer[0] = cluster::protocol::PROTOCOL_VERSION + 1;
     let frames = [
         vec![],
         vec![0xff; 40],
@@ -420,7 +420,7 @@ fn a_description_is_readable_json() {
         })
     );
     assert_eq!(
-        serde_json::from_value::<cluster::host::Description>(json).unwrap(),
+        serde_json::from_value::<cluster::protocol::Description>(json).unwrap(),
         description
     );
 }

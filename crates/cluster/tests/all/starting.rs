@@ -3,9 +3,9 @@
 use cluster::Epoch;
 use cluster::clock::ClockSetting;
 use cluster::disk::{Disk, MemoryLog};
-use cluster::host::{Boot, Remedy};
-use cluster::pump::{self, Platform};
+use cluster::protocol::{Boot, Remedy};
 use cluster::record::{Durability, TapeSegment};
+use cluster::run_loop::{self, Platform};
 use cluster::storage::StorageReadError;
 use cluster::wal::{HEADER_BYTES, Identity, RECORD_HEAD_BYTES, WAL_VERSION, Writer};
 use ftqueue::Command;
@@ -78,7 +78,7 @@ fn start(file: &[u8], timing: Timing) -> Result<(), (String, Remedy)> {
         links: Vec::new(),
         resume: None,
     };
-    match pump::start(&boot, disk, Durability::Kept, Alone) {
+    match run_loop::start(&boot, disk, Durability::Kept, Alone) {
         Ok(_) => Ok(()),
         Err(StorageReadError::Refused(why, remedy)) => Err((why, remedy)),
         Err(StorageReadError::Disk(error)) => panic!("{error}"),

@@ -913,9 +913,9 @@ fn a_first_write_that_ends_within_the_header_may_also_have_a_wrong_bit() {
     let identity = cluster::wal::Identity::new(NodeId(1), &[NodeId(1)], cluster::Epoch(0));
     let mut whole = Vec::new();
     Writer::after(identity, &Default::default()).batch(Some(HardState::default()), None, &[], &mut whole);
-    for place in 0..48 {
+    for position in 0..48 {
         let mut file = whole[..48].to_vec();
-        file[place] ^= 0x10;
+        file[position] ^= 0x10;
         assert_eq!(cluster::wal::recover(identity, [&file, &[]]).unwrap().valid_bytes, 0);
     }
 }

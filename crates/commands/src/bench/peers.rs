@@ -28,7 +28,7 @@ pub(super) fn find() -> Result<PathBuf, String> {
     found.ok_or_else(|| {
         format!(
             "needs the program {PEERS}, in the folder of ftq or on the PATH. In a clone of FTQueue, install it with \
-             `cargo install --path crates/peers`"
+             `cargo install --path crates/tools/peers`"
         )
     })
 }

@@ -46,7 +46,7 @@ enum Target {
 }
 
 /// A running cluster. It stops when it is dropped.
-trait Cluster {
+trait RunningCluster {
     /// Lets clients write to the leader for `time`. Returns the latency of each write, in microseconds.
     fn load(&self, clients: usize, time: Duration, signals: &Signals) -> Result<Vec<u32>, String>;
     /// Returns the process ids of its nodes.
@@ -154,7 +154,7 @@ impl Row {
     /// Starts a new cluster and measures it with each number of clients.
     fn turn(&mut self, args: &BenchServers, signals: &Signals) -> Result<(), String> {
         let folder = TempDir::new_in(&args.dir).map_err(|error| format!("{}: {error}", args.dir.display()))?;
-        let cluster: Box<dyn Cluster> = match self.target {
+        let cluster: Box<dyn RunningCluster> = match self.target {
             Target::Ours(storage) => Box::new(Ours::start(folder.path(), storage, signals)?),
             Target::Etcd(interface) => Box::new(Etcd::start(&args.etcd, folder.path(), interface)?),
         };
@@ -192,8 +192,8 @@ impl Cell {
     fn percentile_ms(&self, percent: usize) -> f64 {
         let mut latencies = self.latencies.clone();
         latencies.sort_unstable();
-        let place = (latencies.len() * percent / 100).min(latencies.len().saturating_sub(1));
-        latencies.get(place).map_or(f64::NAN, |us| f64::from(*us) / 1e3)
+        let position = (latencies.len() * percent / 100).min(latencies.len().saturating_sub(1));
+        latencies.get(position).map_or(f64::NAN, |us| f64::from(*us) / 1e3)
     }
 }
 

@@ -93,7 +93,7 @@ impl Axis {
     }
 
     /// Returns the position of a number on the axis.
-    fn place(&self, number: f64) -> f64 {
+    fn position(&self, number: f64) -> f64 {
         if self.is_log {
             number.max(self.range.start).log10()
         } else {
@@ -104,7 +104,9 @@ impl Axis {
     fn ticks(&self) -> Vec<f64> {
         const MOST: usize = 10;
         if !self.categories.is_empty() {
-            return (0..self.categories.len()).map(|place| place as f64 + 0.5).collect();
+            return (0..self.categories.len())
+                .map(|position| position as f64 + 0.5)
+                .collect();
         }
         if self.is_log {
             let powers = self.range.start.log10().floor() as i32..=self.range.end.log10().ceil() as i32;
@@ -118,11 +120,11 @@ impl Axis {
     }
 
     /// Returns the label at a position.
-    fn label(&self, place: f64) -> String {
+    fn label(&self, position: f64) -> String {
         if !self.categories.is_empty() {
-            return self.categories.get(place as usize).cloned().unwrap_or_default();
+            return self.categories.get(position as usize).cloned().unwrap_or_default();
         }
-        let number = if self.is_log { 10_f64.powf(place) } else { place };
+        let number = if self.is_log { 10_f64.powf(position) } else { position };
         // This removes the rounding error of the power.
         let rounded = (number * 1e6).round() / 1e6;
         format!("{rounded}")
@@ -138,7 +140,7 @@ struct AxisCoordinates {
 impl AxisCoordinates {
     fn of(axis: &Axis) -> AxisCoordinates {
         AxisCoordinates {
-            all: (axis.place(axis.range.start)..axis.place(axis.range.end)).into(),
+            all: (axis.position(axis.range.start)..axis.position(axis.range.end)).into(),
             ticks: axis.ticks(),
         }
     }
@@ -206,8 +208,8 @@ impl Chart {
             .configure_mesh()
             .x_desc(self.x.name)
             .y_desc(self.y.name)
-            .x_label_formatter(&|place| self.x.label(*place))
-            .y_label_formatter(&|place| self.y.label(*place))
+            .x_label_formatter(&|position| self.x.label(*position))
+            .y_label_formatter(&|position| self.y.label(*position))
             .label_style(("sans-serif", 14))
             .axis_desc_style(("sans-serif", 15))
             .light_line_style(WHITE)
@@ -218,7 +220,7 @@ impl Chart {
             let style = colour.stroke_width(2);
             let drawn = match shape {
                 Shape::Line(points) => {
-                    let points = points.iter().map(|(x, y)| (self.x.place(*x), self.y.place(*y)));
+                    let points = points.iter().map(|(x, y)| (self.x.position(*x), self.y.position(*y)));
                     let points: Vec<_> = points.collect();
                     match dashes {
                         None => chart.draw_series([PathElement::new(points, style)]),
@@ -233,7 +235,7 @@ impl Chart {
             drawn.map_err(failed)?;
         }
         if let Some((x, what)) = self.mark {
-            let (bottom, top) = (self.y.place(self.y.range.start), self.y.place(self.y.range.end));
+            let (bottom, top) = (self.y.position(self.y.range.start), self.y.position(self.y.range.end));
             let line = PathElement::new([(x, bottom), (x, top)], BLACK.mix(0.6));
             chart.draw_series([line]).map_err(failed)?;
             let text = EmptyElement::at((x, top)) + Text::new(what, (6, 4), ("sans-serif", 14));
@@ -354,10 +356,10 @@ fn slowest(series: &[Series]) -> Chart {
 fn messages(series: &[Series]) -> Chart {
     let kinds: BTreeSet<&String> = series.iter().flat_map(Series::kinds).collect();
     let count = series.len() as f64;
-    let bars = series.iter().enumerate().map(|(place, series)| {
+    let bars = series.iter().enumerate().map(|(position, series)| {
         let bars = kinds.iter().enumerate().map(|(kind, name)| {
             // The order from the top is that of the legend. A fifth of the height is left between kinds.
-            let top = kind as f64 + 0.9 - 0.8 * place as f64 / count;
+            let top = kind as f64 + 0.9 - 0.8 * position as f64 / count;
             (top - 0.8 / count..top, series.messages_per_s(name))
         });
         (series.scenario.name.clone(), Shape::Bars(bars.collect()))

@@ -63,8 +63,8 @@ pub(super) fn shown(number: f64) -> String {
     let (sign, digits) = text.strip_prefix('-').map_or(("", text), |digits| ("−", digits));
     let (whole, rest) = digits.split_at(digits.find('.').unwrap_or(digits.len()));
     let mut grouped = String::new();
-    for (place, digit) in whole.chars().enumerate() {
-        if place > 0 && (whole.len() - place).is_multiple_of(3) {
+    for (position, digit) in whole.chars().enumerate() {
+        if position > 0 && (whole.len() - position).is_multiple_of(3) {
             grouped.push(',');
         }
         grouped.push(digit);
@@ -193,23 +193,23 @@ impl Evaluation {
             write(LEFT, 12, false, line, 18);
         }
         for results in &self.results {
-            let column = |place: usize| LEFT + 270 + (WIDTH - 300) / results.series.len() as u32 * place as u32;
+            let column = |position: usize| LEFT + 270 + (WIDTH - 300) / results.series.len() as u32 * position as u32;
             write(LEFT, 14, true, "", 14);
             write(LEFT, 14, true, results.environment, 18);
             write(LEFT, 12, false, &results.about[0], 24);
-            for (place, series) in results.series.iter().enumerate() {
-                write(column(place), 12, true, &series.scenario.name, 0);
+            for (position, series) in results.series.iter().enumerate() {
+                write(column(position), 12, true, &series.scenario.name, 0);
             }
             write(LEFT, 12, false, "", LINE);
             for figure in results.figures() {
                 write(LEFT, 12, false, &named(figure), 0);
-                for (place, series) in results.series.iter().enumerate() {
+                for (position, series) in results.series.iter().enumerate() {
                     let text = series.estimate(figure).map_or("–".to_owned(), |estimate| {
                         let interval =
                             interval(&estimate).map_or_else(String::new, |interval| format!("  [{interval}]"));
                         shown(estimate.mean) + &interval
                     });
-                    write(column(place), 12, false, &text, 0);
+                    write(column(position), 12, false, &text, 0);
                 }
                 write(LEFT, 12, false, "", LINE);
             }
@@ -273,7 +273,7 @@ impl Results {
             @if !self.saved_runs.is_empty() {
                 p {
                     (self.about[1]) " "
-                    @for (place, folder) in self.saved_runs.iter().enumerate() { @if place > 0 { ", " } a href=(folder) { (folder) } }
+                    @for (position, folder) in self.saved_runs.iter().enumerate() { @if position > 0 { ", " } a href=(folder) { (folder) } }
                 }
             }
         }

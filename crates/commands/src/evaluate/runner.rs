@@ -66,23 +66,23 @@ impl EvaluationRunner<'_> {
         }
         for turn in 1..=turns {
             let mut round = Vec::new();
-            let places = 0..scenarios.len();
+            let positions = 0..scenarios.len();
             let order: Vec<usize> = if turn % 2 == 1 {
-                places.collect()
+                positions.collect()
             } else {
-                places.rev().collect()
+                positions.rev().collect()
             };
-            for place in order {
-                let scenario = &scenarios[place];
+            for position in order {
+                let scenario = &scenarios[position];
                 self.line
                     .step(&format!("{}: {}, turn {turn} of {turns}", against.key(), scenario.name));
                 match self.turn(against, scenario, turn)? {
-                    Some(measured) => round.push((place, measured)),
+                    Some(measured) => round.push((position, measured)),
                     None => return Ok((series, saved_runs)),
                 }
             }
-            for (place, measured) in round {
-                series[place].turns.push(measured);
+            for (position, measured) in round {
+                series[position].turns.push(measured);
             }
         }
         Ok((series, saved_runs))

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use cluster::host::WORKERS_MAX;
+use cluster::protocol::WORKERS_MAX;
 use ftqueue::{ITEMS_AT_ONCE_MAX, ITEMS_MAX, QUEUE_ITEMS_MAX};
 use serde::{Deserialize, Serialize};
 use server::config::StorageKind;

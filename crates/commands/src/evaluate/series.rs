@@ -92,7 +92,7 @@ impl Series {
     /// Returns the middle of each part of a turn, in seconds.
     pub(super) fn middles(&self) -> impl Iterator<Item = f64> {
         let part = self.seconds() / PARTS as f64;
-        (0..PARTS).map(move |place| (place as f64 + 0.5) * part)
+        (0..PARTS).map(move |position| (position as f64 + 0.5) * part)
     }
 
     /// Returns the answers a second in each part of a turn, as the mean of all turns.

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use cluster::ActivityLine;
-use cluster::host::Fact;
+use cluster::protocol::Fact;
 use ftqueue::{Label, Operation, QueueId, Write};
 use netem::Fate;
 use raft_core::{COMPACT_AFTER_ENTRIES, Event, Instant, NodeId, Rules, Timing};

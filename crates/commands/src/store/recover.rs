@@ -4,7 +4,6 @@ use std::io::{IsTerminal, Write, stderr, stdin};
 use std::path::{Path, PathBuf};
 
 use raft_core::{LogIndex, MEMBERS_MAX, NodeId};
-use server::config::StorageKind;
 use server::store::{Condition, Finding, Plan, Source, Store, Summary, Survey};
 
 use super::restore::{next_steps, targets};
@@ -192,9 +191,6 @@ fn plan_text(store: Store<'_>, survey: &Survey, plan: &Plan) -> String {
         (false, Source::Copies) => "Nothing is lost that was acknowledged before the copies were made\n",
         (false, _) => "Nothing is lost that was acknowledged\n",
     };
-    if !plan.may_lose && store.config.storage == StorageKind::Log {
-        text += "This assumes that no log file has lost its end, which looks like a write that was never finished\n";
-    }
     if plan.can_elect && survey.source == Source::Nodes {
         text += "The intact nodes are a majority, so you need no recovery: start them, and then the others\n";
     }

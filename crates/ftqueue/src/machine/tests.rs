@@ -39,13 +39,13 @@ impl Model {
                 write,
             } => (session, sequence, write),
         };
-        let Some(place) = self.sessions.iter().position(|session| session.id == id) else {
+        let Some(position) = self.sessions.iter().position(|session| session.id == id) else {
             return Output::SessionExpired;
         };
-        self.sessions[place].last_used = index;
-        let answered = self.sessions[place].answers.len() as u64;
+        self.sessions[position].last_used = index;
+        let answered = self.sessions[position].answers.len() as u64;
         if sequence.0 == answered && answered > 0 {
-            return Output::Answered(self.sessions[place].answers[answered as usize - 1]);
+            return Output::Answered(self.sessions[position].answers[answered as usize - 1]);
         }
         if sequence.0 != answered + 1 {
             return Output::OutOfSequence {
@@ -53,7 +53,7 @@ impl Model {
             };
         }
         let answer = self.write(write);
-        self.sessions[place].answers.push(answer);
+        self.sessions[position].answers.push(answer);
         Output::Answered(answer)
     }
 
@@ -81,9 +81,9 @@ impl Model {
                 if !(0..=4_294_967_295).contains(&label) {
                     return Err(QueueError::LabelOutOfRange);
                 }
-                if let Some(place) = self.queues.iter().position(|(other, _)| *other == label) {
+                if let Some(position) = self.queues.iter().position(|(other, _)| *other == label) {
                     return Err(QueueError::LabelTaken {
-                        qid: QueueId(place as u64 + 1),
+                        qid: QueueId(position as u64 + 1),
                     });
                 }
                 if self.queues.len() == self.limits.queues_max {
@@ -136,7 +136,7 @@ impl Model {
                 Err(QueueError::LabelOutOfRange)
             }
             Read::GetQid { label: Label(label) } => match self.queues.iter().position(|(other, _)| *other == label) {
-                Some(place) => Ok(Answer::Qid(QueueId(place as u64 + 1))),
+                Some(position) => Ok(Answer::Qid(QueueId(position as u64 + 1))),
                 None => Err(QueueError::NoSuchLabel),
             },
             Read::Top { qid } => self

@@ -12,10 +12,10 @@ use ftqueue::Operation;
 use tokio::sync::oneshot;
 
 use super::Api;
-use crate::obstacles;
 use crate::shutdown::STOPS;
 use crate::tls::Identity;
 use crate::to_client::PROBE;
+use crate::unavailable;
 
 /// The time for the answer. Container engines wait for one second, unless they are configured otherwise.
 pub(crate) const READY_MAX: Duration = Duration::from_millis(800);
@@ -49,6 +49,6 @@ async fn check_front(api: &Api, tls: Option<&Identity>) -> Result<(), String> {
     });
     match result.await.map(|done| done.result) {
         Ok(Ok(_) | Err(Failure::Queue(_))) => Ok(()),
-        _ => Err(obstacles::explained("no leader answers", client.obstacles())),
+        _ => Err(unavailable::explained("no leader answers", client.obstacles())),
     }
 }

@@ -8,7 +8,7 @@ use serde::Serialize;
 use utoipa::{IntoResponses, ToSchema};
 
 use crate::admin::OrderError;
-use crate::obstacles;
+use crate::unavailable;
 
 /// An error, and what would help.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -141,7 +141,7 @@ impl Problem {
     }
 
     pub(super) fn unknown(obstacles: Option<String>) -> Problem {
-        let why = obstacles::explained("there was no answer in time", obstacles);
+        let why = unavailable::explained("there was no answer in time", obstacles);
         let detail = &format!(
             "{why}. To learn the outcome, send the write again with the same Idempotency-Key, within {} s of the first attempt. Without a key, look at the queue before you repeat it",
             KEY_LIFETIME_MS / 1_000

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use cluster::codec;
-use cluster::host::{Request, RequestId};
+use cluster::protocol::{Request, RequestId};
 use futures_util::StreamExt;
 use raft_core::NodeId;
 use tokio::sync::mpsc::{self, Receiver, Sender};

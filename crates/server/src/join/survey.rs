@@ -13,14 +13,14 @@ use tokio::time::timeout;
 use crate::config::{ClusterConfig, Member};
 use crate::files::{COPY, Files, RESTORING};
 use crate::os;
-use crate::roster::{Roster, RosterMember};
+use crate::roster::Roster;
 
 /// The time for the lookup of a name, and for a connection.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 
 pub(super) async fn survey(config: &ClusterConfig, wish: &Wish, roster: &Roster) -> Findings {
     let own = Member::at(NodeId::NOBODY, wish.host.clone(), 0);
-    let members: Vec<Member> = roster.members.iter().map(RosterMember::node).collect();
+    let members = roster.nodes();
     let (own_ips, ips) = tokio::join!(ips_of(&own), join_all(members.iter().map(ips_of)));
     let unfinished = os::read_short(&config.unfinished_join_file()).unwrap_or_default();
     let all = (1..=MEMBERS_MAX as u8).map(NodeId);

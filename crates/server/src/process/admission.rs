@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use cluster::Epoch;
 use cluster::codec::{self, Envelope};
-use cluster::host::MessageId;
+use cluster::protocol::MessageId;
 use raft_core::{EmptyDisk, LogIndex, Message, NodeId, PreVote, Term};
 use tokio::time::sleep;
 

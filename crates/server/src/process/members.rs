@@ -2,7 +2,7 @@
 
 use cluster::history::Naming;
 use cluster::node::NodeInput;
-use cluster::pump::{Platform, Pump};
+use cluster::run_loop::{Platform, RunLoop};
 use raft_core::{EmptyDisk, LogIndex, Options};
 
 use crate::connections::ConnectionContext;
@@ -10,48 +10,50 @@ use crate::os;
 use crate::platform::ProcessPlatform;
 
 /// Connects to all members, and tells the node their priorities and versions.
-pub(super) fn follow_directory(context: &ConnectionContext, pump: &mut Pump<ProcessPlatform>) {
-    for peer in pump.node.view().configuration.ids().filter(|id| *id != context.me) {
-        pump.platform.peers.open(peer);
+pub(super) fn follow_directory(context: &ConnectionContext, run_loop: &mut RunLoop<ProcessPlatform>) {
+    for peer in run_loop.node.view().configuration.ids().filter(|id| *id != context.me) {
+        run_loop.platform.peers.open(peer);
     }
-    set_options(pump, context.directory.options(pump.node.options()));
-    let keeps = context.directory.has_first_limit(pump.node.view().configuration.ids());
-    if keeps != pump.node.keeps_queue_limit() {
-        give(pump, NodeInput::KeepQueueLimit(keeps));
+    set_options(run_loop, context.directory.options(run_loop.node.options()));
+    let keeps = context
+        .directory
+        .has_first_limit(run_loop.node.view().configuration.ids());
+    if keeps != run_loop.node.keeps_queue_limit() {
+        give(run_loop, NodeInput::KeepQueueLimit(keeps));
     }
     let understood = context
         .directory
-        .is_name_understood(pump.node.view().configuration.ids());
-    if pump.node.history().is_none() && understood != pump.node.naming().map(|naming| naming.is_understood) {
+        .is_name_understood(run_loop.node.view().configuration.ids());
+    if run_loop.node.history().is_none() && understood != run_loop.node.naming().map(|naming| naming.is_understood) {
         // The seed of the node may come from a page, and so be the same in another cluster.
         let drawn = understood.zip(os::random().ok().map(u64::from_le_bytes));
         let naming = drawn.map(|(is_understood, nonce)| Naming { nonce, is_understood });
-        give(pump, NodeInput::NameHistory(naming));
+        give(run_loop, NodeInput::NameHistory(naming));
     }
 }
 
 /// Lets a node with its log in memory take part in recoveries, as soon as it knows that its cluster is founded.
-pub(super) fn allow_recovery_in_memory(pump: &mut Pump<ProcessPlatform>) {
-    let options = pump.node.options();
-    let is_founded = options.empty_disk == EmptyDisk::Wiped || pump.node.view().last_index() > LogIndex::ZERO;
+pub(super) fn allow_recovery_in_memory(run_loop: &mut RunLoop<ProcessPlatform>) {
+    let options = run_loop.node.options();
+    let is_founded = options.empty_disk == EmptyDisk::Wiped || run_loop.node.view().last_index() > LogIndex::ZERO;
     if is_founded && options.empty_disk != EmptyDisk::InMemory {
         let options = Options {
             empty_disk: EmptyDisk::InMemory,
             ..options.clone()
         };
-        set_options(pump, options);
+        set_options(run_loop, options);
     }
 }
 
 /// Gives the node other options.
-pub(super) fn set_options(pump: &mut Pump<ProcessPlatform>, options: Options) {
-    if options != *pump.node.options() {
-        give(pump, NodeInput::SetOptions(Box::new(options)));
+pub(super) fn set_options(run_loop: &mut RunLoop<ProcessPlatform>, options: Options) {
+    if options != *run_loop.node.options() {
+        give(run_loop, NodeInput::SetOptions(Box::new(options)));
     }
 }
 
 /// Gives the node an input, which is recorded like any other.
-fn give(pump: &mut Pump<ProcessPlatform>, input: NodeInput) {
-    let now = pump.clock.now(pump.platform.wall_ms());
-    pump.node.handle_input(now, input, &mut pump.outbox);
+fn give(run_loop: &mut RunLoop<ProcessPlatform>, input: NodeInput) {
+    let now = run_loop.clock.now(run_loop.platform.wall_ms());
+    run_loop.node.handle_input(now, input, &mut run_loop.outbox);
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use cluster::host::{AdminRequest, Reply, Request};
+use cluster::protocol::{AdminRequest, Reply, Request};
 use futures_util::future::join_all;
 use raft_core::{Change, NodeId};
 use tokio::time::{sleep, timeout};

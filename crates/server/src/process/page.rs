@@ -2,10 +2,10 @@
 
 use cluster::clock::ClockSetting;
 use cluster::codec;
-use cluster::host::{Boot, FromNode, Recovery, Storage};
 use cluster::node::NodeInput;
-use cluster::pump::{Platform, Pump};
+use cluster::protocol::{Boot, FromNode, Recovery, Storage};
 use cluster::record::{Origin, TapeSegment};
+use cluster::run_loop::{Platform, RunLoop};
 use netem::LinkSettings;
 use raft_core::{LogIndex, Role};
 
@@ -17,56 +17,60 @@ use crate::supervision::{Kind, StreamLevel};
 ///
 /// The node keeps its state, takes over the clock, the timers and the links of the page, and sends the page its complete state. A recorder of the
 /// supervisor sees only the new settings.
-pub(super) fn attach(pump: &mut Pump<ProcessPlatform>, boot: &Boot, config: &ClusterConfig) {
-    pump.clock.set(boot.clock);
-    let now = pump.clock.now(pump.platform.wall_ms());
+pub(super) fn attach(run_loop: &mut RunLoop<ProcessPlatform>, boot: &Boot, config: &ClusterConfig) {
+    run_loop.clock.set(boot.clock);
+    let now = run_loop.clock.now(run_loop.platform.wall_ms());
     let links = boot.links.iter();
     let links = links.map(|&(peer, settings)| NodeInput::SetLink { peer, settings });
     for input in [NodeInput::SetTiming(boot.timing)].into_iter().chain(links) {
-        pump.node.handle_input(now, input, &mut pump.outbox);
+        run_loop.node.handle_input(now, input, &mut run_loop.outbox);
     }
-    pump.node.report_everything();
+    run_loop.node.report_everything();
     // The state that the page receives includes these inputs.
-    let before = pump.node.take_steps();
-    if pump.platform.is_recorded() && !before.is_empty() {
-        pump.platform.record(&TapeSegment::Steps(before));
+    let before = run_loop.node.take_steps();
+    if run_loop.platform.is_recorded() && !before.is_empty() {
+        run_loop.platform.record(&TapeSegment::Steps(before));
     }
-    pump.node.record();
-    let origin = Origin::State(pump.node.save());
+    run_loop.node.record();
+    let origin = Origin::State(run_loop.node.save());
     let state = codec::encode(&TapeSegment::Began { origin, at: now });
-    let mut stream = pump.platform.stream.borrow_mut();
+    let mut stream = run_loop.platform.stream.borrow_mut();
     stream.set_level(StreamLevel::Everything);
     stream.write(Kind::State, &state);
     drop(stream);
-    let view = pump.node.view();
+    let view = run_loop.node.view();
     let recovery = Recovery {
         hard_state: view.durable_hard_state,
         snapshot_index: view.snapshot_index(),
         last_index: LogIndex(view.last_index().0),
-        bytes: pump.node.status().disk_bytes,
+        bytes: run_loop.node.status().disk_bytes,
         dropped_bytes: 0,
         wall_ms: 0.0,
     };
-    pump.messages.push(FromNode::Booted {
+    run_loop.messages.push(FromNode::Booted {
         storage: storage(config),
         recovery,
     });
     if view.role == Role::Leader {
-        pump.messages.push(FromNode::Leading { term: view.term });
+        run_loop.messages.push(FromNode::Leading { term: view.term });
     }
 }
 
 /// Detaches the page. The node keeps running in real time, with the timers of `cluster.toml` and without faults of its links.
-pub(super) fn detach(pump: &mut Pump<ProcessPlatform>, config: &ClusterConfig, level: StreamLevel) {
-    let wall_ms = pump.platform.wall_ms();
+pub(super) fn detach(run_loop: &mut RunLoop<ProcessPlatform>, config: &ClusterConfig, level: StreamLevel) {
+    let wall_ms = run_loop.platform.wall_ms();
     let real_time = ClockSetting {
         rate: 1.0,
         until: None,
-        ..pump.clock.setting(wall_ms)
+        ..run_loop.clock.setting(wall_ms)
     };
-    pump.clock.set(real_time);
-    let now = pump.clock.now(wall_ms);
-    let peers = pump.node.links().map(|(peer, _)| peer).chain(pump.node.cut_inbound());
+    run_loop.clock.set(real_time);
+    let now = run_loop.clock.now(wall_ms);
+    let peers = run_loop
+        .node
+        .links()
+        .map(|(peer, _)| peer)
+        .chain(run_loop.node.cut_inbound());
     let links = peers.flat_map(|peer| {
         let settings = LinkSettings::PERFECT;
         [
@@ -77,9 +81,9 @@ pub(super) fn detach(pump: &mut Pump<ProcessPlatform>, config: &ClusterConfig, l
     let links: Vec<NodeInput> = links.collect();
     let node = [NodeInput::SetPaused(false), NodeInput::SetTiming(config.timing)];
     for input in node.into_iter().chain(links) {
-        pump.node.handle_input(now, input, &mut pump.outbox);
+        run_loop.node.handle_input(now, input, &mut run_loop.outbox);
     }
-    pump.platform.stream.borrow_mut().set_level(level);
+    run_loop.platform.stream.borrow_mut().set_level(level);
 }
 
 /// Returns what a page shows about the storage of the node.

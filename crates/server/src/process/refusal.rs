@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use cluster::host::Remedy;
+use cluster::protocol::Remedy;
 use raft_core::NodeId;
 
 /// Returns the message of a node that refuses to start, with the advice that fits.

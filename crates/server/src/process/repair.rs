@@ -44,10 +44,10 @@ pub(super) fn prepare_and_repair(options: &Options) -> Result<Prepared, String> 
             tracing::warn!("{id} cannot read its data, and looks for a leader: {}", damage.why);
             match os::block_on(check_repairable(&config, id, &damage))? {
                 Ok(()) => {
-                    let place = Files::REAL.set_aside(&folder)?;
+                    let aside = Files::REAL.set_aside(&folder)?;
                     tracing::warn!(
                         "{id} has moved its damaged data to {}, and rejoins. Delete that folder when the node is ready",
-                        place.display()
+                        aside.display()
                     );
                 }
                 Err(why) => tracing::warn!("{id} cannot rejoin by itself: {why}"),

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::host::{DropReason, Fact, Report};
+use cluster::protocol::{DropReason, Fact, Report};
 use raft_core::{Event, FollowReason, LeadershipEvent, MembershipEvent, Standing};
 use tokio::time::{Instant, timeout};
 
@@ -21,13 +21,16 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const ALONE_MAX: Duration = Duration::from_secs(5);
 
 /// Why a node without data waits, and what helps.
-const WAITS_TO_REJOIN: &str = "this node started without data, so it does not vote until a leader has sent it the log. Start the other \
-    nodes. If those with data are no majority, stop all nodes and run `ftq store recover`. Only if this node has never run before, you can \
-    start it with --new instead";
+const WAITS_TO_REJOIN: &str = "this node started without data, or after the first election that followed its restore, so it does not \
+    vote until a leader has sent it the log. Start the other nodes. If those that vote are no majority, stop all nodes and run \
+    `ftq store recover`. Only if this node has never run before, you can start it with --new instead";
 /// The same for logs in memory, which nobody can recover.
 const WAITS_IN_MEMORY: &str = "this node started without data, so it does not vote until a leader has sent it the log, or the cluster has \
-    recovered by itself. That needs a majority of the voters to run. Start the other nodes. If they run, restart each learner, and each \
-    node of another history; this discards their logs. Only if this node has never run before, you can start it with --new instead";
+    recovered by itself. That needs a majority of the voters to run. Start the other nodes. If they run, restart each \
+    node of another history; this discards its log. Only if this node has never run before, you can start it with --new instead";
+/// What helps a node with data that has no leader for long.
+const HAS_NO_LEADER: &str = "no leader answers. Start the other nodes. Only if a majority of the voters has lost its data or its machine \
+    for good, stop all nodes and run `ftq store recover`";
 
 /// Starts the thread that stores the addresses of the members, and notices when the node was removed.
 pub(super) fn watch(directory: Arc<Directory>) -> Result<(), String> {
@@ -58,10 +61,15 @@ async fn check_for_ever(directory: &Directory) {
         } else if let Some((_, roster)) = Search::default().find_leader(&directory.book).await {
             roster.member(me.id).is_none()
         } else {
-            if status.is_rejoining && !is_in_doubt && !std::mem::replace(&mut has_explained, true) {
-                match directory.book.config.storage {
-                    StorageKind::Memory => tracing::warn!("{WAITS_IN_MEMORY}"),
-                    StorageKind::Sqlite | StorageKind::Log => tracing::warn!("{WAITS_TO_REJOIN}"),
+            if !is_in_doubt && !std::mem::replace(&mut has_explained, true) {
+                match (
+                    status.is_rejoining,
+                    directory.book.config.storage == StorageKind::Memory,
+                ) {
+                    (true, true) => tracing::warn!("{WAITS_IN_MEMORY}"),
+                    (true, false) => tracing::warn!("{WAITS_TO_REJOIN}"),
+                    (false, true) => has_explained = false,
+                    (false, false) => tracing::warn!("{HAS_NO_LEADER}"),
                 }
             }
             continue;

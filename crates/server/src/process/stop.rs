@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use cluster::host::{AdminRequest, Reply, Request};
+use cluster::protocol::{AdminRequest, Reply, Request};
 use tokio::time::sleep;
 
 use crate::connections::{ConnectionContext, ask_node};

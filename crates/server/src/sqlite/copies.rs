@@ -7,9 +7,9 @@ use cluster::storage::StorageReadError;
 use rusqlite::OpenFlags;
 use rusqlite::config::DbConfig;
 
-use super::promised::FlushCounter;
 use super::tables::{PAGE_BYTES, Tables};
 use super::{DatabaseLocation, PROMISED_FILE, SqliteError, connect, is_cut, is_damage, log_frames};
+use crate::flush_counter::FlushCounter;
 
 /// Copies a database, also while its node writes to it. The caller must flush the copy.
 ///
@@ -39,7 +39,10 @@ pub(crate) fn copy(
         }
     };
     let (mut promised, has_log) = (FlushCounter::new(Box::new(MemoryLog::from(promised))), !log.is_empty());
-    let promised = promised.read().map_err(failed).map_err(with_advice)?;
+    let promised = promised
+        .read()
+        .map_err(|error| failed(error.into()))
+        .map_err(with_advice)?;
     let proven = log_frames::last_proven_flush(&mut MemoryLog::from(log)).map_err(|error| error.to_string())?;
     let copied = write_copy(from, to, has_log).map_err(failed)?;
     match promised.map(|promised| promised.max(proven)) {

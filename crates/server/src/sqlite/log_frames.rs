@@ -4,9 +4,8 @@
 //! node with its own number. A flush starts only when the one before it is durable. So this row proves all earlier flushes, without a second
 //! flush. <https://sqlite.org/fileformat2.html> describes frames, pages and records.
 
-use cluster::disk::{DiskError, RawFile};
+use cluster::disk::{DiskError, RawFile, refused};
 
-use super::refused;
 use super::tables::{NodeRow, PAGE_BYTES, Tables};
 
 const HEADER_BYTES: u64 = 32;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use cluster::wal::HEADER_BYTES;
 use raft_core::NodeId;
 
-use super::{Owner, Store, StoredState};
+use super::{Owner, ReadError, Store, StoredState};
 use crate::config::StorageKind;
 use crate::files::{COPY, LOG_FILES};
 use crate::sqlite;
@@ -109,6 +109,8 @@ impl Store<'_> {
 
     /// Reads log files to which their node may append. Fails if the node has changed from one file to the other meanwhile.
     fn read_growing_log(self, folder: &Path, node: NodeId) -> Result<StoredState, String> {
+        // A running node only adds flushes, so their end is read before the files.
+        let flushed = self.files.read_flushed(folder)?;
         let (files, later) = (self.files.read_logs(folder)?, self.files.read_logs(folder)?);
         let has_only_grown = |(file, later): (&Vec<u8>, &Vec<u8>)| {
             later.starts_with(file) && file.get(..HEADER_BYTES) == later.get(..HEADER_BYTES)
@@ -118,6 +120,8 @@ impl Store<'_> {
                 "{node} takes snapshots too often to be copied: stop it, or raise compact_after"
             ));
         }
+        let checked = flushed.and_then(|flushed| flushed.check(&files));
+        checked.map_err(|error| ReadError::of(node, error))?;
         Ok(self.state_in(&files, StorageKind::Log, node, Owner::ThisCluster)?)
     }
 }

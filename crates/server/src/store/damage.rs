@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use cluster::host::Remedy;
+use cluster::protocol::Remedy;
 use cluster::recovery::{Piece, name_in, pieces_of};
 use cluster::storage::StorageReadError;
 use cluster::wal;
@@ -11,6 +11,7 @@ use raft_core::{NodeId, Term};
 
 use super::{History, Store};
 use crate::config::StorageKind;
+use crate::log_files::owner_of;
 use crate::sqlite;
 
 /// The damage of a node's own data.
@@ -67,9 +68,10 @@ impl Store<'_> {
             let (identity, term) = owner.flatten().unzip();
             return Ok((history(identity, term.flatten(), None), Vec::new()));
         }
-        let files = self.files.read_logs(folder)?;
-        let identities = files.iter().filter_map(|file| wal::identity_in(file));
-        let identity = identities.max_by_key(|identity| identity.member_set.0);
+        let mut files = self.files.read_logs(folder)?;
+        let flushed = self.files.read_flushed(folder)?;
+        flushed.unwrap_or_default().mark_lost_end(&mut files);
+        let identity = owner_of(&files);
         let pieces = files.iter().filter(|file| !file.is_empty()).map(|file| pieces_of(file));
         let pieces = pieces.collect::<Result<Vec<_>, _>>();
         let pieces = pieces.map_err(|flaw| format!("another version wrote a record of the log: {flaw}"))?;

@@ -333,8 +333,8 @@ fn strangers_in(all: &[(NodeId, Data)], chosen: &StoredState) -> Option<(NodeId,
     // In one history, an index and a term have only one entry.
     let contradicts = |state: &&StoredState| {
         state.entries().any(|(index, entry)| {
-            let place = index.0.checked_sub(chosen.snapshot_index().0 + 1);
-            let other = place.and_then(|place| chosen.log.get(place as usize));
+            let position = index.0.checked_sub(chosen.snapshot_index().0 + 1);
+            let other = position.and_then(|position| chosen.log.get(position as usize));
             other.is_some_and(|other| other.term == entry.term && other != entry)
         })
     };

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use cluster::codec;
-use cluster::history::epochs;
+use cluster::history::{epochs, restored};
+use cluster::joining::LoggedAddress;
 use cluster::wal::MemberSet;
-use raft_core::{HardState, LogIndex, NodeId, Payload, Snapshot, Term};
+use raft_core::{LogIndex, NodeId, Term};
 
 use super::{Owner, ReadError, Store, StoredState};
 use crate::config::{Member, StorageKind};
 use crate::files::{RECOVERING, RESTORING};
-use crate::roster::LoggedAddress;
 use crate::{address_book, os};
 
 /// The folders for the new data and for the old data of a node, until each is complete.
@@ -48,7 +48,7 @@ impl Store<'_> {
     /// 4. Moves the old data of each node and each former member to a new folder `replaced-1`, and the new data to its place.
     /// 5. Removes the marks.
     ///
-    /// All nodes get the same log, in a new epoch. The nodes of `cluster.toml` found the cluster again, so the log loses its configurations.
+    /// All nodes get the same log, in a new epoch. The nodes of `cluster.toml` found the cluster again, so the log loses its configurations and its name.
     /// On further machines, `epoch` must be the one that the first machine has drawn.
     ///
     /// # Errors
@@ -122,21 +122,7 @@ impl Store<'_> {
             epoch: choose_epoch(epoch, &state, &terms)?,
             left_out: self.left_out(&state),
         };
-        // The new epoch can be lower than the old one, and no entry may have a later term than its node.
-        let term = Term::first_of_epoch(restored.epoch);
-        state.hard_state = HardState { term, voted_for: None };
-        for entry in &mut state.log {
-            entry.term = term;
-            if entry.configuration().is_some() {
-                entry.payload = Payload::NoOp;
-            }
-        }
-        if let Some(snapshot) = &mut state.snapshot {
-            snapshot.last_included_term = term;
-            if let Some((Some(_), queues)) = snapshot.contents() {
-                snapshot.data = Snapshot::pack(None, queues.to_vec());
-            }
-        }
+        state.hard_state = restored::begin(restored.epoch, state.snapshot.as_mut(), &mut state.log);
         for (node, folder) in &folders {
             state.node = *node;
             let new = folder.join(NEW);
@@ -268,10 +254,12 @@ fn choose_epoch(wanted: Option<u64>, copy: &StoredState, terms: &BTreeSet<Term>)
     };
     match wanted {
         Some(epoch) if !epochs::fits(epoch, checksum) => Err(format!(
-            "epoch {epoch} does not belong to this backup: every machine needs the same copies, and the epoch that the first one printed"
+            "epoch {epoch} does not belong to this backup: every machine needs the same copies, and the epoch that the first one printed. \
+             If the copies have changed, start again on the first machine, without --epoch"
         )),
         Some(epoch) if has_run_in(epoch) => Err(format!(
-            "this node has already run in epoch {epoch}, and must not go back in time alone: restore all nodes, the first one without --epoch"
+            "this node has already run in epoch {epoch}, and must not go back in time alone. It needs no restore. To discard everything that \
+             was written in this epoch, restore all nodes, the first one without --epoch"
         )),
         Some(epoch) => Ok(epoch),
         None => loop {

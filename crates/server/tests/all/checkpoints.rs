@@ -4,7 +4,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use cluster::storage::Storage;
-use crash_vfs::{Disk, Operation, Step};
+use crash_vfs::{CrashDisk, Operation, Step};
 use raft_core::LogIndex;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -72,7 +72,7 @@ fn after_partial_checkpoint(FaultyDisk(disk, vfs): &FaultyDisk) -> Node {
 }
 
 /// Checks that a node finds all acknowledged entries after a power failure.
-fn assert_survives(FaultyDisk(disk, vfs): &FaultyDisk, crashed: &Disk, acknowledged: &State) {
+fn assert_survives(FaultyDisk(disk, vfs): &FaultyDisk, crashed: &CrashDisk, acknowledged: &State) {
     disk.become_like(crashed);
     let found = TestNode::boot(storage(vfs, disk)).unwrap().state;
     assert!(found.log.starts_with(&acknowledged.log));
@@ -103,7 +103,7 @@ fn a_failed_checkpoint_fails_the_next_flush_and_loses_nothing() {
         append(&mut again, 1);
         drop(again);
         assert_eq!(disk.length(LOG), None);
-        assert_survives(&faulty, &Disk::after_crash(&disk.steps(), || false), &node.state);
+        assert_survives(&faulty, &CrashDisk::after_crash(&disk.steps(), || false), &node.state);
     }
 }
 
@@ -134,7 +134,7 @@ fn a_checkpoint_without_space_is_repeated_later() {
     disk.set_full(false);
     append(&mut node, 2 * FLUSHES);
     drop(node.storage);
-    assert_survives(&faulty, &Disk::after_crash(&disk.steps(), || false), &node.state);
+    assert_survives(&faulty, &CrashDisk::after_crash(&disk.steps(), || false), &node.state);
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn a_power_failure_while_the_thread_works_beside_the_node_loses_nothing() {
     for _ in 0..60 {
         let crash = rng.random_range(states[0].0..=steps.len());
         let (_, acknowledged) = states.iter().rfind(|(done, _)| *done <= crash).unwrap();
-        let crashed = Disk::after_crash(&steps[..crash], || rng.random_bool(0.5));
+        let crashed = CrashDisk::after_crash(&steps[..crash], || rng.random_bool(0.5));
         assert_survives(&faulty, &crashed, acknowledged);
     }
 }

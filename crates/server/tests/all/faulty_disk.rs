@@ -5,16 +5,16 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 
 use cluster::disk::{RawFile, Refusal};
-use crash_vfs::Disk;
+use crash_vfs::CrashDisk;
 use server::file_system::{FileSystem, Lock};
 
 /// A disk, and the name under which SQLite knows it.
-pub(crate) struct FaultyDisk(pub(crate) Disk, pub(crate) String);
+pub(crate) struct FaultyDisk(pub(crate) CrashDisk, pub(crate) String);
 
 impl FaultyDisk {
     /// Returns an empty disk. The name must be unique among all tests.
     pub(crate) fn new(name: String) -> FaultyDisk {
-        let disk = Disk::default();
+        let disk = CrashDisk::default();
         crash_vfs::register(&name, &disk);
         FaultyDisk(disk, name)
     }
@@ -74,7 +74,7 @@ impl FileSystem for FaultyDisk {
 }
 
 /// A disk, and the path of a file on it.
-struct OpenFile(Disk, String);
+struct OpenFile(CrashDisk, String);
 
 impl RawFile for OpenFile {
     fn write_at(&mut self, at: u64, bytes: &[u8]) -> Result<f64, Refusal> {

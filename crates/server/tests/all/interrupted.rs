@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crash_vfs::Disk;
+use crash_vfs::CrashDisk;
 use raft_core::{NodeId, Term};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -57,7 +57,7 @@ pub(crate) fn at_every_step(
     assert!(work(store));
     let steps = disk.0.steps();
     assert!(steps.len() > start + 10);
-    let before = Disk::after_crash(&steps[..start], || true);
+    let before = CrashDisk::after_crash(&steps[..start], || true);
     for done in start..=steps.len() {
         println!(
             "{}: after step {done}, {:.80}",
@@ -66,7 +66,7 @@ pub(crate) fn at_every_step(
         );
         for kept in [0.0, 0.5, 1.0] {
             disk.0
-                .become_like(&Disk::after_crash(&steps[..done], || rng.random_bool(kept)));
+                .become_like(&CrashDisk::after_crash(&steps[..done], || rng.random_bool(kept)));
             check(store, done == steps.len());
         }
         disk.0.become_like(&before);
@@ -94,7 +94,7 @@ fn a_conversion_loses_nothing() {
                     }
                 }
                 // The person tries again, or goes back.
-                let left = Disk::default();
+                let left = CrashDisk::default();
                 left.become_like(&disk.0);
                 for next in KINDS {
                     disk.0.become_like(&left);

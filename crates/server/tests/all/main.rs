@@ -3,6 +3,7 @@
 mod checkpoints;
 mod faulty_disk;
 mod interrupted;
+mod lost_end;
 mod node;
 mod recover;
 mod sqlite;

@@ -74,7 +74,8 @@ impl<S: Storage> TestNode<S> {
     /// Boots from the contents of the storage.
     pub(crate) fn boot(mut storage: S) -> Result<TestNode<S>, StorageReadError> {
         let [first, second] = storage.read()?;
-        let refused = |damage: wal::Damage| StorageReadError::Refused(damage.to_string(), cluster::host::Remedy::Wipe);
+        let refused =
+            |damage: wal::Damage| StorageReadError::Refused(damage.to_string(), cluster::protocol::Remedy::Wipe);
         let found = wal::recover(IDENTITY, [&first, &second]).map_err(refused)?;
         let again = [&first, &second][found.file][found.confirmed_bytes as usize..found.valid_bytes as usize].to_vec();
         let open = OpenDisk {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use cluster::Epoch;
 use cluster::wal::{Identity, RECORD_MAGIC, RECORD_SNAPSHOT_BYTES_MAX, Writer};
-use crash_vfs::Disk;
+use crash_vfs::CrashDisk;
 use ftqueue::Command;
 use raft_core::{Configuration, Entry, HardState, LogIndex, NodeId, Payload, Snapshot, Standing, Term};
 use rand::rngs::ChaCha8Rng;
@@ -122,7 +122,7 @@ fn store_on<'a>(disk: &'a FaultyDisk, config: &'a ClusterConfig, files: &[&LogFi
 }
 
 fn survey(files: &[&LogFile]) -> Survey {
-    let disk = FaultyDisk(Disk::default(), String::new());
+    let disk = FaultyDisk(CrashDisk::default(), String::new());
     store_on(&disk, &config("/data", StorageKind::Log), files)
         .survey(None)
         .unwrap()

@@ -5,7 +5,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use cluster::storage::{Storage, StorageReadError};
-use crash_vfs::{Disk, Step};
+use crash_vfs::{CrashDisk, Step};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt as _, SeedableRng as _};
 use server::config::StorageKind;
@@ -21,7 +21,7 @@ use crate::storages::{SmallDisk, config_in};
 const PROMISED: &str = "promised";
 
 /// Returns the storage on a disk. `vfs` is the name under which SQLite knows the disk.
-pub(crate) fn storage(vfs: &str, disk: &Disk) -> Box<dyn Storage> {
+pub(crate) fn storage(vfs: &str, disk: &CrashDisk) -> Box<dyn Storage> {
     let (disk, folder) = (FaultyDisk(disk.clone(), vfs.to_owned()), Path::new("/cluster/node-2"));
     Files(&disk).make_private(folder).unwrap();
     Files(&disk).storage_in(folder, StorageKind::Sqlite).unwrap()
@@ -33,7 +33,7 @@ fn written(vfs: &str, flushes: usize) -> (Vec<Step>, Vec<State>) {
 }
 
 fn written_with(vfs: &str, flushes: usize, change: fn(&mut ChaCha8Rng) -> Change) -> (Vec<Step>, Vec<State>) {
-    let disk = Disk::default();
+    let disk = CrashDisk::default();
     crash_vfs::register(vfs, &disk);
     let mut node = TestNode::boot(storage(vfs, &disk)).unwrap();
     let mut rng = ChaCha8Rng::seed_from_u64(flushes as u64);
@@ -60,7 +60,7 @@ fn survives_every_crash(vfs: &str, steps: &[Step], states: &[State]) -> Result<u
 }
 
 fn survives_crashes_from(first: usize, vfs: &str, steps: &[Step], states: &[State]) -> Result<usize, String> {
-    let (again, mut rng) = (Disk::default(), ChaCha8Rng::seed_from_u64(1));
+    let (again, mut rng) = (CrashDisk::default(), ChaCha8Rng::seed_from_u64(1));
     crash_vfs::register(vfs, &again);
     let mut tried = 0;
     for crash in first..=steps.len() {
@@ -70,7 +70,7 @@ fn survives_crashes_from(first: usize, vfs: &str, steps: &[Step], states: &[Stat
         });
         let promised = promised.unwrap_or(0);
         for kept in [0.0, 0.5, 1.0] {
-            again.become_like(&Disk::after_crash(&steps[..crash], || rng.random_bool(kept)));
+            again.become_like(&CrashDisk::after_crash(&steps[..crash], || rng.random_bool(kept)));
             let found = TestNode::boot(storage(vfs, &again));
             let found = found.map_err(|why| format!("refused after step {crash}, flush {promised}: {why:?}"))?;
             // The flush that was in progress may be there, or not.
@@ -105,7 +105,7 @@ fn a_power_failure_around_a_checkpoint_loses_nothing() {
 #[test]
 fn an_entry_costs_one_flush_and_less_than_a_block() {
     const ENTRIES: usize = 200;
-    let disk = Disk::default();
+    let disk = CrashDisk::default();
     crash_vfs::register("counted", &disk);
     let mut node = TestNode::boot(storage("counted", &disk)).unwrap();
     let mut append = || {
@@ -238,7 +238,7 @@ fn a_flipped_bit_is_harmless_or_noticed() {
     let folder = tempfile::tempdir().unwrap();
     let expected = killed(folder.path());
     let mut noticed = 0;
-    for (place, name) in [FILE, "node.db-wal", PROMISED].into_iter().enumerate() {
+    for (position, name) in [FILE, "node.db-wal", PROMISED].into_iter().enumerate() {
         let whole = fs::read(folder.path().join(name)).unwrap();
         assert!(whole.len() > 4_000, "{name}: {}", whole.len());
         for at in (0..whole.len()).step_by(64) {
@@ -247,7 +247,7 @@ fn a_flipped_bit_is_harmless_or_noticed() {
                 fs::copy(folder.path().join(file), damaged.path().join(file)).unwrap();
             }
             let mut bytes = whole.clone();
-            bytes[at + (at / 64 + place) % 64.min(whole.len() - at)] ^= 1 << (at / 64 % 8);
+            bytes[at + (at / 64 + position) % 64.min(whole.len() - at)] ^= 1 << (at / 64 % 8);
             fs::write(damaged.path().join(name), bytes).unwrap();
             match TestNode::boot(Files::REAL.storage_in(damaged.path(), StorageKind::Sqlite).unwrap()) {
                 Ok(found) => assert_eq!(found.state, expected, "{name}, byte {at}"),
@@ -409,12 +409,12 @@ fn a_damaged_free_list_is_noticed() {
 /// Changes wait while the disk is full or a quota is used up, and are written when there is space.
 #[test]
 fn flushes_are_retried_while_there_is_no_space() {
-    waits_for_space("full", Disk::set_full);
-    waits_for_space("over-quota", Disk::set_over_quota);
+    waits_for_space("full", CrashDisk::set_full);
+    waits_for_space("over-quota", CrashDisk::set_over_quota);
 }
 
-fn waits_for_space(vfs: &str, set_full: fn(&Disk, bool)) {
-    let disk = Disk::default();
+fn waits_for_space(vfs: &str, set_full: fn(&CrashDisk, bool)) {
+    let disk = CrashDisk::default();
     crash_vfs::register(vfs, &disk);
     let mut node = TestNode::boot(storage(vfs, &disk)).unwrap();
     node.write(Change::Append(3));

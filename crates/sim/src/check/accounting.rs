@@ -182,7 +182,9 @@ impl Accounts {
 
     /// Returns the states of a queue after each change, as far as they are remembered; none if the queue never existed.
     pub(super) fn states(&self, qid: QueueId) -> &[(LogIndex, u64, Option<i64>)] {
-        let queue = (qid.0 as usize).checked_sub(1).and_then(|place| self.queues.get(place));
+        let queue = (qid.0 as usize)
+            .checked_sub(1)
+            .and_then(|position| self.queues.get(position));
         queue.map_or(&[], |queue| &queue.states)
     }
 
@@ -207,8 +209,8 @@ impl Accounts {
     }
 
     fn queue_mut(&mut self, qid: QueueId) -> Result<&mut Queue, QueueError> {
-        let place = (qid.0 as usize).checked_sub(1).ok_or(QueueError::NoSuchQueue)?;
-        self.queues.get_mut(place).ok_or(QueueError::NoSuchQueue)
+        let position = (qid.0 as usize).checked_sub(1).ok_or(QueueError::NoSuchQueue)?;
+        self.queues.get_mut(position).ok_or(QueueError::NoSuchQueue)
     }
 }
 

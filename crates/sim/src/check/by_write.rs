@@ -23,7 +23,7 @@ impl<T> Default for ByWrite<T> {
 impl<T> ByWrite<T> {
     pub(super) fn get(&self, (session, sequence): &WriteKey) -> Option<&T> {
         let writes = self.0.get(session)?;
-        Some(&writes[place_in(writes, *sequence).ok()?].1)
+        Some(&writes[position_in(writes, *sequence).ok()?].1)
     }
 
     pub(super) fn contains(&self, key: &WriteKey) -> bool {
@@ -34,9 +34,9 @@ impl<T> ByWrite<T> {
     pub(super) fn insert(&mut self, (session, sequence): WriteKey, value: T) {
         // Many sessions have only one write.
         let writes = self.0.entry(session).or_insert_with(|| Vec::with_capacity(1));
-        match place_in(writes, sequence) {
-            Ok(place) => writes[place].1 = value,
-            Err(place) => writes.insert(place, (sequence, value)),
+        match position_in(writes, sequence) {
+            Ok(position) => writes[position].1 = value,
+            Err(position) => writes.insert(position, (sequence, value)),
         }
     }
 
@@ -67,12 +67,12 @@ impl FromIterator<WriteKey> for ByWrite<()> {
 }
 
 /// Returns the position of a write in the list of its session, or as the error the position at which it belongs.
-fn place_in<T>(writes: &[(Sequence, T)], sequence: Sequence) -> Result<usize, usize> {
+fn position_in<T>(writes: &[(Sequence, T)], sequence: Sequence) -> Result<usize, usize> {
     let Some(behind) = writes.last().and_then(|(last, _)| last.0.checked_sub(sequence.0)) else {
         return Err(writes.len());
     };
     match (writes.len() as u64 - 1).checked_sub(behind) {
-        Some(place) if writes[place as usize].0 == sequence => Ok(place as usize),
+        Some(position) if writes[position as usize].0 == sequence => Ok(position as usize),
         _ => writes.binary_search_by_key(&sequence, |(known, _)| *known),
     }
 }

@@ -122,8 +122,8 @@ impl History {
 
     /// Reports whether a client waits for this call.
     pub(crate) fn is_awaited(&self, id: CallId) -> bool {
-        let place = self.calls.binary_search_by_key(&id, |call| call.id);
-        place.is_ok_and(|place| self.calls[place].is_awaited())
+        let position = self.calls.binary_search_by_key(&id, |call| call.id);
+        position.is_ok_and(|position| self.calls[position].is_awaited())
     }
 
     /// Adds a call.
@@ -175,8 +175,8 @@ impl History {
     /// Removes a call that was given up before it was sent, so it cannot have had an effect.
     pub fn never_sent(&mut self, call: CallId, at: Instant) {
         self.gave_up(call, at);
-        if let Ok(place) = self.calls.binary_search_by_key(&call, |known| known.id) {
-            self.calls.remove(place);
+        if let Ok(position) = self.calls.binary_search_by_key(&call, |known| known.id) {
+            self.calls.remove(position);
         }
     }
 
@@ -214,10 +214,10 @@ impl History {
         // before the last one as its id says.
         let behind = self.calls.last().map_or(0, |last| last.id.0.saturating_sub(id.0));
         let guess = self.calls.len().saturating_sub(1 + behind);
-        let place = match self.calls.get(guess) {
+        let position = match self.calls.get(guess) {
             Some(call) if call.id == id => Ok(guess),
             _ => self.calls.binary_search_by_key(&id, |call| call.id),
         };
-        &mut self.calls[place.expect("a call is released only after its end")]
+        &mut self.calls[position.expect("a call is released only after its end")]
     }
 }

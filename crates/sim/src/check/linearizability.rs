@@ -1,16 +1,18 @@
 //! Decides whether a single queue could have given the clients' answers, one operation after the other, each between
 //! its invocation and its return.
 //!
-//! The order of the log is tried first ([`super::explain`]). Calls that it does not explain are decided from the calls
-//! and answers alone ([`super::monitor`]). An operation without an answer may have taken effect at any time after its
+//! The order of the log is tried first ([`super::log_order`]). Calls that it does not explain are decided from the calls
+//! and answers alone ([`without_log`]). An operation without an answer may have taken effect at any time after its
 //! invocation, or never.
+
+pub(super) mod without_log;
 
 use std::fmt;
 
 use raft_core::Instant;
 
+use self::without_log::{Before, Decision};
 use super::Call;
-use super::monitor::{self, Before, Decision};
 
 /// The highest number of calls that a verdict shows.
 const SHOWN_MAX: usize = 24;
@@ -46,19 +48,23 @@ pub fn judge(calls: &[Call]) -> Verdict {
 
 /// Decides from the calls alone, after `before`.
 pub(super) fn judge_after(calls: &[Call], before: &Before) -> Verdict {
-    match monitor::decide(calls, before) {
+    match without_log::decide(calls, before) {
         Decision::Fits => Verdict::Linearizable,
         Decision::Open(why) => Verdict::Unknown(why.to_owned()),
-        Decision::Broken(places) => Verdict::Not(window(calls, places)),
+        Decision::Broken(positions) => Verdict::Not(window(calls, positions)),
     }
 }
 
-fn window(calls: &[Call], mut places: Vec<usize>) -> Window {
-    places.sort_unstable();
-    places.dedup();
+fn window(calls: &[Call], mut positions: Vec<usize>) -> Window {
+    positions.sort_unstable();
+    positions.dedup();
     // The last calls are those that show the contradiction.
-    let more = places.len().saturating_sub(SHOWN_MAX);
-    let shown: Vec<&Call> = places.iter().skip(more).filter_map(|place| calls.get(*place)).collect();
+    let more = positions.len().saturating_sub(SHOWN_MAX);
+    let shown: Vec<&Call> = positions
+        .iter()
+        .skip(more)
+        .filter_map(|position| calls.get(*position))
+        .collect();
     let returns = shown.iter().filter_map(|call| Some(call.returned?.at));
     Window {
         from: shown.first().map_or(Instant(0), |call| call.at),

@@ -46,15 +46,21 @@ impl LostWrites {
         }
     }
 
-    /// Remembers a committed command if it is a write from before the run, such as before a reload, and `audit` has applied it with success.
-    pub(crate) fn add_earlier(&mut self, at: Instant, index: LogIndex, command: Command, audit: &HistoryChecker) {
+    /// Remembers a committed command if it is a write from before the run, such as before a reload, and `history_checker` has applied it with success.
+    pub(crate) fn add_earlier(
+        &mut self,
+        at: Instant,
+        index: LogIndex,
+        command: Command,
+        history_checker: &HistoryChecker,
+    ) {
         if let Command::Write {
             session,
             sequence,
             write,
         } = command
             && index <= self.found_upto
-            && audit.has_succeeded((session, sequence))
+            && history_checker.has_succeeded((session, sequence))
         {
             let (key, answer) = ((session, sequence), None);
             self.remember(AnsweredWrite { at, key, write, answer });
@@ -117,7 +123,7 @@ impl LostWrites {
             .min_by_key(|lost| (lost.write.pushes().is_none(), lost.answer.is_none(), lost.at))?;
         let fate = match lost.write {
             Write::Pop { .. } => "undone",
-            _ => "gone",
+            Write::CreateQueue { .. } | Write::Push { .. } | Write::PushAll { .. } => "gone",
         };
         let promise = lost
             .answer

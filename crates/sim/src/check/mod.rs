@@ -8,17 +8,16 @@
 //! shares logic with the core: no elections, no replication progress, no commit rule.
 
 mod accounting;
-mod audit;
 mod by_write;
-mod conduct;
-mod explain;
-mod forgetting;
+mod extension_rules;
 mod history;
+mod history_checker;
 mod linearizability;
+mod log_order;
 mod lost_writes;
-mod monitor;
 mod safety;
 mod sessions;
+mod storage_loss;
 mod voters;
 mod window;
 
@@ -27,14 +26,14 @@ use std::fmt;
 use raft_core::{Instant, NodeId};
 
 pub use accounting::{Accounts, Items};
-pub(crate) use audit::CLOCKS_DIFFER;
-pub use audit::{HistoryChecker, Judged};
-pub(crate) use conduct::Conduct;
-pub(crate) use forgetting::LossKind;
+pub(crate) use extension_rules::ExtensionChecker;
 pub use history::{Call, CallId, History, Returned};
+pub(crate) use history_checker::CLOCKS_DIFFER;
+pub use history_checker::{HistoryChecker, Judged};
 pub use linearizability::{Verdict, Window, judge};
 pub(crate) use lost_writes::LostWrites;
 pub use safety::Checker;
+pub(crate) use storage_loss::LossKind;
 pub(crate) use voters::{ConfigurationKey, Voters};
 
 /// A guarantee that the checkers enforce.

@@ -17,15 +17,15 @@ mod starting_point;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cluster::Replica;
-use cluster::host::Fact;
 use cluster::node::{Node, WriteId};
+use cluster::protocol::Fact;
 use ftqueue::Command;
 use raft_core::{Event, HardState, Instant, LogIndex, MembershipEvent, NodeId, Progress, RejoinEnd, Role, Term, View};
 
-use self::disks::{Disk, PendingWrite, Unflushed};
+use self::disks::{ExpectedDisk, PendingWrite, Unflushed};
 use self::logs::{KnownEntries, Link};
 use self::members::to_store;
-use super::forgetting::StorageLoss;
+use super::storage_loss::StorageLoss;
 use super::voters::{ConfigurationKey, Voters};
 use super::window::Window;
 use super::{Property, Violation};
@@ -111,7 +111,7 @@ struct NodeSlot {
     writes: VecDeque<PendingWrite>,
     /// The links that these writes append.
     appended: VecDeque<Link>,
-    disk: Disk,
+    disk: ExpectedDisk,
     /// What the node had not flushed when it was found.
     unflushed: Option<Unflushed>,
 }
@@ -230,7 +230,7 @@ impl Checker {
         self.now = at;
         let (mut changed_from, mut has_promised) = (usize::MAX, false);
         self.slot_mut(view.id);
-        let slot = &mut self.slots[place(view.id)];
+        let slot = &mut self.slots[position(view.id)];
         for (_, fact) in facts {
             if let Fact::Sent { summary, .. } = fact {
                 has_promised |= elections::may_promise(summary);
@@ -253,7 +253,7 @@ impl Checker {
         }
         self.log_changed(view, changed_from)?;
         if let Some(write) = wrote {
-            let slot = &mut self.slots[place(view.id)];
+            let slot = &mut self.slots[position(view.id)];
             let before = slot.appended.len();
             for (_, link) in slot.log.since(slot.unwritten_from) {
                 slot.appended.push_back(*link);
@@ -281,7 +281,7 @@ impl Checker {
     /// Compares the state of a node with the earlier states of all nodes.
     fn check_state(&mut self, view: &View<'_, Replica>) -> Result<(), Violation> {
         let id = view.id;
-        let slot = &self.slots[place(id)];
+        let slot = &self.slots[position(id)];
         let began_to_lead = view.role == Role::Leader && !(slot.leads && slot.term == view.term);
         let (committed_before, applied_before) = (slot.commit_index, slot.last_applied);
         if view.term < slot.term || view.commit_index < committed_before || view.last_applied < applied_before {
@@ -306,7 +306,7 @@ impl Checker {
             );
         }
         self.check_followers(view, began_to_lead)?;
-        let slot = &mut self.slots[place(id)];
+        let slot = &mut self.slots[position(id)];
         slot.to_store = to_store(view);
         (slot.term, slot.vote, slot.leads) = (view.term, view.voted_for, view.role == Role::Leader);
         (slot.commit_index, slot.last_applied) = (view.commit_index, view.last_applied);
@@ -331,7 +331,7 @@ impl Checker {
     /// Checks that a leader has not lowered the match index of a follower.
     fn check_followers(&mut self, view: &View<'_, Replica>, began_to_lead: bool) -> Result<(), Violation> {
         let id = view.id;
-        let slot = &mut self.slots[place(id)];
+        let slot = &mut self.slots[position(id)];
         // Usually the followers are the same as before, and each is at least as far.
         let mut advanced = 0;
         for ((follower, before), now) in slot.matched.iter_mut().zip(view.progress) {
@@ -344,7 +344,7 @@ impl Checker {
         if advanced == view.progress.len() && advanced == slot.matched.len() {
             return Ok(());
         }
-        let slot = &self.slots[place(id)];
+        let slot = &self.slots[position(id)];
         // A leader forgets a removed node, and starts from nothing if that node asks again.
         let is_followed =
             |follower| !slot.admitted.contains(&follower) && self.voters_of(id).members.contains(&follower);
@@ -357,7 +357,7 @@ impl Checker {
             return self.violated(Property::Monotonic, Some(id), detail);
         }
         let matched = view.progress.iter().map(|progress| (progress.id, progress.match_index));
-        self.slots[place(id)].matched = matched.collect();
+        self.slots[position(id)].matched = matched.collect();
         Ok(())
     }
 
@@ -393,8 +393,8 @@ impl Checker {
                 .filter(|(slot, other)| NodeId(*other) != id && !slot.lost);
             let is_committed = |index: &usize| committed.get(*index).map(|known| &known.link) == log.get(*index);
             let last = (log.first()..log.end().min(committed.end())).rev().find(is_committed);
-            let lacks =
-                last.is_some_and(|last| slots.get(place(id)).and_then(|slot| slot.disk.log.get(last)) != log.get(last));
+            let lacks = last
+                .is_some_and(|last| slots.get(position(id)).and_then(|slot| slot.disk.log.get(last)) != log.get(last));
             lacks || others.any(|(slot, _)| slot.disk.hard_state.term <= term)
         });
     }
@@ -411,6 +411,6 @@ impl Checker {
     }
 }
 
-fn place(id: NodeId) -> usize {
+fn position(id: NodeId) -> usize {
     usize::from(id.0) - 1
 }

@@ -46,14 +46,14 @@ impl<T> Window<T> {
     }
 
     #[inline]
-    pub(crate) fn get(&self, place: usize) -> Option<&T> {
-        if place < self.first {
+    pub(crate) fn get(&self, position: usize) -> Option<&T> {
+        if position < self.first {
             return None;
         }
-        match place.checked_sub(self.recent_from) {
+        match position.checked_sub(self.recent_from) {
             Some(offset) => self.recent.get(offset),
             None => {
-                let offset = place - self.blocks_from();
+                let offset = position - self.blocks_from();
                 self.blocks.get(offset / BLOCK)?.get(offset % BLOCK)
             }
         }
@@ -80,12 +80,12 @@ impl<T> Window<T> {
 
     /// Returns the values at `from` and after, with their indexes.
     pub(crate) fn since(&self, from: usize) -> impl Iterator<Item = (usize, &T)> + Clone {
-        (from.max(self.first)..self.end()).map_while(|place| Some((place, self.get(place)?)))
+        (from.max(self.first)..self.end()).map_while(|position| Some((position, self.get(position)?)))
     }
 
     /// Returns the last index whose value matches.
     pub(crate) fn rposition(&self, mut is_such: impl FnMut(&T) -> bool) -> Option<usize> {
-        (self.first..self.end()).rfind(|place| self.get(*place).is_some_and(&mut is_such))
+        (self.first..self.end()).rfind(|position| self.get(*position).is_some_and(&mut is_such))
     }
 
     /// Returns the index at which the first block begins.
@@ -96,14 +96,14 @@ impl<T> Window<T> {
 
 impl<T: Copy> Window<T> {
     #[inline]
-    pub(crate) fn get_mut(&mut self, place: usize) -> Option<&mut T> {
-        if place < self.first {
+    pub(crate) fn get_mut(&mut self, position: usize) -> Option<&mut T> {
+        if position < self.first {
             return None;
         }
-        match place.checked_sub(self.recent_from) {
+        match position.checked_sub(self.recent_from) {
             Some(offset) => self.recent.get_mut(offset),
             None => {
-                let offset = place - self.blocks_from();
+                let offset = position - self.blocks_from();
                 Arc::make_mut(self.blocks.get_mut(offset / BLOCK)?).get_mut(offset % BLOCK)
             }
         }

@@ -11,7 +11,7 @@ use trace::{Faults, RunEventKind, SimulatedFault, UserAction};
 
 use super::{FAULTS_BY_HAND_FROM, World};
 use crate::check::Violation;
-use crate::disk::{Disk, UnflushedTail};
+use crate::disk::{SimulatedDisk, UnflushedTail};
 
 impl World<'_> {
     /// Takes over the faults of the run that this one continues; those in `open` have not ended. An action here can end
@@ -45,25 +45,25 @@ impl World<'_> {
             }
             UserAction::SetLink { from, to, settings } => self.set_own_link(from, to, settings),
             UserAction::SetTiming(timing) => {
-                for place in 0..self.slots.len() {
-                    self.slots[place].config.raft.timing = timing;
-                    let timing = self.timing(self.slots[place].id);
-                    self.input(place, NodeInput::SetTiming(timing))?;
-                    self.record_disk(place);
+                for position in 0..self.slots.len() {
+                    self.slots[position].config.raft.timing = timing;
+                    let timing = self.timing(self.slots[position].id);
+                    self.input(position, NodeInput::SetTiming(timing))?;
+                    self.record_disk(position);
                 }
                 Ok(())
             }
             UserAction::SetRules(rules) => {
                 self.fault_by_hand(trace::rules::FAULT.to_owned(), trace::rules::label(&rules.ablated()));
-                for place in 0..self.slots.len() {
-                    self.slots[place].config.raft.rules = rules;
-                    self.input(place, NodeInput::SetRules(rules))?;
-                    self.record_disk(place);
+                for position in 0..self.slots.len() {
+                    self.slots[position].config.raft.rules = rules;
+                    self.input(position, NodeInput::SetRules(rules))?;
+                    self.record_disk(position);
                 }
                 Ok(())
             }
-            UserAction::AlterMessage { to, message, surgery } => {
-                self.input_to(to, NodeInput::AlterMessage { message, surgery })
+            UserAction::AlterMessage { to, message, action } => {
+                self.input_to(to, NodeInput::AlterMessage { message, action })
             }
             UserAction::Admin(request) => self.administer(request),
             UserAction::SetFeatures(features) => self.change_options(|options| options.features = features),
@@ -114,8 +114,8 @@ impl World<'_> {
     pub(super) fn inherit(&mut self, fault: &SimulatedFault) {
         match *fault {
             SimulatedFault::SlowDisk(id, takes) => {
-                if let Some(place) = self.member(id) {
-                    self.slots[place].flush_takes = takes.map(|takes| takes.min(TIMEOUT_MAX));
+                if let Some(position) = self.member(id) {
+                    self.slots[position].flush_takes = takes.map(|takes| takes.min(TIMEOUT_MAX));
                 }
             }
             SimulatedFault::LostAnswers(are_lost) => self.loses_answers = are_lost,
@@ -135,23 +135,23 @@ impl World<'_> {
     }
 
     fn input_to(&mut self, id: NodeId, input: NodeInput) -> Result<(), Violation> {
-        self.member(id).map_or(Ok(()), |place| self.input(place, input))
+        self.member(id).map_or(Ok(()), |position| self.input(position, input))
     }
 
     fn lose_power(&mut self, id: NodeId, tail: UnflushedTail) {
-        if self.member(id).is_some_and(|place| self.crash(place, tail)) {
+        if self.member(id).is_some_and(|position| self.crash(position, tail)) {
             self.fault_by_hand(format!("pause {}", id.0), None);
             self.fault_by_hand(format!("crash {}", id.0), Some(format!("{id} crashed")));
         }
     }
 
     fn start(&mut self, id: NodeId) -> Result<(), Violation> {
-        let is_down = |place: &usize| self.slots[*place].node.is_none() && !self.slots[*place].lost;
-        let Some(place) = self.member(id).filter(is_down) else {
+        let is_down = |position: &usize| self.slots[*position].node.is_none() && !self.slots[*position].lost;
+        let Some(position) = self.member(id).filter(is_down) else {
             return Ok(());
         };
-        self.boot(place)?;
-        if self.slots[place].node.is_some() {
+        self.boot(position)?;
+        if self.slots[position].node.is_some() {
             self.fault_by_hand(format!("crash {}", id.0), None);
         }
         Ok(())
@@ -174,16 +174,16 @@ impl World<'_> {
     /// its disk, and has lost all its votes and entries.
     fn wipe(&mut self, id: NodeId) {
         self.lose_power(id, UnflushedTail::Lost);
-        let Some(place) = self.member(id) else { return };
-        let slot = &mut self.slots[place];
-        slot.disk = Disk::new(&slot.config.raft.rules);
+        let Some(position) = self.member(id) else { return };
+        let slot = &mut self.slots[position];
+        slot.disk = SimulatedDisk::new(&slot.config.raft.rules);
         (slot.lost, slot.restored_disk) = (false, None);
         mark_wiped(&mut slot.config.options, self.scenario.settings.lost_disk);
         if let Some(checker) = &mut self.checker {
             checker.lost_data(self.now, id);
         }
         self.record_segment(
-            place,
+            position,
             TapeSegment::Down {
                 at: self.now,
                 starts_as: None,
@@ -194,16 +194,16 @@ impl World<'_> {
 
     /// Changes the link that a member simulates to a peer, also for its later boots, and informs the peer.
     fn set_own_link(&mut self, from: NodeId, to: NodeId, settings: LinkSettings) -> Result<(), Violation> {
-        let (Some(place), Some(_)) = (self.member(from), self.member(to)) else {
+        let (Some(position), Some(_)) = (self.member(from), self.member(to)) else {
             return Ok(());
         };
         let text = settings.cut.then(|| format!("{from} → {to} cut"));
         self.fault_by_hand(format!("link {} {}", from.0, to.0), text);
-        let links = &mut self.slots[place].config.links;
+        let links = &mut self.slots[position].config.links;
         links.retain(|(peer, _)| *peer != to);
         links.push((to, settings));
-        self.input(place, NodeInput::SetLink { peer: to, settings })?;
-        self.record_disk(place);
+        self.input(position, NodeInput::SetLink { peer: to, settings })?;
+        self.record_disk(position);
         let cut = settings.cut;
         self.input_to(to, NodeInput::SetInbound { peer: from, cut })
     }

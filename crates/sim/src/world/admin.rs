@@ -1,11 +1,13 @@
 //! Adds nodes to the world, and runs the client that changes the members or the leader.
 
-use cluster::host::{AdminRequest, Reply, RequestId, WORKERS_MAX};
+use cluster::node::NodeInput;
+use cluster::protocol::{AdminRequest, Reply, Request, RequestId, WORKERS_MAX};
 use raft_core::{EmptyDisk, Instant, NodeId, Refusal};
 
 use super::acts::members::usual_link;
-use super::{Event, NodeSlot, World, link_place, new_link};
-use crate::disk::Disk;
+use super::{DIRECT_NUMBER, Event, NodeSlot, World, link_position, new_link, position};
+use crate::check::Violation;
+use crate::disk::SimulatedDisk;
 
 impl World<'_> {
     /// Adds a node with the next id, an empty disk and the settings of the others. It does not run yet, and is no
@@ -24,19 +26,20 @@ impl World<'_> {
         let usual = usual_link(self.slots.iter().flat_map(|slot| slot.config.links.iter().copied()));
         config.links = self.slots.iter().filter_map(|slot| Some((slot.id, usual?))).collect();
         self.slots.push(NodeSlot {
-            disk: Disk::new(&config.raft.rules),
+            disk: SimulatedDisk::new(&config.raft.rules),
             config,
             ..NodeSlot::new(id, &[], &self.scenario.settings)
         });
         let ids = self.ids();
         for &from in &ids {
             for &to in ids.iter().filter(|to| from == id || **to == id) {
-                let (place, number) = (
-                    link_place(ids.len(), from, to),
+                let (position, number) = (
+                    link_position(ids.len(), from, to),
                     u64::from(from.0) << 8 | u64::from(to.0),
                 );
-                self.links.insert(place, new_link(self.scenario.settings.seed, number));
-                self.latest_us.insert(place, 0);
+                self.links
+                    .insert(position, new_link(self.scenario.settings.seed, number));
+                self.latest_us.insert(position, 0);
             }
         }
         self.set_links();
@@ -67,8 +70,18 @@ impl World<'_> {
         &self.admin_results
     }
 
+    /// Gives a request to a node at once, and only once. Its reply arrives in `direct_replies`, with the returned id.
+    pub(crate) fn request_now(&mut self, to: NodeId, body: AdminRequest) -> Result<RequestId, Violation> {
+        self.events += 1;
+        let request = RequestId(u64::from(DIRECT_NUMBER) << 40 | self.events);
+        let body = Request::Admin(Box::new(body));
+        self.due.is_stale = true;
+        self.input(position(to), NodeInput::Request { request, body })?;
+        Ok(request)
+    }
+
     /// Returns the ids of all nodes, members or not.
-    pub(super) fn ids(&self) -> Vec<NodeId> {
+    pub(crate) fn ids(&self) -> Vec<NodeId> {
         self.slots.iter().map(|slot| slot.id).collect()
     }
 

@@ -11,10 +11,10 @@ use trace::tape::{DiskState, InFlightFrame, Tape, mark_wiped};
 
 use super::acts::members::usual_link;
 use super::events::Event;
-use super::{World, place};
+use super::{World, position};
 use crate::check::HistoryChecker;
-use crate::disk::Disk;
-use crate::plan::Scenario;
+use crate::disk::SimulatedDisk;
+use crate::scenario::Scenario;
 use crate::settings::{FaultKinds, Settings, Wipes};
 
 /// The duration of a flush, in microseconds: about that of a Worker's disk.
@@ -89,7 +89,8 @@ impl World<'static> {
         let mut world = World::without_nodes(Cow::Owned(scenario), CLIENTS_FROM);
         world.now = now;
         faults.iter().for_each(|fault| world.inherit(fault));
-        (world.reported, world.reports_nodes, world.audit) = (Some(Vec::new()), false, HistoryChecker::watched());
+        (world.reported, world.reports_nodes, world.history_checker) =
+            (Some(Vec::new()), false, HistoryChecker::watched());
         world.segments = Some(Vec::new());
         for ((id, node), disk) in moment.nodes.into_iter().zip(disks) {
             match (node, disk) {
@@ -102,7 +103,7 @@ impl World<'static> {
                 }
                 (None, Some(disk)) => world.add_stopped_node(id, disk),
                 // The contents of its disk are unknown.
-                (None, None) => world.slots[place(id)].lost = true,
+                (None, None) => world.slots[position(id)].lost = true,
             }
         }
         let frames = frames
@@ -136,18 +137,18 @@ impl World<'static> {
         self.copy_disk_of(id, &mut node);
         if let Some(write) = node.awaited() {
             let done_at = self.flush_time(id);
-            let disk = &mut self.slots[place(id)].disk;
+            let disk = &mut self.slots[position(id)].disk;
             disk.flush(write, self.now, done_at, node.view().term);
         }
-        self.slots[place(id)].node = Some(node);
-        self.record_state(place(id));
+        self.slots[position(id)].node = Some(node);
+        self.record_state(position(id));
     }
 
     fn add_stopped_node(&mut self, id: NodeId, mut disk: DiskState) {
-        let pieces = disk.pieces(self.now);
+        let segments = disk.segments(self.now);
         self.copy_disk_of(id, &mut disk.starts_as);
-        for piece in pieces {
-            self.record_segment(place(id), piece);
+        for segment in segments {
+            self.record_segment(position(id), segment);
         }
         for caller in &mut self.callers {
             caller.client.node_down(self.now, id);
@@ -156,11 +157,11 @@ impl World<'static> {
 
     /// Gives a member a copy of this node's disk, and its configuration for later boots.
     fn copy_disk_of(&mut self, id: NodeId, node: &mut Node) {
-        let slot = &mut self.slots[place(id)];
+        let slot = &mut self.slots[position(id)];
         slot.boot = node.boot_number();
         slot.config = node.config_for(slot.boot, 0);
         let (file, flushed) = node.copy_disk();
-        slot.disk = Disk::holding(file, flushed, &slot.config.raft.rules);
+        slot.disk = SimulatedDisk::holding(file, flushed, &slot.config.raft.rules);
         self.epoch = self.epoch.max(slot.config.epoch);
     }
 }

@@ -13,11 +13,11 @@ impl World<'_> {
     pub(super) fn client_works(&mut self, client: usize) {
         let mut requests = std::mem::take(&mut self.requests);
         let known = self.callers[client].key();
-        self.answered += self.callers[client].work(self.now, &mut self.audit.history, &mut requests);
+        self.answered += self.callers[client].work(self.now, &mut self.history_checker.history, &mut requests);
         if self.segments.is_some() && self.callers[client].key() != known {
             self.note_sent_write(client);
         }
-        if let (Some(reported), Some(of_clients)) = (&mut self.reported, &mut self.audit.history.reported) {
+        if let (Some(reported), Some(of_clients)) = (&mut self.reported, &mut self.history_checker.history.reported) {
             reported.append(of_clients);
         }
         for (to, request, body) in requests.drain(..) {
@@ -58,7 +58,7 @@ impl World<'_> {
         )
     }
 
-    pub(super) fn describe_nodes(&self) -> String {
+    pub(crate) fn describe_nodes(&self) -> String {
         let node = |slot: &NodeSlot| match &slot.node {
             None if slot.lost => format!("{} is lost for good", slot.id),
             None => format!("{} is down", slot.id),

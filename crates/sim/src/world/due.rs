@@ -56,9 +56,9 @@ impl World<'_> {
     pub(super) fn refresh_deadlines(&mut self, touched: Touched) {
         match touched {
             _ if self.due.is_stale => {}
-            Touched::Node(place) => self.due.slots[place] = self.node_deadlines(place),
-            Touched::Client(place) => {
-                self.due.callers[place] = self.callers[place].client.deadline();
+            Touched::Node(position) => self.due.slots[position] = self.node_deadlines(position),
+            Touched::Client(position) => {
+                self.due.callers[position] = self.callers[position].client.deadline();
                 self.due.find_first_caller();
             }
             Touched::Many => self.due.is_stale = true,
@@ -68,7 +68,9 @@ impl World<'_> {
     /// Returns the next flush or timer, and when it is due, if that is before `before`.
     pub(super) fn next_due(&mut self, before: Instant) -> Option<(Instant, Next)> {
         if std::mem::take(&mut self.due.is_stale) {
-            self.due.slots = (0..self.slots.len()).map(|place| self.node_deadlines(place)).collect();
+            self.due.slots = (0..self.slots.len())
+                .map(|position| self.node_deadlines(position))
+                .collect();
             self.due.callers = self.callers.iter().map(|caller| caller.client.deadline()).collect();
             self.due.find_first_caller();
         }
@@ -76,7 +78,7 @@ impl World<'_> {
         const EVENTS_BETWEEN_CHECKS: u64 = 61;
         debug_assert!(
             !self.events.is_multiple_of(EVENTS_BETWEEN_CHECKS)
-                || (0..self.slots.len()).all(|place| self.due.slots[place] == self.node_deadlines(place))
+                || (0..self.slots.len()).all(|position| self.due.slots[position] == self.node_deadlines(position))
                     && (self.callers.iter().zip(&self.due.callers))
                         .all(|(caller, due)| caller.client.deadline() == *due),
             "the deadlines of everything that changed were read again"
@@ -89,15 +91,15 @@ impl World<'_> {
         }
         let mut slots = self.due.slots.iter();
         let next = match slots.position(|(flushed, timer)| *flushed == at || *timer == at) {
-            Some(place) if self.due.slots[place].0 == at => Next::Flushed(place),
-            Some(place) => Next::Timer(place),
+            Some(position) if self.due.slots[position].0 == at => Next::Flushed(position),
+            Some(position) => Next::Timer(position),
             None => Next::Client(self.due.callers.iter().position(|due| *due == at)?),
         };
         Some((at, next))
     }
 
-    fn node_deadlines(&self, place: usize) -> (Instant, Instant) {
-        let slot = &self.slots[place];
+    fn node_deadlines(&self, position: usize) -> (Instant, Instant) {
+        let slot = &self.slots[position];
         match &slot.node {
             Some(node) if self.is_disk_stalled(slot.id) => (Instant::NEVER, node.deadline()),
             Some(node) => (slot.disk.next_done(), node.deadline()),

@@ -1,7 +1,7 @@
 //! Summarizes the present faults, so that an ordinary message or write need not look at each of them.
 
 use super::World;
-use crate::plan::FaultSpec;
+use crate::scenario::FaultSpec;
 
 /// What the present faults do to messages, inputs and writes.
 #[derive(Clone, Copy, Debug, Default)]

@@ -2,15 +2,14 @@
 
 use cluster::admin::ADMIN_NUMBER;
 use cluster::client::number_of;
-use cluster::host::{Reply, Request, RequestId};
 use cluster::node::NodeInput;
+use cluster::protocol::{Reply, Request, RequestId};
 use raft_core::{Duration, Instant, NodeId, Term};
 
-use super::FAULTS_NUMBER;
 use super::due::{Next, Touched};
-use super::{World, place};
+use super::{DIRECT_NUMBER, FAULTS_NUMBER, World, position};
 use crate::check::Violation;
-use crate::plan::{Fault, FaultSpec};
+use crate::scenario::{Fault, FaultSpec};
 use crate::settings::FaultKind;
 
 /// An event whose time is known.
@@ -99,7 +98,7 @@ impl<'a> World<'a> {
             Next::Coming => {
                 if let Some(event) = self.scheduled.pop() {
                     let touched = self.touches(&event);
-                    self.happen(event)?;
+                    self.handle_event(event)?;
                     self.refresh_deadlines(touched);
                 }
             }
@@ -111,23 +110,23 @@ impl<'a> World<'a> {
             Next::Operation => {
                 let (_, client, operation) = self.scenario.operations[self.next_operation].clone();
                 self.next_operation += 1;
-                let place = usize::from(client) % self.callers.len();
-                if !self.callers[place].is_far_behind() {
+                let position = usize::from(client) % self.callers.len();
+                if !self.callers[position].is_far_behind() {
                     self.submit(client, operation);
                 }
             }
-            Next::Flushed(place) => {
-                self.flushed(place)?;
-                self.refresh_deadlines(Touched::Node(place));
+            Next::Flushed(position) => {
+                self.flushed(position)?;
+                self.refresh_deadlines(Touched::Node(position));
             }
-            Next::Timer(place) => {
-                self.input(place, NodeInput::Tick)?;
-                self.refresh_deadlines(Touched::Node(place));
+            Next::Timer(position) => {
+                self.input(position, NodeInput::Tick)?;
+                self.refresh_deadlines(Touched::Node(position));
             }
-            Next::Client(place) => {
-                self.callers[place].client.tick(self.now);
-                self.client_works(place);
-                self.refresh_deadlines(Touched::Client(place));
+            Next::Client(position) => {
+                self.callers[position].client.tick(self.now);
+                self.client_works(position);
+                self.refresh_deadlines(Touched::Client(position));
             }
         }
         Ok(true)
@@ -154,7 +153,9 @@ impl<'a> World<'a> {
     /// Returns what an event touches.
     fn touches(&self, event: &Event) -> Touched {
         match event {
-            Event::Frame { to, .. } | Event::Closed { to, .. } | Event::Request { to, .. } => Touched::Node(place(*to)),
+            Event::Frame { to, .. } | Event::Closed { to, .. } | Event::Request { to, .. } => {
+                Touched::Node(position(*to))
+            }
             Event::Reply { request, .. } => Touched::Client(self.caller_of(*request)),
             Event::Ask { .. }
             | Event::AdminDue { .. }
@@ -168,21 +169,21 @@ impl<'a> World<'a> {
     /// Returns the index of the client that sent a request.
     pub(super) fn caller_of(&self, request: RequestId) -> usize {
         let number = number_of(request);
-        let place = usize::from(number) % self.callers.len();
-        if self.callers[place].number == number {
-            return place;
+        let position = usize::from(number) % self.callers.len();
+        if self.callers[position].number == number {
+            return position;
         }
         // A branch also has the clients whose calls it continues.
         self.callers
             .iter()
             .position(|caller| caller.number == number)
-            .unwrap_or(place)
+            .unwrap_or(position)
     }
 
-    fn happen(&mut self, event: Event) -> Result<(), Violation> {
+    fn handle_event(&mut self, event: Event) -> Result<(), Violation> {
         match event {
             Event::Frame { from, to, bytes, by } => {
-                if self.slots[place(to)].node.is_none() || self.is_cut_for_good(from, to) {
+                if self.slots[position(to)].node.is_none() || self.is_cut_for_good(from, to) {
                     return Ok(());
                 }
                 if let Some(kind) = by {
@@ -192,10 +193,10 @@ impl<'a> World<'a> {
                         self.expect_leader();
                     }
                 }
-                self.input(place(to), NodeInput::Arrive { from, bytes })
+                self.input(position(to), NodeInput::Arrive { from, bytes })
             }
-            Event::Closed { from, to } => self.input(place(to), NodeInput::Disconnected(from)),
-            Event::Request { to, request, body } => self.input(place(to), NodeInput::Request { request, body }),
+            Event::Closed { from, to } => self.input(position(to), NodeInput::Disconnected(from)),
+            Event::Request { to, request, body } => self.input(position(to), NodeInput::Request { request, body }),
             Event::AdminDue { deadline } => {
                 if deadline == self.admin.deadline() {
                     self.admin_works();
@@ -204,6 +205,10 @@ impl<'a> World<'a> {
             }
             Event::Reply { from, request, reply } if number_of(request) == ADMIN_NUMBER => {
                 self.admin_receives(from, request, reply);
+                Ok(())
+            }
+            Event::Reply { request, reply, .. } if number_of(request) == DIRECT_NUMBER => {
+                self.direct_replies.push((request, reply));
                 Ok(())
             }
             Event::Ask { fault } => {
@@ -231,11 +236,11 @@ impl<'a> World<'a> {
                 Ok(())
             }
             Event::Boot { node } => {
-                let slot = &self.slots[place(node)];
+                let slot = &self.slots[position(node)];
                 if slot.node.is_some() || slot.lost || self.is_held_down(node) {
                     return Ok(());
                 }
-                self.boot(place(node))
+                self.boot(position(node))
             }
             Event::FaultEnds { .. } if self.trial.is_some() => Ok(()),
             Event::FaultEnds { fault } => {

@@ -7,10 +7,10 @@ use raft_core::{Duration, Features, Instant, NodeId, Role, Timing};
 use trace::RunEventKind;
 use trace::tape::TapeSegment;
 
-use super::{Event, World, link_place, place};
+use super::{Event, World, link_position, position};
 use crate::check::Violation;
-use crate::disk::{Disk, Harm, UnflushedTail};
-use crate::plan::{Fault, FaultSpec, bit_of, joins};
+use crate::disk::{Harm, SimulatedDisk, UnflushedTail};
+use crate::scenario::{Fault, FaultSpec, bit_of, joins};
 use crate::settings::{FaultKind, FaultKinds, Settings, skewed};
 
 impl World<'_> {
@@ -31,7 +31,7 @@ impl World<'_> {
         match what {
             FaultSpec::Crash { node, tail } => {
                 let is_aimed = matches!(self.scenario.faults[fault].what, FaultSpec::LeaderCrash { .. });
-                if self.crash(place(node), tail) {
+                if self.crash(position(node), tail) {
                     self.coverage.note(if is_aimed {
                         FaultKind::LeaderCrash
                     } else {
@@ -40,52 +40,52 @@ impl World<'_> {
                 }
             }
             FaultSpec::CrashInPersist { node, tail } => {
-                if self.slots[place(node)].disk.unflushed() > 0 && self.crash(place(node), tail) {
+                if self.slots[position(node)].disk.unflushed() > 0 && self.crash(position(node), tail) {
                     self.coverage.note(FaultKind::CrashInPersist);
                 } else {
-                    self.slots[place(node)].doomed = Some(tail);
+                    self.slots[position(node)].doomed = Some(tail);
                 }
             }
             FaultSpec::RestartAll { tail } => {
                 self.coverage.note(FaultKind::RestartAll);
-                for place in 0..self.slots.len() {
-                    self.crash(place, tail);
+                for position in 0..self.slots.len() {
+                    self.crash(position, tail);
                 }
             }
             FaultSpec::Pause { node } => {
-                self.input(place(node), NodeInput::SetPaused(true))?;
+                self.input(position(node), NodeInput::SetPaused(true))?;
             }
             FaultSpec::Skew { node, .. } => {
-                self.input(place(node), NodeInput::SetTiming(self.timing(node)))?;
+                self.input(position(node), NodeInput::SetTiming(self.timing(node)))?;
             }
             FaultSpec::FlipAcknowledged { node, per_mille, bit } => {
-                if self.may_lose(node) && self.slots[place(node)].disk.flip_acknowledged(per_mille, bit) {
-                    self.crash(place(node), UnflushedTail::Kept);
+                if self.may_lose(node) && self.slots[position(node)].disk.flip_acknowledged(per_mille, bit) {
+                    self.crash(position(node), UnflushedTail::Kept);
                 }
             }
             FaultSpec::Wipe { node } => {
                 if self.may_lose(node) {
-                    self.crash(place(node), UnflushedTail::Kept);
+                    self.crash(position(node), UnflushedTail::Kept);
                     let rules = self.scenario.settings.rules;
-                    let slot = &mut self.slots[place(node)];
-                    slot.disk = Disk::new(&rules);
+                    let slot = &mut self.slots[position(node)];
+                    slot.disk = SimulatedDisk::new(&rules);
                     let (at, starts_as) = (self.now, None);
-                    self.record_segment(place(node), TapeSegment::Down { at, starts_as });
-                    self.mark_lost(place(node));
+                    self.record_segment(position(node), TapeSegment::Down { at, starts_as });
+                    self.mark_lost(position(node));
                     self.coverage.note(FaultKind::Wipe);
                 }
             }
             FaultSpec::Abandon { client } => {
-                let place = usize::from(client) % self.callers.len();
-                if self.callers[place].client.is_busy() {
+                let position = usize::from(client) % self.callers.len();
+                if self.callers[position].client.is_busy() {
                     self.coverage.note(FaultKind::Abandon);
-                    self.callers[place].client.cancel(self.now);
-                    self.client_works(place);
+                    self.callers[position].client.cancel(self.now);
+                    self.client_works(position);
                 }
             }
             FaultSpec::OldRequest { client, node, back } => {
-                let place = usize::from(client) % self.callers.len();
-                if let Some((request, body)) = self.callers[place].old_request(back) {
+                let position = usize::from(client) % self.callers.len();
+                if let Some((request, body)) = self.callers[position].old_request(back) {
                     self.coverage.note(FaultKind::OldRequest);
                     self.schedule(
                         self.now,
@@ -111,8 +111,8 @@ impl World<'_> {
             }
             FaultSpec::NewIdentity { node, is_refused } => {
                 self.destroy_disk(node, is_refused)?;
-                if !self.slots[place(node)].lost {
-                    self.mark_lost(place(node));
+                if !self.slots[position(node)].lost {
+                    self.mark_lost(position(node));
                 }
             }
             FaultSpec::Partition { .. }
@@ -201,7 +201,7 @@ impl World<'_> {
                 self.schedule(self.now, Event::Boot { node });
             }
             FaultSpec::CrashInPersist { node, .. } => {
-                self.slots[place(node)].doomed = None;
+                self.slots[position(node)].doomed = None;
                 self.schedule(self.now, Event::Boot { node });
             }
             FaultSpec::RestartAll { .. } => {
@@ -210,9 +210,9 @@ impl World<'_> {
                 }
             }
             FaultSpec::Pause { node } if !self.is_paused(node) => {
-                self.input(place(node), NodeInput::SetPaused(false))?
+                self.input(position(node), NodeInput::SetPaused(false))?
             }
-            FaultSpec::Skew { node, .. } => self.input(place(node), NodeInput::SetTiming(self.timing(node)))?,
+            FaultSpec::Skew { node, .. } => self.input(position(node), NodeInput::SetTiming(self.timing(node)))?,
             FaultSpec::GoBack { .. } => self.roll_back(fault, what)?,
             FaultSpec::NewIdentity { node, .. } => self.replace(node),
             _ => self.set_links(),
@@ -251,9 +251,9 @@ impl World<'_> {
 
     /// Updates the free space of all disks from the present faults.
     pub(super) fn set_full(&mut self) {
-        for place in 0..self.slots.len() {
-            let is_full = self.out_of_space(self.slots[place].id);
-            self.slots[place].disk.set_full(is_full, self.now);
+        for position in 0..self.slots.len() {
+            let is_full = self.out_of_space(self.slots[position].id);
+            self.slots[position].disk.set_full(is_full, self.now);
         }
         self.due.is_stale = true;
     }
@@ -264,7 +264,7 @@ impl World<'_> {
             FaultSpec::Miscount { node, count } if node == id => Some(count),
             _ => None,
         });
-        self.slots[place(id)].disk.set_miscount(count);
+        self.slots[position(id)].disk.set_miscount(count);
     }
 
     /// Reports whether the next flush of the node fails.
@@ -285,10 +285,10 @@ impl World<'_> {
     /// Reports whether a majority remains without the node.
     pub(super) fn may_lose(&self, id: NodeId) -> bool {
         if self.scenario.settings.features != Features::NONE {
-            return !self.slots[place(id)].lost && self.works_without(&[id]);
+            return !self.slots[position(id)].lost && self.works_without(&[id]);
         }
         let lost = self.slots.iter().filter(|slot| slot.lost).count();
-        !self.slots[place(id)].lost && lost < usize::from(self.scenario.settings.losable())
+        !self.slots[position(id)].lost && lost < usize::from(self.scenario.settings.losable())
     }
 
     /// Returns the timers of a node, as its own clock measures them.
@@ -297,7 +297,7 @@ impl World<'_> {
             FaultSpec::Skew { node, per_mille } if node == id => Some(per_mille),
             _ => None,
         });
-        let timing = self.slots[place(id)].config.raft.timing;
+        let timing = self.slots[position(id)].config.raft.timing;
         skew.map_or(timing, |per_mille| skewed(timing, per_mille))
     }
 
@@ -312,7 +312,7 @@ impl World<'_> {
         for from in (1..=nodes).map(NodeId) {
             for to in (1..=nodes).map(NodeId) {
                 let settings = self.link_settings(from, to);
-                self.links[link_place(nodes.into(), from, to)].set(settings);
+                self.links[link_position(nodes.into(), from, to)].set(settings);
             }
         }
     }
@@ -393,7 +393,7 @@ impl World<'_> {
     /// Tells the peers of a crashed node that its connections have closed. The news follows its last frames, over the same links.
     fn close_connections(&mut self, from: NodeId) {
         for to in self.ids().into_iter().filter(|to| *to != from) {
-            let link = link_place(self.slots.len(), from, to);
+            let link = link_position(self.slots.len(), from, to);
             if let Fate::Arrives { at_us, .. } = self.links[link].send(self.now.0) {
                 self.schedule(Instant(at_us.max(self.latest_us[link])), Event::Closed { from, to });
             }
@@ -401,15 +401,15 @@ impl World<'_> {
     }
 
     /// Crashes a node. Returns false if it does not run.
-    pub(super) fn crash(&mut self, place: usize, tail: UnflushedTail) -> bool {
-        self.record_steps(place);
-        let Some(_) = self.slots[place].node.take() else {
+    pub(super) fn crash(&mut self, position: usize, tail: UnflushedTail) -> bool {
+        self.record_steps(position);
+        let Some(_) = self.slots[position].node.take() else {
             return false;
         };
         self.due.is_stale = true;
-        self.record_segment(place, TapeSegment::Ended { at: self.now });
+        self.record_segment(position, TapeSegment::Ended { at: self.now });
         let members = self.slots.len();
-        let slot = &mut self.slots[place];
+        let slot = &mut self.slots[position];
         slot.doomed = None;
         let id = slot.id;
         self.slow_disks.set(self.now, members, id, None);
@@ -419,7 +419,7 @@ impl World<'_> {
             Harm::Torn => self.coverage.note(FaultKind::TornWrite),
             Harm::Flipped => self.coverage.note(FaultKind::FlipUnacknowledged),
         }
-        self.record_disk(place);
+        self.record_disk(position);
         self.trace.word(u64::from(id.0) << 8 | 1);
         self.trace.word(self.now.0);
         self.report_node(|| RunEventKind::Crashed { node: id });

@@ -5,15 +5,15 @@
 use std::collections::BTreeSet;
 
 use cluster::history::Naming;
-use cluster::host::Fact;
 use cluster::node::NodeInput;
+use cluster::protocol::Fact;
 use raft_core::{Duration, EmptyDisk, Event as RaftEvent, Instant, LogIndex, MembershipEvent, NodeId, RejoinEnd};
 
-use super::{Event, World, place};
+use super::{Event, World, position};
 use crate::check::{Checker, Violation};
 use crate::hash;
 use crate::lineages::Lineages;
-use crate::plan::Scenario;
+use crate::scenario::Scenario;
 use crate::settings::{FaultKinds, Histories, Settings};
 
 /// The latest start of a late founder, in microseconds.
@@ -41,13 +41,13 @@ impl World<'_> {
         let Settings { seed, .. } = self.scenario.settings;
         let founders = self.scenario.settings.founders();
         if self.history_watch.is_none() || id.0 > founders {
-            return self.boot(place(id));
+            return self.boot(position(id));
         }
-        let slot = &mut self.slots[place(id)];
+        let slot = &mut self.slots[position(id)];
         (slot.config.options.empty_disk, slot.lacks_until) = (EmptyDisk::Unknown, Some(LogIndex::ZERO));
         let late = hash::of_words(&[seed]) % u64::from(founders.div_ceil(2));
         if u64::from(founders - id.0) >= late {
-            return self.boot(place(id));
+            return self.boot(position(id));
         }
         let at = Instant(hash::of_words(&[seed, id.0.into()]) % LATE_US_MAX);
         self.schedule(at, Event::Boot { node: id });
@@ -55,23 +55,23 @@ impl World<'_> {
     }
 
     /// Checks a node that has booted, and gives it a name for its history.
-    pub(super) fn watch_boot(&mut self, place: usize) -> Result<(), Violation> {
-        let (Some(watch), Some(node)) = (&mut self.history_watch, &self.slots[place].node) else {
+    pub(super) fn watch_boot(&mut self, position: usize) -> Result<(), Violation> {
+        let (Some(watch), Some(node)) = (&mut self.history_watch, &self.slots[position].node) else {
             return Ok(());
         };
         watch.lineages.booted(self.now, &node.view())?;
         let settings = &self.scenario.settings;
         let naming = Naming {
-            nonce: hash::of_words(&[settings.seed, place as u64, node.boot_number().into()]),
+            nonce: hash::of_words(&[settings.seed, position as u64, node.boot_number().into()]),
             is_understood: true,
         };
         let naming = Some(naming).filter(|_| settings.histories == Histories::Named);
-        self.input(place, NodeInput::NameHistory(naming))
+        self.input(position, NodeInput::NameHistory(naming))
     }
 
     /// Checks the last step of a node, and notices if it has founded a second history.
-    pub(super) fn watch_step(&mut self, place: usize) -> Result<(), Violation> {
-        let slot = &mut self.slots[place];
+    pub(super) fn watch_step(&mut self, position: usize) -> Result<(), Violation> {
+        let slot = &mut self.slots[position];
         let (Some(watch), Some(node)) = (&mut self.history_watch, &slot.node) else {
             return Ok(());
         };
@@ -98,7 +98,7 @@ impl World<'_> {
         // The world's random stream would change with every fault that the shrinker removes.
         let drawn = hash::of_words(&[settings.seed, self.now.0]);
         if id.0 <= settings.founders() && !drawn.is_multiple_of(4) {
-            self.slots[place(id)].config.options.empty_disk = EmptyDisk::Unknown;
+            self.slots[position(id)].config.options.empty_disk = EmptyDisk::Unknown;
             watch.lost_folders.insert(id);
         }
         // A foreign folder ends most checks, so half of the seeds have none.
@@ -113,8 +113,8 @@ impl World<'_> {
         });
         let mut other = World::new(&scenario)?;
         other.run_until(Instant((drawn >> 8) % FOREIGN_RUN_MAX.0), |_| false)?;
-        other.crash(place(id), crate::UnflushedTail::Kept);
-        self.slots[place(id)].disk = other.slots[place(id)].disk.clone();
+        other.crash(position(id), crate::UnflushedTail::Kept);
+        self.slots[position(id)].disk = other.slots[position(id)].disk.clone();
         watch.lineages.add(other.history_watch.unwrap_or_default().lineages);
         self.begin_second_history();
         Ok(())

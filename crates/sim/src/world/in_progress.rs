@@ -2,7 +2,7 @@
 
 use cluster::admin::ADMIN_NUMBER;
 use cluster::client::number_of;
-use cluster::host::{Request, RequestId};
+use cluster::protocol::{Request, RequestId};
 use ftqueue::{Operation, Sequence, SessionId};
 use raft_core::{Instant, NodeId, Term};
 use trace::{CallNumber, InProgress, OpenCall, UserAction};
@@ -54,8 +54,8 @@ impl World<'_> {
         std::mem::take(&mut self.sent_writes)
     }
 
-    pub(super) fn note_sent_write(&mut self, place: usize) {
-        let caller = &self.callers[place];
+    pub(super) fn note_sent_write(&mut self, position: usize) {
+        let caller = &self.callers[position];
         self.sent_writes
             .extend(caller.key().map(|key| (self.now, caller.number, key)));
     }
@@ -65,20 +65,20 @@ impl World<'_> {
         let mut numbered: Vec<_> = calls
             .iter()
             .enumerate()
-            .map(|(place, call)| (number_of_call(call.client), place))
+            .map(|(position, call)| (number_of_call(call.client), position))
             .collect();
         numbered.sort_by_key(|(number, _)| (number.is_none(), *number));
-        let (history, mut ids) = (&mut self.audit.history, vec![CallId(0); calls.len()]);
-        for (number, place) in numbered {
-            let OpenCall { client, operation, key } = calls[place].clone();
-            ids[place] = match number {
+        let (history, mut ids) = (&mut self.history_checker.history, vec![CallId(0); calls.len()]);
+        for (number, position) in numbered {
+            let OpenCall { client, operation, key } = calls[position].clone();
+            ids[position] = match number {
                 Some(number) => history.take_over(number, client, operation, self.now),
                 None => history.invoke(client, operation, self.now),
             };
             if let Some(key) = key {
-                history.sent(ids[place], key);
+                history.sent(ids[position], key);
                 // The write may have taken effect already. The checker allows that only for calls from before the branch.
-                history.call(ids[place]).at = Instant(self.now.0.saturating_sub(1));
+                history.call(ids[position]).at = Instant(self.now.0.saturating_sub(1));
             }
         }
         ids
@@ -92,16 +92,16 @@ impl World<'_> {
             _ => body.operation().as_ref() == Some(&call.operation),
         });
         let leader = self.leading_node().map(|node| (node.view().term, node.view().id));
-        let place = self.place_of_client(call.client);
-        let caller = &mut self.callers[place];
+        let position = self.position_of_client(call.client);
+        let caller = &mut self.callers[position];
         if let Some((term, node)) = open.map(|(term, node, _)| (term, node)).or(leader) {
             caller.client.leading(self.now, node, term);
         }
         // A read is sent again, to the same node: the open one may belong to an earlier call, whose answer would be too old.
         let awaited = open.filter(|_| !is_read).map(|(_, node, request)| (node, request));
         caller.take_over(self.now, id, call, awaited);
-        self.note_sent_write(place);
-        self.client_works(place);
+        self.note_sent_write(position);
+        self.client_works(position);
     }
 
     /// Returns the latest unanswered request of a client that fits, with its node and that node's term.
@@ -115,9 +115,9 @@ impl World<'_> {
     }
 
     /// Returns the index of the client with this number, and adds it if the world has none.
-    fn place_of_client(&mut self, number: u16) -> usize {
-        if let Some(place) = self.callers.iter().position(|caller| caller.number == number) {
-            return place;
+    fn position_of_client(&mut self, number: u16) -> usize {
+        if let Some(position) = self.callers.iter().position(|caller| caller.number == number) {
+            return position;
         }
         let mut caller = SimClient::new(number, !self.settings().seed.wrapping_add(number.into()), self.ids());
         for slot in self.slots.iter().filter(|slot| slot.node.is_none()) {

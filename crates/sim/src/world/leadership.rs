@@ -4,7 +4,7 @@ use cluster::node::Node;
 use raft_core::{Duration, Features, Instant, NodeId, Role, STRETCH_TENTHS_MIN, Term};
 
 use super::liveness::COMMITS_WITHIN;
-use super::{World, link_place, place};
+use super::{World, link_position, position};
 use crate::check::{Property, Violation, Voters};
 use crate::leader_time::LeaderTime;
 
@@ -52,12 +52,12 @@ impl World<'_> {
     fn reaches_majority(&self, id: NodeId, is: impl Fn(&Node) -> bool) -> bool {
         let running = |id: NodeId| {
             self.slots
-                .get(place(id))?
+                .get(position(id))?
                 .node
                 .as_ref()
                 .filter(|node| !node.is_paused())
         };
-        let is_open = |from, to| from == to || !self.links[link_place(self.slots.len(), from, to)].settings().cut;
+        let is_open = |from, to| from == to || !self.links[link_position(self.slots.len(), from, to)].settings().cut;
         let counts = |other| running(other).is_some_and(&is) && is_open(id, other) && is_open(other, id);
         running(id).is_some_and(|node| match &self.checker {
             Some(checker) => checker.voters_of(id).is_majority(counts),

@@ -2,16 +2,16 @@
 //!
 //! A check after the end of all faults misses a cluster that needs every node. The deadline here depends only on the configured timers.
 
-use cluster::host::{Reply, Request, RequestId};
 use cluster::node::NodeInput;
+use cluster::protocol::{Reply, Request, RequestId};
 use raft_core::{Duration, Instant, NodeId, Role, Term};
 use trace::RunEventKind;
 
-use super::{Event, FAULTS_NUMBER, World, link_place, place};
+use super::{Event, FAULTS_NUMBER, World, link_position, position};
 use crate::check::{Checker, Property, Violation};
 use crate::hash;
 use crate::healthy_set::HealthySet;
-use crate::plan::{FaultSpec, bit_of};
+use crate::scenario::{FaultSpec, bit_of};
 
 /// The deadline for a commit, in the longest configured election timeouts.
 pub(super) const COMMITS_WITHIN: u64 = 30;
@@ -39,7 +39,7 @@ impl World<'_> {
 
     /// Reports whether a direction of a link is cut until the check ends. Messages that are late then never arrive.
     pub(super) fn is_cut_for_good(&self, from: NodeId, to: NodeId) -> bool {
-        self.trial.is_some() && self.links[link_place(self.slots.len(), from, to)].settings().cut
+        self.trial.is_some() && self.links[link_position(self.slots.len(), from, to)].settings().cut
     }
 
     /// Reports whether the disk of a node completes no flush until the check ends.
@@ -117,9 +117,9 @@ impl World<'_> {
 
     /// Starts the check. Returns when the set is healthy.
     fn make_healthy(&mut self, healthy: HealthySet) -> Result<Instant, Violation> {
-        let flushed = healthy.ids().filter_map(|id| self.slots[place(id)].disk.last_done());
+        let flushed = healthy.ids().filter_map(|id| self.slots[position(id)].disk.last_done());
         let links = healthy.ids().flat_map(|from| healthy.ids().map(move |to| (from, to)));
-        let arrived = links.map(|(from, to)| Instant(self.latest_us[link_place(self.slots.len(), from, to)]));
+        let arrived = links.map(|(from, to)| Instant(self.latest_us[link_position(self.slots.len(), from, to)]));
         let since = flushed.chain(arrived).fold(self.now, Instant::max);
         self.coverage.close();
         self.trial = Some(Box::new(Trial {
@@ -143,7 +143,7 @@ impl World<'_> {
         self.set_links();
         self.set_full();
         for node in healthy.ids() {
-            self.slots[place(node)].doomed = None;
+            self.slots[position(node)].doomed = None;
             self.schedule(self.now, Event::Boot { node });
         }
         Ok(since)
@@ -159,8 +159,8 @@ impl World<'_> {
 
     /// Gives each node that considers itself leader a new command, unless it has one.
     fn probe_leaders(&mut self) -> Result<(), Violation> {
-        for place in 0..self.slots.len() {
-            let (Some(trial), Some(node)) = (&mut self.trial, &self.slots[place].node) else {
+        for position in 0..self.slots.len() {
+            let (Some(trial), Some(node)) = (&mut self.trial, &self.slots[position].node) else {
                 continue;
             };
             let (view, now) = (node.view(), self.now);
@@ -169,9 +169,9 @@ impl World<'_> {
             if view.role == Role::Leader && !trial.asked.iter().any(has_it) {
                 trial.asked.retain(|(id, ..)| *id != view.id);
                 trial.asked.push((view.id, view.term, Instant::NEVER));
-                let nonce = hash::of_words(&[trial.since.0, now.0, place as u64]);
+                let nonce = hash::of_words(&[trial.since.0, now.0, position as u64]);
                 let (request, body) = (PROBE, Request::OpenSession { nonce });
-                self.input(place, NodeInput::Request { request, body })?;
+                self.input(position, NodeInput::Request { request, body })?;
                 self.due.is_stale = true;
             }
         }

@@ -2,13 +2,13 @@
 //!
 //! A plan cannot know who the voters will be. So the world decides when a fault begins whether Raft can survive it.
 
-use cluster::host::{AdminRequest, Request, RequestId};
 use cluster::node::Node;
+use cluster::protocol::{AdminRequest, Request, RequestId};
 use raft_core::{Change, Duration, NodeId, Role, Standing};
 
-use super::{Event, FAULTS_NUMBER, World, place};
+use super::{Event, FAULTS_NUMBER, World, position};
 use crate::check::Checker;
-use crate::plan::{FaultSpec, SHORT_US_MAX, nodes_in};
+use crate::scenario::{FaultSpec, SHORT_US_MAX, nodes_in};
 use crate::settings::FaultKind;
 
 /// The time after which a fault repeats a request that has no final answer.
@@ -79,7 +79,7 @@ impl World<'_> {
         }
         self.told_members.clone_from(members);
         let known: Vec<NodeId> = self.ids().into_iter().filter(|id| members.contains(id)).collect();
-        let running = known.iter().find(|id| self.slots[place(**id)].node.is_some());
+        let running = known.iter().find(|id| self.slots[position(**id)].node.is_some());
         for client in 0..self.callers.len() {
             self.callers[client].set_members(&known);
             // A client whose members were all down waits for this.
@@ -94,7 +94,7 @@ impl World<'_> {
     /// Reports whether a node has lost its data, and has not caught up.
     pub(super) fn lacks_data(&self, id: NodeId) -> bool {
         self.slots
-            .get(place(id))
+            .get(position(id))
             .is_none_or(|slot| slot.is_gone() || slot.lacks_until.is_some())
     }
 
@@ -135,7 +135,7 @@ impl World<'_> {
     /// Asks the leader to replace a lost member by a spare node.
     pub(super) fn replace(&mut self, lost: NodeId) {
         // A rollback may have undone the loss.
-        if let Some(spare) = self.spare().filter(|_| self.slots[place(lost)].lost) {
+        if let Some(spare) = self.spare().filter(|_| self.slots[position(lost)].lost) {
             self.coverage.note(FaultKind::NewIdentity);
             self.submit_admin(change([(lost, Standing::Outside), (spare, Standing::Voter)]));
         }
@@ -146,7 +146,7 @@ impl World<'_> {
         let Some(leader) = self.leading_node().map(Node::view) else {
             return;
         };
-        let is_lost = |id: &NodeId| self.slots.get(place(*id)).is_none_or(|slot| slot.lost);
+        let is_lost = |id: &NodeId| self.slots.get(position(*id)).is_none_or(|slot| slot.lost);
         let (lost, alive): (Vec<NodeId>, Vec<NodeId>) = leader.configuration.next_voters().partition(is_lost);
         let waits = lost.len() >= alive.len()
             || lost

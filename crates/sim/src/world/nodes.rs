@@ -1,8 +1,8 @@
 //! Boots nodes, gives them inputs, and carries out what they ask for: writes, flushes and messages.
 
 use cluster::codec;
-use cluster::host::Fact;
 use cluster::node::{BootError, Node, NodeConfig, NodeInput, NodeOutbox, WriteId};
+use cluster::protocol::Fact;
 use cluster::record::Durability;
 use cluster::wal::{Damage, Flaw};
 use netem::Fate;
@@ -12,10 +12,10 @@ use trace::RunEventKind;
 use trace::tape::{Origin, TapeSegment};
 
 use super::liveness::PROBE;
-use super::{Event, NodeSlot, OldFrame, SEED_STRIDE, World, link_place};
+use super::{Event, NodeSlot, OldFrame, SEED_STRIDE, World, link_position};
 use crate::check::{Checker, Violation};
 use crate::disk::UnflushedTail;
-use crate::plan::{FaultSpec, TAIL_US_MAX};
+use crate::scenario::{FaultSpec, TAIL_US_MAX};
 use crate::settings::{FaultKind, Histories};
 
 /// The number of earlier messages that are remembered, to be sent again.
@@ -24,15 +24,15 @@ const FRAMES_KEPT_MAX: usize = 256;
 const KEEPS_ONE_OF: u64 = 64;
 
 impl World<'_> {
-    pub(super) fn boot(&mut self, place: usize) -> Result<(), Violation> {
-        let slot = &mut self.slots[place];
+    pub(super) fn boot(&mut self, position: usize) -> Result<(), Violation> {
+        let slot = &mut self.slots[position];
         slot.boot += 1;
         let (id, boot) = (slot.id, slot.boot);
         let config = self.config(id, boot);
         let seed = config.raft.seed;
         let mut outbox = self.outbox.take().unwrap_or_default();
         outbox.clear();
-        let booted = Node::boot(config, self.slots[place].disk.files(), self.now, &mut outbox);
+        let booted = Node::boot(config, self.slots[position].disk.files(), self.now, &mut outbox);
         self.trace.word(u64::from(id.0) << 8 | 2);
         self.trace.word(self.now.0);
         let (mut node, recovery) = match booted {
@@ -45,18 +45,18 @@ impl World<'_> {
                         ..
                     })
                 );
-                if is_of_another_epoch && self.slots[place].restored_disk.is_some() {
+                if is_of_another_epoch && self.slots[position].restored_disk.is_some() {
                     self.outbox = Some(outbox);
-                    self.use_restored_disk(place);
+                    self.use_restored_disk(position);
                     return Ok(());
                 }
                 self.outbox = Some(outbox);
-                if !self.slots[place].disk.is_damaged() {
+                if !self.slots[position].disk.is_damaged() {
                     let refused = |checker: &mut Checker| checker.refused_to_boot(self.now, id, &error.to_string());
                     return self.checker.as_mut().map_or(Ok(()), refused);
                 }
                 // It refuses to start with a damaged log, as it must. The member is lost.
-                self.mark_lost(place);
+                self.mark_lost(position);
                 self.coverage.note(FaultKind::FlipAcknowledged);
                 return Ok(());
             }
@@ -64,12 +64,12 @@ impl World<'_> {
         let files = self
             .segments
             .as_ref()
-            .map(|_| self.slots[place].disk.files().map(<[u8]>::to_vec));
-        let disk = &mut self.slots[place].disk;
+            .map(|_| self.slots[position].disk.files().map(<[u8]>::to_vec));
+        let disk = &mut self.slots[position].disk;
         if disk.boot(outbox.open_disk.as_ref(), &outbox.disk).is_err() {
             // Its disk fails at once. The node starts when the fault is over.
             self.outbox = Some(outbox);
-            self.record_disk(place);
+            self.record_disk(position);
             return Ok(());
         }
         if let Some(files) = files {
@@ -80,7 +80,7 @@ impl World<'_> {
                 // If a person has emptied the disk, an earlier segment says so.
                 durability: Durability::Kept,
             };
-            self.record_segment(place, TapeSegment::Began { origin, at: self.now });
+            self.record_segment(position, TapeSegment::Began { origin, at: self.now });
         }
         let revision = self.scenario.settings.revision;
         if revision != Revision::default() {
@@ -100,7 +100,7 @@ impl World<'_> {
             checker.booted(self.now, &node)?;
         }
         self.collect_commits();
-        self.slots[place].node = Some(node);
+        self.slots[position].node = Some(node);
         self.due.is_stale = true;
         let synced = outbox.sync.take();
         self.outbox = Some(outbox);
@@ -110,26 +110,26 @@ impl World<'_> {
                 self.client_works(client);
             }
         }
-        self.watch_boot(place)?;
+        self.watch_boot(position)?;
         if let Some(write) = synced {
-            self.input(place, NodeInput::Synced { write, wall_us: 0 })?;
+            self.input(position, NodeInput::Synced { write, wall_us: 0 })?;
         }
         if self.is_paused(id) {
-            self.input(place, NodeInput::SetPaused(true))?;
+            self.input(position, NodeInput::SetPaused(true))?;
         }
         // The boot configuration does not say which links to the node are cut.
         let cuts = |slot: &&NodeSlot| slot.config.links.iter().any(|(to, link)| *to == id && link.cut);
         let deaf_to: Vec<NodeId> = self.slots.iter().filter(cuts).map(|slot| slot.id).collect();
         for peer in deaf_to {
-            self.input(place, NodeInput::SetInbound { peer, cut: true })?;
+            self.input(position, NodeInput::SetInbound { peer, cut: true })?;
         }
         Ok(())
     }
 
     /// Marks a member as lost: it never restarts by itself.
-    pub(super) fn mark_lost(&mut self, place: usize) {
-        let id = self.slots[place].id;
-        self.slots[place].lost = true;
+    pub(super) fn mark_lost(&mut self, position: usize) {
+        let id = self.slots[position].id;
+        self.slots[position].lost = true;
         if let Some(checker) = &mut self.checker {
             checker.lost(id);
         }
@@ -138,7 +138,7 @@ impl World<'_> {
 
     /// Returns the configuration of a boot of this member.
     pub(super) fn config(&self, id: NodeId, boot: u32) -> NodeConfig {
-        let mut config = self.slots[super::place(id)].config.clone();
+        let mut config = self.slots[super::position(id)].config.clone();
         if !self.settings().lets_nodes_guess() {
             // A branch can continue the run of an earlier release.
             config.options.empty_disk = config.options.empty_disk.without_guesses();
@@ -151,28 +151,28 @@ impl World<'_> {
         NodeConfig { raft, boot, ..config }
     }
 
-    pub(super) fn flushed(&mut self, place: usize) -> Result<(), Violation> {
-        let id = self.slots[place].id;
+    pub(super) fn flushed(&mut self, position: usize) -> Result<(), Violation> {
+        let id = self.slots[position].id;
         if self.fails_to_flush(id) {
             self.coverage.note(FaultKind::FailedFlush);
-            self.slots[place].disk.fail_flush();
-            self.crash(place, UnflushedTail::Kept);
+            self.slots[position].disk.fail_flush();
+            self.crash(position, UnflushedTail::Kept);
             return Ok(());
         }
-        let flush = match self.slots[place].disk.take_done(self.now) {
+        let flush = match self.slots[position].disk.take_done(self.now) {
             Ok(Some(flush)) => flush,
             Ok(None) => {
-                if self.slots[place].disk.out_of_space() {
+                if self.slots[position].disk.out_of_space() {
                     self.coverage.note(FaultKind::NoRoom);
                 }
                 return Ok(());
             }
             Err(_) => {
-                self.disk_fails(place);
+                self.disk_fails(position);
                 return Ok(());
             }
         };
-        let slot = &self.slots[place];
+        let slot = &self.slots[position];
         if slot.node.as_ref().is_some_and(|node| node.view().term > flush.term) {
             self.coverage.note(FaultKind::LateFlush);
         }
@@ -180,7 +180,7 @@ impl World<'_> {
             checker.flushed(self.now, id, flush.write)?;
         }
         self.input(
-            place,
+            position,
             NodeInput::Synced {
                 write: flush.write,
                 wall_us: 0,
@@ -189,45 +189,45 @@ impl World<'_> {
     }
 
     /// Gives a node an input, and carries out what it asks for. Does nothing if the node does not run.
-    pub(super) fn input(&mut self, place: usize, input: NodeInput) -> Result<(), Violation> {
+    pub(super) fn input(&mut self, position: usize, input: NodeInput) -> Result<(), Violation> {
         // The start of a fault does not count as its effect.
-        if self.slots[place].node.is_some() && !matches!(input, NodeInput::SetPaused(_) | NodeInput::SetTiming(_)) {
-            self.count_on_node(self.slots[place].id);
+        if self.slots[position].node.is_some() && !matches!(input, NodeInput::SetPaused(_) | NodeInput::SetTiming(_)) {
+            self.count_on_node(self.slots[position].id);
         }
-        let Some(node) = &mut self.slots[place].node else {
+        let Some(node) = &mut self.slots[position].node else {
             return Ok(());
         };
         let mut outbox = self.outbox.take().unwrap_or_default();
         outbox.clear();
-        self.touched = Some(NodeId(place as u8 + 1));
-        self.trace.word(self.now.0 << 8 | place as u64);
+        self.touched = Some(NodeId(position as u8 + 1));
+        self.trace.word(self.now.0 << 8 | position as u64);
         node.step(self.now, input, &mut outbox);
         self.facts.clear();
         node.take_facts(&mut self.facts);
-        let checked = self.check_step(place, outbox.sync);
+        let checked = self.check_step(position, outbox.sync);
         if checked.is_err() {
-            self.report_facts(NodeId(place as u8 + 1)); // Its messages are never sent.
+            self.report_facts(NodeId(position as u8 + 1)); // Its messages are never sent.
         }
         checked?;
-        self.note_slow_disk(place);
+        self.note_slow_disk(position);
         self.collect_commits();
-        self.carry_out(place, &mut outbox)?;
+        self.carry_out(position, &mut outbox)?;
         self.inform_clients();
         self.outbox = Some(outbox);
         Ok(())
     }
 
     /// Checks a node's last step, and counts what the extensions of Raft did in it.
-    fn check_step(&mut self, place: usize, wrote: Option<WriteId>) -> Result<(), Violation> {
-        self.watch_step(place)?;
-        let slot = &mut self.slots[place];
+    fn check_step(&mut self, position: usize, wrote: Option<WriteId>) -> Result<(), Violation> {
+        self.watch_step(position)?;
+        let slot = &mut self.slots[position];
         let (Some(node), Some(checker)) = (&slot.node, &mut self.checker) else {
             return Ok(());
         };
         let view = node.view();
         checker.check_step(self.now, &view, &self.facts, wrote)?;
         if self.scenario.settings.features != Features::NONE && !node.is_paused() {
-            self.conduct.stepped(self.now, checker, &view, &self.facts);
+            self.extension_checker.stepped(self.now, checker, &view, &self.facts);
         }
         for (_, fact) in &self.facts {
             if let Fact::Raft(event) = fact {
@@ -244,10 +244,10 @@ impl World<'_> {
     }
 
     /// Records whether the node's last or present flush takes longer than the shortest election timeout.
-    fn note_slow_disk(&mut self, place: usize) {
-        let Some(node) = &self.slots[place].node else { return };
+    fn note_slow_disk(&mut self, position: usize) {
+        let Some(node) = &self.slots[position].node else { return };
         let (took, shortest) = (node.write_takes(self.now), self.scenario.settings.timing.election_min);
-        let (id, members) = (self.slots[place].id, self.slots.len());
+        let (id, members) = (self.slots[position].id, self.slots.len());
         self.slow_disks
             .set(self.now, members, id, (took >= shortest).then_some(took));
     }
@@ -257,27 +257,27 @@ impl World<'_> {
             return;
         };
         for (index, command) in checker.take_commands() {
-            self.audit.committed(index, &command);
+            self.history_checker.committed(index, &command);
             self.coverage.committed();
         }
     }
 
-    pub(super) fn carry_out(&mut self, place: usize, outbox: &mut NodeOutbox) -> Result<(), Violation> {
-        let id = self.slots[place].id;
+    pub(super) fn carry_out(&mut self, position: usize, outbox: &mut NodeOutbox) -> Result<(), Violation> {
+        let id = self.slots[position].id;
         if !outbox.disk.is_empty() {
             self.trace.bytes(&outbox.disk);
             if self.is_full(id) {
                 self.report_facts(id);
                 self.coverage.note(FaultKind::DiskFull);
                 // The messages of this step are lost, because the host fails before it sends anything.
-                self.crash(place, UnflushedTail::Kept);
+                self.crash(position, UnflushedTail::Kept);
                 return Ok(());
             }
-            let disk = &mut self.slots[place].disk;
+            let disk = &mut self.slots[position].disk;
             let switched = if outbox.switch_disk { disk.switch() } else { Ok(()) };
             if switched.and_then(|()| disk.append(&outbox.disk)).is_err() {
                 self.report_facts(id);
-                self.disk_fails(place);
+                self.disk_fails(position);
                 return Ok(());
             }
         }
@@ -320,12 +320,12 @@ impl World<'_> {
         }
         if let Some(write) = outbox.sync {
             let done_at = self.flush_time(id);
-            let slot = &mut self.slots[place];
+            let slot = &mut self.slots[position];
             let term = slot.node.as_ref().map_or(Term(0), |node| node.view().term);
             slot.disk.flush(write, self.now, done_at, term);
             if let Some(tail) = slot.doomed.take() {
                 self.coverage.note(FaultKind::CrashInPersist);
-                self.crash(place, tail);
+                self.crash(position, tail);
                 // The node restarts a little later, or when the fault is over.
                 self.schedule(self.now + Duration::from_millis(50), Event::Boot { node: id });
             }
@@ -334,16 +334,16 @@ impl World<'_> {
     }
 
     /// Handles a failed write: the host exits, and sends nothing that depends on the write.
-    fn disk_fails(&mut self, place: usize) {
+    fn disk_fails(&mut self, position: usize) {
         self.coverage.note(FaultKind::Miscount);
-        self.crash(place, UnflushedTail::Kept);
+        self.crash(position, UnflushedTail::Kept);
         // The failure may be noticed only after the end of the fault, which would have restarted the node.
-        let node = self.slots[place].id;
+        let node = self.slots[position].id;
         self.schedule(self.now + Duration::from_millis(50), Event::Boot { node });
     }
 
     pub(super) fn flush_time(&mut self, id: NodeId) -> Instant {
-        if let Some(takes) = self.slots[super::place(id)].flush_takes {
+        if let Some(takes) = self.slots[super::position(id)].flush_takes {
             return self.now + takes;
         }
         let (low, high) = self.scenario.settings.flush_us;
@@ -375,7 +375,7 @@ impl World<'_> {
         if !(1..=self.slots.len()).contains(&usize::from(to.0)) {
             return Fate::Cut; // A node from an altered file may have peers that are not members.
         }
-        let link = link_place(self.slots.len(), from, to);
+        let link = link_position(self.slots.len(), from, to);
         let mut fate = self.links[link].send(self.now.0);
         self.count_on_link(from, to, fate);
         let is_healthy = self.is_healthy(from) && self.is_healthy(to);
@@ -437,8 +437,8 @@ impl World<'_> {
         if self.old_frames.len() < FRAMES_KEPT_MAX {
             self.old_frames.push((from, to, bytes.to_vec()));
         } else if draw.is_multiple_of(KEEPS_ONE_OF) {
-            let place = (draw >> 32) as usize % FRAMES_KEPT_MAX;
-            self.old_frames[place] = (from, to, bytes.to_vec());
+            let position = (draw >> 32) as usize % FRAMES_KEPT_MAX;
+            self.old_frames[position] = (from, to, bytes.to_vec());
         }
     }
 
@@ -458,10 +458,10 @@ impl World<'_> {
             } else {
                 &self.old_frames
             };
-            let Some(place) = which.checked_rem(among.len() as u64) else {
+            let Some(position) = which.checked_rem(among.len() as u64) else {
                 return;
             };
-            let (from, to, bytes) = among[place as usize].clone();
+            let (from, to, bytes) = among[position as usize].clone();
             let by = Some(FaultKind::OldMessages);
             self.schedule(
                 self.now + Duration(when % (1 + lasts.0)),

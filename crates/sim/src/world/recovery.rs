@@ -6,7 +6,7 @@ use raft_core::Duration;
 
 use super::{NodeSlot, World};
 use crate::check::{Property, Violation};
-use crate::disk::{Disk, UnflushedTail};
+use crate::disk::{SimulatedDisk, UnflushedTail};
 
 impl World<'_> {
     /// Returns each node that runs or can boot, as it would start from its disk.
@@ -23,18 +23,18 @@ impl World<'_> {
     pub(super) fn replace_all_disks(&mut self, plan: &Plan<'_>) {
         (self.checker, self.history_watch, self.leader_due) = (None, None, None);
         self.epoch = self.epoch.next();
-        for place in 0..self.slots.len() {
-            self.crash(place, UnflushedTail::Kept);
+        for position in 0..self.slots.len() {
+            self.crash(position, UnflushedTail::Kept);
         }
-        for place in 0..self.slots.len() {
-            let slot = &mut self.slots[place];
+        for position in 0..self.slots.len() {
+            let slot = &mut self.slots[position];
             let file = plan.log_file(slot.id, self.epoch);
             let flushed = file.len();
-            slot.disk = Disk::holding(file, flushed, &slot.config.raft.rules);
+            slot.disk = SimulatedDisk::holding(file, flushed, &slot.config.raft.rules);
             slot.config.epoch = self.epoch;
             slot.config.raft.members = plan.source.members().to_vec();
             (slot.lost, slot.lacks_until, slot.restored_disk) = (false, None, None);
-            self.record_disk(place);
+            self.record_disk(position);
         }
     }
 
@@ -53,7 +53,7 @@ impl World<'_> {
             return Err(self.violation(Property::CommittedIsDurable, detail));
         }
         self.replace_all_disks(&plan);
-        (0..self.slots.len()).try_for_each(|place| self.boot(place))?;
+        (0..self.slots.len()).try_for_each(|position| self.boot(position))?;
         if self.run_until(self.now + bound, World::has_converged)? || self.has_ended() {
             return Ok(());
         }

@@ -1,7 +1,7 @@
 //! Reports what happens in a world: the inputs of its nodes, for a recorder, and events, for observers.
 
-use cluster::host::Fact;
 use cluster::node::{Node, NodeOutbox};
+use cluster::protocol::Fact;
 use netem::Fate;
 use raft_core::NodeId;
 use trace::tape::{NodeSegment, Origin, TapeSegment};
@@ -13,25 +13,25 @@ impl World<'_> {
     /// Starts to record all node inputs, until [`World::take_segments`]. Call it before anything happens.
     pub fn record_inputs(&mut self) {
         self.segments = Some(Vec::new());
-        for place in 0..self.slots.len() {
-            self.record_state(place);
+        for position in 0..self.slots.len() {
+            self.record_state(position);
         }
     }
 
     /// Records the present state of a member, running or not.
-    pub(super) fn record_state(&mut self, place: usize) {
-        let Some(node) = &mut self.slots[place].node else {
-            return self.record_disk(place);
+    pub(super) fn record_state(&mut self, position: usize) {
+        let Some(node) = &mut self.slots[position].node else {
+            return self.record_disk(position);
         };
         let origin = Origin::State(node.save());
         node.record();
-        self.record_segment(place, TapeSegment::Began { origin, at: self.now });
+        self.record_segment(position, TapeSegment::Began { origin, at: self.now });
     }
 
     /// Returns the node inputs since the last call.
     pub fn take_segments(&mut self) -> Vec<NodeSegment> {
-        for place in 0..self.slots.len() {
-            self.record_steps(place);
+        for position in 0..self.slots.len() {
+            self.record_steps(position);
         }
         self.segments.as_mut().map(std::mem::take).unwrap_or_default()
     }
@@ -41,27 +41,27 @@ impl World<'_> {
         self.reported.iter_mut().flat_map(|reported| reported.drain(..))
     }
 
-    pub(super) fn record_segment(&mut self, place: usize, piece: TapeSegment) {
-        let slot = &self.slots[place];
+    pub(super) fn record_segment(&mut self, position: usize, segment: TapeSegment) {
+        let slot = &self.slots[position];
         if let Some(segments) = &mut self.segments {
             segments.push(NodeSegment {
                 node: slot.id,
                 boot: slot.boot,
-                piece,
+                segment,
             });
         }
     }
 
-    pub(super) fn record_steps(&mut self, place: usize) {
-        let steps = self.slots[place].node.as_mut().map(Node::take_steps);
+    pub(super) fn record_steps(&mut self, position: usize) {
+        let steps = self.slots[position].node.as_mut().map(Node::take_steps);
         if let Some(steps) = steps.filter(|steps| !steps.is_empty()) {
-            self.record_segment(place, TapeSegment::Steps(steps));
+            self.record_segment(position, TapeSegment::Steps(steps));
         }
     }
 
     /// Records the contents of the disk of a member that is down.
-    pub(super) fn record_disk(&mut self, place: usize) {
-        let slot = &self.slots[place];
+    pub(super) fn record_disk(&mut self, position: usize) {
+        let slot = &self.slots[position];
         if self.segments.is_none() || slot.node.is_some() || slot.lost {
             return;
         }
@@ -71,7 +71,7 @@ impl World<'_> {
         // With a damaged log, no node starts until a person empties the disk.
         let starts_as = booted.ok().map(|(node, _)| node.save());
         self.record_segment(
-            place,
+            position,
             TapeSegment::Down {
                 at: self.now,
                 starts_as,

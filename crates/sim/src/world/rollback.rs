@@ -16,9 +16,9 @@ use trace::RunEventKind;
 
 use super::{Event, SEED_STRIDE, World};
 use crate::check::{Checker, HistoryChecker, Violation};
-use crate::chronicle::as_found;
-use crate::disk::{Disk, UnflushedTail};
-use crate::plan::FaultSpec;
+use crate::checked_run::as_found;
+use crate::disk::{SimulatedDisk, UnflushedTail};
+use crate::scenario::FaultSpec;
 use crate::settings::FaultKind;
 
 /// How long a member with the disk of the old epoch is down, before it gets the restored one.
@@ -31,7 +31,7 @@ pub(super) struct Checkpoint {
     fault: usize,
     slots: Vec<NodeCheckpoint>,
     checker: Option<Checker>,
-    audit: HistoryChecker,
+    history_checker: HistoryChecker,
 }
 
 /// The saved state of one member.
@@ -39,7 +39,7 @@ pub(super) struct Checkpoint {
 struct NodeCheckpoint {
     /// The state of its node, if it ran.
     state: Option<Vec<u8>>,
-    disk: Disk,
+    disk: SimulatedDisk,
     lost: bool,
     lacks_until: Option<LogIndex>,
     empty_disk: EmptyDisk,
@@ -59,7 +59,9 @@ impl World<'_> {
             fault,
             slots: slots.collect(),
             checker: self.checker.clone(),
-            audit: self.audit.clone_into_spare(std::mem::take(&mut self.spare_calls)),
+            history_checker: self
+                .history_checker
+                .clone_into_spare(std::mem::take(&mut self.spare_calls)),
         }));
     }
 
@@ -79,8 +81,8 @@ impl World<'_> {
         else {
             return Ok(());
         };
-        for place in 0..self.slots.len() {
-            self.crash(place, UnflushedTail::Kept);
+        for position in 0..self.slots.len() {
+            self.crash(position, UnflushedTail::Kept);
         }
         let left = self.epoch;
         self.epoch = left.next();
@@ -90,16 +92,19 @@ impl World<'_> {
         self.trace.word(self.epoch.0);
         self.coverage.note(FaultKind::GoBack);
         let Checkpoint {
-            slots, checker, audit, ..
+            slots,
+            checker,
+            history_checker,
+            ..
         } = *checkpoint;
         self.checker = checker;
         self.cancel_admin();
         // Nodes that were added since then had no data.
         for slot in &mut self.slots[slots.len()..] {
-            slot.disk = Disk::new(&slot.config.raft.rules);
+            slot.disk = SimulatedDisk::new(&slot.config.raft.rules);
         }
-        let mut undone = std::mem::replace(&mut self.audit, audit);
-        self.audit.history.restore_after(&mut undone.history);
+        let mut undone = std::mem::replace(&mut self.history_checker, history_checker);
+        self.history_checker.history.restore_after(&mut undone.history);
         self.spare_calls = undone.into_spare();
         // Connections between clients and nodes are closed with the epoch, so their messages are dropped.
         let is_of_clients = |event: &Event| {
@@ -111,8 +116,8 @@ impl World<'_> {
         self.scheduled.retain(|event| !is_of_clients(event));
         // Clients come first, because a node that starts or fails makes them act.
         self.roll_back_clients(clients_go_on);
-        for (place, marked) in slots.into_iter().enumerate() {
-            self.roll_back_node(place, marked, left, boots, stays_behind)?;
+        for (position, marked) in slots.into_iter().enumerate() {
+            self.roll_back_node(position, marked, left, boots, stays_behind)?;
         }
         // The disks are new, but they have no more space than before.
         self.set_full();
@@ -121,31 +126,31 @@ impl World<'_> {
 
     fn roll_back_node(
         &mut self,
-        place: usize,
+        position: usize,
         marked: NodeCheckpoint,
         left: Epoch,
         boots: bool,
         stays_behind: Option<NodeId>,
     ) -> Result<(), Violation> {
-        let slot = &mut self.slots[place];
+        let slot = &mut self.slots[position];
         let id = slot.id;
         (slot.lost, slot.doomed, slot.restored_disk) = (marked.lost, None, None);
         (slot.lacks_until, slot.config.options.empty_disk) = (marked.lacks_until, marked.empty_disk);
         let mut disk = marked.disk;
         match marked.state {
             _ if marked.lost => slot.disk = disk,
-            Some(state) if !boots && stays_behind != Some(id) => return self.resume_node(place, &state),
+            Some(state) if !boots && stays_behind != Some(id) => return self.resume_node(position, &state),
             _ => {
                 disk.crash(UnflushedTail::Kept);
                 let disk = self.in_present_epoch(id, disk, left);
-                let slot = &mut self.slots[place];
+                let slot = &mut self.slots[position];
                 if stays_behind == Some(id) && !slot.disk.is_empty() {
                     // Its present disk has the old epoch and the undone history, so its node must refuse it.
                     slot.restored_disk = Some(disk);
                 } else {
                     slot.disk = disk;
                 }
-                self.record_disk(place);
+                self.record_disk(position);
                 self.schedule(self.now, Event::Boot { node: id });
             }
         }
@@ -153,11 +158,11 @@ impl World<'_> {
     }
 
     /// Restores a node from a saved state, with a new disk.
-    fn resume_node(&mut self, place: usize, state: &[u8]) -> Result<(), Violation> {
+    fn resume_node(&mut self, position: usize, state: &[u8]) -> Result<(), Violation> {
         let Ok(mut node) = Node::load(state) else {
             unreachable!("a saved node can be loaded");
         };
-        let slot = &mut self.slots[place];
+        let slot = &mut self.slots[position];
         slot.boot += 1;
         let (id, boot) = (slot.id, slot.boot);
         node.set_epoch(self.epoch);
@@ -168,9 +173,9 @@ impl World<'_> {
         }
         let (awaited, recovery, role) = (node.awaited(), as_found(&node), node.view().role);
         let membership = trace::Membership::of(&node);
-        self.slots[place].node = Some(node);
+        self.slots[position].node = Some(node);
         if self.segments.is_some() {
-            self.record_state(place);
+            self.record_state(position);
         }
         self.report_node(|| RunEventKind::Started {
             node: id,
@@ -186,14 +191,14 @@ impl World<'_> {
         }
         // The new disk already has the data whose flush the node waits for.
         if let Some(write) = awaited {
-            self.input(place, NodeInput::Synced { write, wall_us: 0 })?;
+            self.input(position, NodeInput::Synced { write, wall_us: 0 })?;
         }
-        self.input(place, NodeInput::SetTiming(self.timing(id)))?;
-        self.input(place, NodeInput::SetPaused(self.is_paused(id)))
+        self.input(position, NodeInput::SetTiming(self.timing(id)))?;
+        self.input(position, NodeInput::SetPaused(self.is_paused(id)))
     }
 
     /// Returns a disk of the present epoch with the same log.
-    fn in_present_epoch(&self, id: NodeId, disk: Disk, epoch: Epoch) -> Disk {
+    fn in_present_epoch(&self, id: NodeId, disk: SimulatedDisk, epoch: Epoch) -> SimulatedDisk {
         let mut outbox = NodeOutbox::default();
         let config = NodeConfig {
             epoch,
@@ -209,8 +214,8 @@ impl World<'_> {
     }
 
     /// Gives the restored disk to a member that has refused the old one, and schedules its restart.
-    pub(super) fn use_restored_disk(&mut self, place: usize) {
-        let slot = &mut self.slots[place];
+    pub(super) fn use_restored_disk(&mut self, position: usize) {
+        let slot = &mut self.slots[position];
         if let Some(disk) = slot.restored_disk.take() {
             let node = slot.id;
             slot.disk = disk;
@@ -222,17 +227,22 @@ impl World<'_> {
     /// no client waits any more are given up.
     fn roll_back_clients(&mut self, continuing: u16) {
         let seed = (self.scenario.settings.seed ^ self.epoch.0 << 48).wrapping_mul(SEED_STRIDE);
-        for (place, caller) in self.callers.iter_mut().enumerate() {
-            if continuing >> (place % 16) & 1 == 1 {
-                caller.resume(self.now, &mut self.audit.history);
+        for (position, caller) in self.callers.iter_mut().enumerate() {
+            if continuing >> (position % 16) & 1 == 1 {
+                caller.resume(self.now, &mut self.history_checker.history);
             } else {
-                caller.restart(seed.wrapping_add(place as u64));
+                caller.restart(seed.wrapping_add(position as u64));
             }
         }
         let waits = |call| self.callers.iter().any(|caller| caller.call() == Some(call));
-        let given_up: Vec<_> = self.audit.history.awaited().filter(|call| !waits(*call)).collect();
+        let given_up: Vec<_> = self
+            .history_checker
+            .history
+            .awaited()
+            .filter(|call| !waits(*call))
+            .collect();
         for call in given_up {
-            self.audit.history.give_up(call, self.now);
+            self.history_checker.history.give_up(call, self.now);
         }
         for client in 0..self.callers.len() {
             if self.scenario.settings.clients_are_told {
@@ -246,11 +256,11 @@ impl World<'_> {
 }
 
 /// Returns a new disk with everything that the node has written or is writing.
-fn on_new_disk(node: &mut Node) -> Disk {
+fn on_new_disk(node: &mut Node) -> SimulatedDisk {
     let rules = node.config_for(0, 0).raft.rules;
     let file = node.move_to_new_disk();
     let flushed = file.len();
-    Disk::holding(file, flushed, &rules)
+    SimulatedDisk::holding(file, flushed, &rules)
 }
 
 #[cfg(test)]

@@ -80,7 +80,7 @@ mod tests {
     use raft_core::{Instant, NodeId};
 
     use super::*;
-    use crate::plan::{Fault, FaultSpec, Scenario};
+    use crate::scenario::{Fault, FaultSpec, Scenario};
     use crate::settings::{FaultKinds, ScenarioOptions};
 
     /// Slow disks excuse nothing after they have recovered.

@@ -4,16 +4,16 @@ use raft_core::NodeId;
 use trace::RunEventKind;
 use trace::tape::TapeSegment;
 
-use super::{World, place};
+use super::{World, position};
 use crate::check::{Checker, Violation};
-use crate::disk::{Disk, UnflushedTail};
-use crate::plan::SHORT_US_MAX;
+use crate::disk::{SimulatedDisk, UnflushedTail};
+use crate::scenario::SHORT_US_MAX;
 use crate::settings::{FaultKind, Wipes};
 
 impl World<'_> {
     /// Reports whether the fault `rejoin` wipes the disk of a node now.
     pub(super) fn wipes_now(&self, id: NodeId) -> bool {
-        !self.slots[place(id)].is_gone()
+        !self.slots[position(id)].is_gone()
             && match self.scenario.settings.wipes {
                 Wipes::Harmless => self.guesses_stay_right(id),
                 Wipes::OfMinority => self.works_without(&[id]),
@@ -34,17 +34,17 @@ impl World<'_> {
 
     /// Crashes a node and empties its disk. If `is_refused`, a bit flips first, and the node must refuse its log.
     pub(super) fn destroy_disk(&mut self, id: NodeId, is_refused: bool) -> Result<(), Violation> {
-        let place = place(id);
-        let is_damaged = is_refused && self.slots[place].disk.flip_acknowledged(500, 0);
-        self.crash(place, UnflushedTail::Kept);
+        let position = position(id);
+        let is_damaged = is_refused && self.slots[position].disk.flip_acknowledged(500, 0);
+        self.crash(position, UnflushedTail::Kept);
         if is_damaged {
-            self.boot(place)?;
-            self.crash(place, UnflushedTail::Kept);
+            self.boot(position)?;
+            self.crash(position, UnflushedTail::Kept);
         }
-        let slot = &mut self.slots[place];
-        (slot.disk, slot.restored_disk) = (Disk::new(&slot.config.raft.rules), None);
+        let slot = &mut self.slots[position];
+        (slot.disk, slot.restored_disk) = (SimulatedDisk::new(&slot.config.raft.rules), None);
         self.record_segment(
-            place,
+            position,
             TapeSegment::Down {
                 at: self.now,
                 starts_as: None,
@@ -58,7 +58,7 @@ impl World<'_> {
         if self.scenario.settings.wipes == Wipes::Any && !self.works_without(&[id]) {
             self.served_until_loss = self.served_until_loss.or(Some((self.submitted(), self.answered)));
         }
-        let slot = &mut self.slots[place(id)];
+        let slot = &mut self.slots[position(id)];
         slot.config.options.empty_disk = self.scenario.settings.lost_disk;
         if let Some(checker) = &mut self.checker {
             slot.lacks_until = Some(checker.committed_index());
@@ -77,7 +77,7 @@ impl World<'_> {
         }
         let is_wiped = |id: &NodeId| {
             self.slots
-                .get(place(*id))
+                .get(position(*id))
                 .is_some_and(|slot| slot.lacks_until.is_some())
         };
         let mut groups = self.checker.iter().flat_map(Checker::groups_in_force);

@@ -5,7 +5,7 @@ use cluster::node::Node;
 use ftqueue::Command;
 use netem::LinkSettings;
 use raft_core::{Duration, Entry, HardState, Instant, LogIndex, NodeId, Term, Timing};
-use sim::chronicle::CheckedRun;
+use sim::checked_run::CheckedRun;
 use sim::{Fault, FaultKinds, FaultSpec, Scenario, ScenarioOptions, UnflushedTail, World};
 use trace::UserAction;
 use trace::tape::{NodeSegment, Origin, TAPE_BYTES_MAX, Tape, TapeSegment};
@@ -54,30 +54,33 @@ fn record(scenario: &Scenario, is_recorded: impl Fn(&TapeSegment) -> bool) -> (T
     world
         .run_until(Instant(scenario.settings.duration.0), |_| false)
         .unwrap();
-    let mut pieces = world.take_segments();
-    pieces.retain(|told| is_recorded(&told.piece));
-    for NodeSegment { node, boot, piece } in pieces.clone() {
-        tape.add_segment(node, boot, piece).unwrap();
+    let mut segments = world.take_segments();
+    segments.retain(|told| is_recorded(&told.segment));
+    for NodeSegment { node, boot, segment } in segments.clone() {
+        tape.add_segment(node, boot, segment).unwrap();
     }
     while tape.replay_next(&mut Vec::new()).is_some() {}
-    (tape, pieces)
+    (tape, segments)
 }
 
 /// Returns each boot from a disk, with the instant at which the previous boot had ended.
-fn boots(pieces: &[NodeSegment]) -> Vec<(NodeId, u32, Instant, Instant)> {
+fn boots(segments: &[NodeSegment]) -> Vec<(NodeId, u32, Instant, Instant)> {
     let mut boots = Vec::new();
-    for (place, told) in pieces.iter().enumerate() {
+    for (position, told) in segments.iter().enumerate() {
         let TapeSegment::Began {
             origin: Origin::Disk { .. },
             at,
-        } = told.piece
+        } = told.segment
         else {
             continue;
         };
-        let ended = pieces[..place].iter().rev().find_map(|before| match before.piece {
-            TapeSegment::Ended { at } if before.node == told.node => Some(at),
-            _ => None,
-        });
+        let ended = segments[..position]
+            .iter()
+            .rev()
+            .find_map(|before| match before.segment {
+                TapeSegment::Ended { at } if before.node == told.node => Some(at),
+                _ => None,
+            });
         boots.extend(ended.map(|ended| (told.node, told.boot, ended, at)));
     }
     boots
@@ -86,7 +89,7 @@ fn boots(pieces: &[NodeSegment]) -> Vec<(NodeId, u32, Instant, Instant)> {
 /// A branch, with its recording and its checkers.
 struct Branch {
     world: World<'static>,
-    chronicle: CheckedRun,
+    checked_run: CheckedRun,
 }
 
 impl Branch {
@@ -94,7 +97,7 @@ impl Branch {
         let members: Vec<NodeId> = tape.members().collect();
         let mut branch = Branch {
             world: World::from_tape(tape, at, tape.frames_in_flight(at), 7, None),
-            chronicle: CheckedRun::new(&members, TAPE_BYTES_MAX),
+            checked_run: CheckedRun::new(&members, TAPE_BYTES_MAX),
         };
         branch.run_for(0);
         branch
@@ -102,8 +105,8 @@ impl Branch {
 
     /// Creates a branch of this branch, from its present instant.
     fn branch(&self) -> Branch {
-        let mut branch = Branch::of(&self.chronicle.tape, self.world.now());
-        branch.chronicle.inherit_losses(&self.chronicle, self.world.now());
+        let mut branch = Branch::of(&self.checked_run.tape, self.world.now());
+        branch.checked_run.inherit_losses(&self.checked_run, self.world.now());
         branch
     }
 
@@ -117,15 +120,15 @@ impl Branch {
     fn run_for(&mut self, ms: u64) {
         let until = self.world.now() + Duration::from_millis(ms);
         self.world.run_until(until, |_| false).unwrap();
-        for NodeSegment { node, boot, piece } in self.world.take_segments() {
-            self.chronicle.add_segment(node, boot, piece).unwrap();
+        for NodeSegment { node, boot, segment } in self.world.take_segments() {
+            self.checked_run.add_segment(node, boot, segment).unwrap();
         }
-        if !self.chronicle.has_started() {
-            self.chronicle.start_known_members(&mut |_| ());
+        if !self.checked_run.has_started() {
+            self.checked_run.start_known_members(&mut |_| ());
         }
-        while self.chronicle.replay_next(&mut |_| ()) {}
-        self.chronicle.set_history(self.world.history());
-        self.chronicle.judge_calls(&mut |_| ());
+        while self.checked_run.replay_next(&mut |_| ()) {}
+        self.checked_run.set_history(self.world.history());
+        self.checked_run.judge_calls(&mut |_| ());
     }
 
     fn node(&self, id: NodeId) -> &Node {
@@ -136,18 +139,18 @@ impl Branch {
     /// Returns the node as it was at the start of its latest boot.
     fn booted(&self, id: NodeId) -> Node {
         let boot = self.node(id).boot_number();
-        self.chronicle.tape.node_after(id, boot, 0).unwrap()
+        self.checked_run.tape.node_after(id, boot, 0).unwrap()
     }
 
     /// Returns the node that would start from a member's disk now.
     fn disk(&self, id: NodeId) -> Node {
-        let disk = self.chronicle.tape.disk(id, self.world.now());
+        let disk = self.checked_run.tape.disk(id, self.world.now());
         disk.expect("it is known").starts_as
     }
 
     #[track_caller]
     fn is_safe(&self) {
-        let judgement = self.chronicle.report();
+        let judgement = self.checked_run.report();
         assert_eq!((judgement.unjudged, judgement.violations), (None, Vec::new()));
     }
 }
@@ -172,7 +175,7 @@ fn a_member_that_was_wiped_starts_with_nothing_in_a_branch_of_the_branch() {
     branch.run_for(300);
     let mut other = branch.branch();
     for branch in [&branch, &other, &other.branch()] {
-        let disk = branch.chronicle.tape.disk(wiped, branch.world.now()).unwrap();
+        let disk = branch.checked_run.tape.disk(wiped, branch.world.now()).unwrap();
         assert_eq!(found(&disk.starts_as), NOTHING);
         let forgot = disk.forgot.expect("what it had promised is known");
         assert_eq!(found(&forgot).0, found(&promised).0);
@@ -203,8 +206,8 @@ fn a_disk_holds_at_every_instant_what_the_next_boot_finds() {
             every_fault: true,
             ..ScenarioOptions::default()
         };
-        let (tape, pieces) = record(&Scenario::drawn(seed, options), |_| true);
-        for (id, boot, ended, began) in boots(&pieces) {
+        let (tape, segments) = record(&Scenario::drawn(seed, options), |_| true);
+        for (id, boot, ended, began) in boots(&segments) {
             let next = tape.node_after(id, boot, 0).unwrap();
             for at in [ended, Instant(began.0 - 1)] {
                 if (ended..began).contains(&at) {
@@ -233,9 +236,9 @@ fn a_crash_loses_unflushed_data_also_in_a_branch() {
         },
     };
     scenario.faults = (0..30).map(crash).collect();
-    let (tape, pieces) = record(&scenario, |piece| !matches!(piece, TapeSegment::Down { .. }));
+    let (tape, segments) = record(&scenario, |segment| !matches!(segment, TapeSegment::Down { .. }));
     let mut lost = 0;
-    for (id, boot, ended, _) in boots(&pieces) {
+    for (id, boot, ended, _) in boots(&segments) {
         let next = tape.node_after(id, boot, 0).unwrap();
         let just_before = Instant(ended.0 - 1);
         let nodes = tape.cluster_at(just_before).nodes.into_iter();
@@ -305,13 +308,13 @@ fn a_part_of_a_tape_has_the_disks_of_members_that_are_down() {
     branch.run_for(1_000);
     let (from, until) = (Instant(3_400_000), Instant(3_800_000));
     let mut part = Tape::new(&members(5), TAPE_BYTES_MAX);
-    for NodeSegment { node, boot, piece } in branch.chronicle.tape.pieces(from, until) {
-        part.add_segment(node, boot, piece).unwrap();
+    for NodeSegment { node, boot, segment } in branch.checked_run.tape.segments(from, until) {
+        part.add_segment(node, boot, segment).unwrap();
     }
     part.start_known_members(&mut Vec::new());
     while part.replay_next(&mut Vec::new()).is_some() {}
     for id in [down, wiped] {
-        let [whole, part] = [&branch.chronicle.tape, &part].map(|tape| tape.disk(id, until).unwrap());
+        let [whole, part] = [&branch.checked_run.tape, &part].map(|tape| tape.disk(id, until).unwrap());
         assert!(found(&whole.starts_as) == found(&part.starts_as), "{id}");
         let promised = [whole, part].map(|disk| disk.into_promised());
         assert!(

@@ -9,12 +9,12 @@ use ftqueue::{Answer, Operation, QueueError, Write};
 use netem::LinkSettings;
 use raft_core::{Duration, Instant, NodeId};
 use sim::check::{Call, Property};
-use sim::chronicle::CheckedRun;
+use sim::checked_run::CheckedRun;
 use sim::{FaultKinds, Scenario, ScenarioOptions, World};
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, TapeSegment};
 use trace::{ClientEvent, UserAction};
 
-use crate::node_pieces::Teller;
+use crate::node_segments::Teller;
 
 /// The instant to which the cluster is rolled back.
 const BACK_TO: Instant = Instant(4_000_000);
@@ -37,8 +37,8 @@ fn six_seconds() -> (CheckedRun, Vec<Call>) {
     world.record_inputs();
     world.run_until(Instant(6_000_000), |_| false).unwrap();
     let mut live = CheckedRun::new(&members(), TAPE_BYTES_MAX);
-    for NodeSegment { node, boot, piece } in world.take_segments() {
-        live.add_segment(node, boot, piece).unwrap();
+    for NodeSegment { node, boot, segment } in world.take_segments() {
+        live.add_segment(node, boot, segment).unwrap();
     }
     while live.replay_next(&mut |_| ()) {}
     for (at, client, asked) in Teller::default().take(world.history()) {
@@ -58,19 +58,19 @@ fn members_at(live: &CheckedRun, at: Instant) -> Vec<Node> {
 
 /// A cluster that continues from [`BACK_TO`], with its checkers.
 struct Epoch {
-    chronicle: CheckedRun,
+    checked_run: CheckedRun,
     branch: World<'static>,
     teller: Teller,
 }
 
 impl Epoch {
     fn after(live: &CheckedRun) -> Epoch {
-        let mut chronicle = CheckedRun::new(&members(), TAPE_BYTES_MAX);
+        let mut checked_run = CheckedRun::new(&members(), TAPE_BYTES_MAX);
         let nodes = members_at(live, BACK_TO);
-        chronicle.continue_from(live, BACK_TO, &nodes.iter().collect::<Vec<_>>());
+        checked_run.continue_from(live, BACK_TO, &nodes.iter().collect::<Vec<_>>());
         let frames = live.tape.frames_in_flight(BACK_TO);
         Epoch {
-            chronicle,
+            checked_run,
             branch: World::from_tape(&live.tape, BACK_TO, frames, 8, Some(LinkSettings::default())),
             teller: Teller::default(),
         }
@@ -89,33 +89,33 @@ impl Epoch {
                 .unwrap();
             self.run_for(800);
         }
-        for NodeSegment { node, boot, piece } in self.branch.take_segments() {
-            self.chronicle.add_segment(node, boot, piece).unwrap();
+        for NodeSegment { node, boot, segment } in self.branch.take_segments() {
+            self.checked_run.add_segment(node, boot, segment).unwrap();
         }
-        while self.chronicle.replay_next(&mut |_| ()) {}
+        while self.checked_run.replay_next(&mut |_| ()) {}
         for (at, client, asked) in self.teller.take(self.branch.history()) {
-            self.chronicle.add_client_event(at, client, asked);
+            self.checked_run.add_client_event(at, client, asked);
         }
-        self.chronicle.judge_calls(&mut |_| ());
+        self.checked_run.judge_calls(&mut |_| ());
     }
 
     /// Adds a claim of a client that a pop of the first queue returned this item, and checks the run.
     fn claims(&mut self, item: i64) {
         let at = self.branch.now();
         let pop = "pop 1".parse().unwrap();
-        self.chronicle.add_client_event(at, 9_000, ClientEvent::Invoked(pop));
-        self.chronicle
+        self.checked_run.add_client_event(at, 9_000, ClientEvent::Invoked(pop));
+        self.checked_run
             .add_client_event(at, 9_000, ClientEvent::Returned(Ok(Answer::Item(item))));
         self.run_for(1_500);
-        for NodeSegment { node, boot, piece } in self.branch.take_segments() {
-            self.chronicle.add_segment(node, boot, piece).unwrap();
+        for NodeSegment { node, boot, segment } in self.branch.take_segments() {
+            self.checked_run.add_segment(node, boot, segment).unwrap();
         }
-        while self.chronicle.replay_next(&mut |_| ()) {}
-        self.chronicle.judge_calls(&mut |_| ());
+        while self.checked_run.replay_next(&mut |_| ()) {}
+        self.checked_run.judge_calls(&mut |_| ());
     }
 
     fn broken(&self) -> Option<Property> {
-        let judgement = self.chronicle.report();
+        let judgement = self.checked_run.report();
         assert_eq!(judgement.unjudged, None);
         judgement.violations.first().map(|it| it.property)
     }
@@ -133,7 +133,7 @@ fn answers_before_and_after_a_rollback_are_judged_together() {
     let mut epoch = Epoch::after(&live);
     epoch.carry_out(&["push 1 7000001", "pop 1", "top 1", "pop 1", "qsize 1"]);
     assert_eq!(epoch.broken(), None);
-    let judged = epoch.chronicle.report().judged;
+    let judged = epoch.checked_run.report().judged;
     // Of the calls in the last half second, only those count that the log of these members has.
     assert!(
         (before - 60 + 5..=before + 5).contains(&judged),
@@ -172,17 +172,17 @@ fn an_item_whose_push_was_undone_cannot_be_popped() {
 #[test]
 fn members_that_start_with_less_than_the_history_in_force_violate_a_guarantee() {
     let (live, _) = six_seconds();
-    let mut chronicle = CheckedRun::new(&members(), TAPE_BYTES_MAX);
+    let mut checked_run = CheckedRun::new(&members(), TAPE_BYTES_MAX);
     let nodes = members_at(&live, BACK_TO);
-    chronicle.continue_from(&live, BACK_TO, &nodes.iter().collect::<Vec<_>>());
+    checked_run.continue_from(&live, BACK_TO, &nodes.iter().collect::<Vec<_>>());
     for (node, id) in members_at(&live, Instant(2_000_000)).iter().zip(members()) {
         let origin = Origin::State(node.save());
-        chronicle
+        checked_run
             .add_segment(id, 2, TapeSegment::Began { origin, at: BACK_TO })
             .unwrap();
     }
-    while chronicle.replay_next(&mut |_| ()) {}
-    let violations = chronicle.report().violations;
+    while checked_run.replay_next(&mut |_| ()) {}
+    let violations = checked_run.report().violations;
     assert_eq!(violations.first().map(|it| it.property), Some(Property::RecoveredWhole));
 }
 

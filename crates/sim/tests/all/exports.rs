@@ -38,11 +38,7 @@ fn exported(format: Format) -> String {
 fn export(scenario: &Scenario, format: Format) -> String {
     let mut out = Vec::new();
     let mut exporter = format.exporter(&mut out);
-    run_observed(
-        scenario,
-        |_| true,
-        |happening| exporter.write_event(&happening).unwrap(),
-    );
+    run_observed(scenario, |_| true, |event| exporter.write_event(&event).unwrap());
     exporter.finish().unwrap();
     drop(exporter);
     String::from_utf8(out).unwrap()
@@ -129,9 +125,9 @@ fn read_by<R: Reader>(scenario: &Scenario, format: Format) -> Counts {
     run_observed(
         scenario,
         |_| true,
-        |happening| {
-            counts.count(&happening);
-            exporter.write_event(&happening).unwrap();
+        |event| {
+            counts.count(&event);
+            exporter.write_event(&event).unwrap();
         },
     );
     exporter.finish().unwrap();

@@ -1,11 +1,12 @@
 //! Tests the extensions of Raft in whole runs: partial networks, slow disks, members that change, and lost disks.
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use raft_core::{Change, Duration, EmptyDisk, Feature, Features, Instant, NodeId, Refusal, Rule, Standing, Timing};
 use sim::check::Property;
 use sim::shrink::shrink;
 use sim::{
-    Fault, FaultKinds, FaultSpec, Outcome, Scenario, ScenarioOptions, UnflushedTail, Wipes, World, ablations, file, run,
+    Fault, FaultKinds, FaultSpec, RunOutcome, Scenario, ScenarioOptions, UnflushedTail, Wipes, World, ablations, file,
+    run,
 };
 use trace::UserAction;
 
@@ -54,7 +55,7 @@ fn follower(scenario: &Scenario) -> NodeId {
     NodeId(leader_at(scenario, 2_000).unwrap().0 % scenario.settings.nodes + 1)
 }
 
-fn clean(scenario: &Scenario) -> Outcome {
+fn clean(scenario: &Scenario) -> RunOutcome {
     let outcome = run(scenario, |_| true);
     assert_eq!(outcome.violation, None);
     outcome

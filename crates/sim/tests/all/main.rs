@@ -2,14 +2,15 @@
 //! all dependencies.
 
 mod branches;
-mod chronicle;
+mod checked_run;
 mod epochs;
 mod exports;
 mod extensions;
-mod forgetting;
-mod node_pieces;
-mod plain;
+mod joins;
+mod node_segments;
 mod readers;
+mod reference_checker;
 mod runs;
+mod storage_loss;
 mod verdicts;
 mod wipes;

@@ -7,11 +7,11 @@ use sim::ablations::{self, hunt};
 use sim::check::Property;
 use sim::shrink::{TRIES_MAX, shrink};
 use sim::{
-    AckRates, Coverage, Fault, FaultKind, FaultKinds, FaultSpec, Outcome, Scenario, ScenarioOptions, UnflushedTail,
+    AckRates, Coverage, Fault, FaultKind, FaultKinds, FaultSpec, RunOutcome, Scenario, ScenarioOptions, UnflushedTail,
     run, run_up_to,
 };
 
-fn outcome(seed: u64, options: ScenarioOptions) -> Outcome {
+fn outcome(seed: u64, options: ScenarioOptions) -> RunOutcome {
     run(&Scenario::drawn(seed, options), |_| true)
 }
 
@@ -345,8 +345,8 @@ fn a_cluster_has_time_to_empty_very_full_queues() {
         .map(|queue| Operation::Write(Write::CreateQueue { label: label(queue) }))
         .collect();
     let items: Vec<i64> = (0..POPS - QUEUES).collect();
-    for (place, items) in items.chunks(ITEMS_AT_ONCE_MAX).enumerate() {
-        let qid = QueueId(place as u64 % QUEUES as u64 + 1);
+    for (position, items) in items.chunks(ITEMS_AT_ONCE_MAX).enumerate() {
+        let qid = QueueId(position as u64 % QUEUES as u64 + 1);
         operations.extend(Write::push(qid, items.to_vec()).map(Operation::Write));
     }
     let at = Instant(2_000_000);

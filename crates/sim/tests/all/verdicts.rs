@@ -17,13 +17,13 @@ use raft_core::{Duration, Instant, NodeId};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use sim::check::{History, Verdict};
-use sim::chronicle::{CheckReport, CheckedRun};
+use sim::checked_run::{CheckReport, CheckedRun};
 use sim::{Fault, FaultKinds, FaultSpec, Scenario, ScenarioOptions, UnflushedTail, World};
 use trace::CallNumber;
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX};
 
-use crate::node_pieces::Teller;
-use crate::plain::{self, Calls, PlainVerdict};
+use crate::node_segments::Teller;
+use crate::reference_checker::{self, Calls, PlainVerdict};
 
 const NODES: u8 = 5;
 /// The usual number of queues.
@@ -126,7 +126,7 @@ fn watched(scenario: &Scenario, lag: impl Fn(u64, NodeId) -> u64, mut see: impl 
         }
         for way in &mut on_the_way {
             while let Some((_, told)) = way.pop_front_if(|(at, _)| *at <= second || second > seconds + 20) {
-                page.add_segment(told.node, told.boot, told.piece).unwrap();
+                page.add_segment(told.node, told.boot, told.segment).unwrap();
             }
         }
         for (at, client, asked) in teller.take(world.history()) {
@@ -170,7 +170,7 @@ fn history(calls: &Calls) -> History {
 
 /// Falsifies one answer: a late pop returns the item of an early one.
 fn falsified(mut calls: Calls) -> Calls {
-    let item_of = |call: &plain::Call| match (call.operation.clone(), call.answer?.1) {
+    let item_of = |call: &reference_checker::Call| match (call.operation.clone(), call.answer?.1) {
         (Operation::Write(Write::Pop { qid }), Ok(Answer::Item(item))) if qid.0 == 1 => Some(item),
         _ => None,
     };
@@ -197,7 +197,7 @@ fn judged_by_all(seconds: u32) {
     );
     let mut calls = Calls::default();
     let started = Wall::now();
-    let outcome = sim::run_observed(&scenario, |_| true, |happening| calls.hear(&happening));
+    let outcome = sim::run_observed(&scenario, |_| true, |event| calls.add_event(&event));
     println!(
         "the simulator, with its judge: linearizable {:?}, not judged {:?}, broken {:?}; {} answered; {:.1} s",
         outcome.linearizable,
@@ -207,7 +207,7 @@ fn judged_by_all(seconds: u32) {
         started.elapsed().as_secs_f64()
     );
     let started = Wall::now();
-    let plain_verdict = plain::judge(&calls);
+    let plain_verdict = reference_checker::judge(&calls);
     println!(
         "the independent judge: {plain_verdict:?} on {} answers; {:.2} s",
         calls.answered(),
@@ -235,7 +235,7 @@ fn judged_by_all(seconds: u32) {
     assert_eq!(page.judgement.violations, Vec::new());
     assert_eq!(page.judgement.judged, page.judgement.returned);
     let wrong = falsified(calls);
-    let (started, plain_verdict) = (Wall::now(), plain::judge(&wrong));
+    let (started, plain_verdict) = (Wall::now(), reference_checker::judge(&wrong));
     println!(
         "one answer falsified, the independent judge: {plain_verdict:?}; {:.2} s",
         started.elapsed().as_secs_f64()
@@ -298,15 +298,15 @@ fn drawn(seed: u64) -> Calls {
         // Each call takes effect and is answered in separate steps, so the answers can have another order than the
         // effects.
         for _ in 0..2 {
-            let place = draw(open.len() as u64) as usize;
-            if let (call, _, Some(answer)) = open[place] {
+            let position = draw(open.len() as u64) as usize;
+            if let (call, _, Some(answer)) = open[position] {
                 if !lost || draw(60) > 0 {
                     calls.answer(call, answer);
                 }
-                open.swap_remove(place);
+                open.swap_remove(position);
                 break;
             }
-            open[place].2 = Some(match open[place].1 {
+            open[position].2 = Some(match open[position].1 {
                 Operation::Write(Write::Push { item, .. }) => {
                     queue.push_back(item);
                     Ok(Answer::Pushed)
@@ -347,7 +347,7 @@ fn two_judges_that_share_no_code_agree() {
     let (mut right, mut wrong, mut open) = (0, 0, 0);
     for seed in 0..1_500 {
         let calls = drawn(seed);
-        let plain_verdict = plain::judge(&calls);
+        let plain_verdict = reference_checker::judge(&calls);
         let verdict = sim::check::judge(history(&calls).calls());
         match (&plain_verdict, &verdict) {
             (PlainVerdict::Right, Verdict::Linearizable) => right += 1,

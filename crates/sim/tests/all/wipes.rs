@@ -3,7 +3,8 @@
 use raft_core::{Duration, EmptyDisk, Features, Instant, NodeId, Revision};
 use sim::check::Property;
 use sim::{
-    Fault, FaultKind, FaultKinds, FaultSpec, Histories, Outcome, Scenario, ScenarioOptions, Settings, Wipes, file, run,
+    Fault, FaultKind, FaultKinds, FaultSpec, Histories, RunOutcome, Scenario, ScenarioOptions, Settings, Wipes, file,
+    run,
 };
 
 /// Returns a run in which these nodes lose their disks after two seconds.
@@ -67,7 +68,7 @@ fn a_file_keeps_what_hosts_do() {
 }
 
 /// Runs a seed in which the members change, nodes crash, and a majority always keeps its data.
-fn with_changes(seed: u64, lost_disk: EmptyDisk) -> Outcome {
+fn with_changes(seed: u64, lost_disk: EmptyDisk) -> RunOutcome {
     use FaultKind::{Crash, LeaderCrash, Members, Partition, Rejoin};
     let options = ScenarioOptions {
         seconds: Some(20),
@@ -98,7 +99,7 @@ fn seeds_show_that_nodes_without_data_must_not_guess() {
 }
 
 /// Runs a seed in which a fourth node joins, and stops hearing the others at some instant of its admission.
-fn with_deaf_newcomer(seed: u64, lost_disk: EmptyDisk) -> Outcome {
+fn with_deaf_newcomer(seed: u64, lost_disk: EmptyDisk) -> RunOutcome {
     let options = ScenarioOptions {
         nodes: Some(4),
         seconds: Some(3),
@@ -154,7 +155,7 @@ fn seeds_show_that_a_healthy_majority_needs_new_voters_that_can_vote() {
 }
 
 /// Runs a seed in which any folder is lost at any time. Even seeds also have folders of other clusters.
-fn with_lost_folders(seed: u64, histories: Histories) -> Outcome {
+fn with_lost_folders(seed: u64, histories: Histories) -> RunOutcome {
     use FaultKind::{Crash, Partition, Rejoin};
     let options = ScenarioOptions {
         seconds: Some(15),

@@ -165,7 +165,7 @@ impl<W: Write> TrackWriter for ChromeTrace<W> {
 }
 
 fn event<'a>(ph: &'static str, track: Track, at: Instant, name: &'a str) -> TraceEvent<'a> {
-    let (pid, tid) = place(track);
+    let (pid, tid) = process_and_thread(track);
     TraceEvent {
         ph,
         ts: at.0,
@@ -182,7 +182,7 @@ fn event<'a>(ph: &'static str, track: Track, at: Instant, name: &'a str) -> Trac
 }
 
 /// Returns the process and thread numbers of a track. Viewers show tracks in the order of these numbers.
-fn place(track: Track) -> (u32, u32) {
+fn process_and_thread(track: Track) -> (u32, u32) {
     match track {
         Track::Node(node) => (1, 10 + 3 * u32::from(node.0)),
         Track::Messages(node) => (1, 11 + 3 * u32::from(node.0)),

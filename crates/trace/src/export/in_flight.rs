@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::host::{DropReason, Fact, MessageAction, MessageId};
+use cluster::protocol::{DropReason, Fact, MessageAction, MessageId};
 use netem::Fate;
 use raft_core::{Instant, NodeId};
 
@@ -90,12 +90,12 @@ impl<T: Clone> InFlight<T> {
     }
 
     /// Notes that a person held, released, duplicated, dropped or delivered a message.
-    pub(super) fn alter(&mut self, message: MessageId, surgery: MessageAction, at: Instant) {
+    pub(super) fn alter(&mut self, message: MessageId, action: MessageAction, at: Instant) {
         let Some(travelling) = self.messages.get_mut(&message) else {
             return;
         };
         let before = travelling.arrives;
-        match surgery {
+        match action {
             MessageAction::Hold => travelling.arrives = Instant::NEVER,
             MessageAction::Release if before == Instant::NEVER => travelling.arrives = at,
             MessageAction::Duplicate => travelling.copies += 1,

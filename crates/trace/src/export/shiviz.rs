@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
-use cluster::host::Fact;
+use cluster::protocol::Fact;
 use raft_core::{Instant, NodeId};
 
 use super::Exporter;
@@ -57,8 +57,8 @@ impl<W: Write> Shiviz<W> {
                 *known = (*known).max(count);
             }
         }
-        if let Fact::Altered { message, surgery } = fact {
-            self.in_flight.alter(*message, *surgery, at);
+        if let Fact::Altered { message, action } = fact {
+            self.in_flight.alter(*message, *action, at);
         }
         self.write_entry(node, &fact.to_string())?;
         if let Fact::Sent { message, to, fate, .. } = fact {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use cluster::host::{Fact, MessageId, MessageSummary};
+use cluster::protocol::{Fact, MessageId, MessageSummary};
 use netem::Fate;
 use raft_core::{Event, Instant, NodeId, Role, Term};
 
@@ -270,8 +270,8 @@ impl<T: TrackWriter> Tracks<T> {
             fact => match received_message(fact) {
                 Some(message) => self.arrived(at, node, message, fact),
                 None => {
-                    if let Fact::Altered { message, surgery } = fact {
-                        self.in_flight.alter(*message, *surgery, at);
+                    if let Fact::Altered { message, action } = fact {
+                        self.in_flight.alter(*message, *action, at);
                     }
                     self.mark(node, at, &fact.to_string(), NO_NOTE)
                 }

@@ -49,7 +49,7 @@ pub struct LineUse {
     /// The number of instants that used it.
     pub count: u64,
     /// Which of them is shown, from 1.
-    pub place: Option<u64>,
+    pub position: Option<u64>,
     /// The nodes for which it is lit.
     pub nodes: Vec<NodeId>,
 }

@@ -1,6 +1,6 @@
 //! Requests and questions of the page to the recorder, and the answers.
 
-use cluster::host::{MessageAction, MessageId, Recorded};
+use cluster::protocol::{MessageAction, MessageId, Recorded};
 use raft_core::{Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 

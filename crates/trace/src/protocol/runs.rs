@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use cluster::host::Arriving;
-use cluster::host::{LogPatch, MessageId, QueuesSummary, Status};
+use cluster::protocol::Arriving;
+use cluster::protocol::{LogPatch, MessageId, QueuesSummary, Status};
 use raft_core::{Instant, LogIndex, NodeId, Options, Rules, Term};
 use serde::{Deserialize, Serialize};
 

@@ -44,7 +44,7 @@ impl DiskState {
     }
 
     /// Returns the segments that give another tape the same disk.
-    pub fn pieces(&self, at: Instant) -> Vec<TapeSegment> {
+    pub fn segments(&self, at: Instant) -> Vec<TapeSegment> {
         let holds = |node: &Node| TapeSegment::Down {
             at,
             starts_as: Some(node.save()),

@@ -8,8 +8,8 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use cluster::codec;
-use cluster::host::{Fact, MessageId, Recovery};
 use cluster::node::{Node, NodeInput, NodeOutbox, WriteId};
+use cluster::protocol::{Fact, MessageId, Recovery};
 use cluster::record::{Durability, Step};
 use raft_core::{Duration, Instant, LogIndex};
 
@@ -315,8 +315,8 @@ impl Incarnation {
     /// Returns the number of steps up to `at`, including those at that very instant.
     fn steps_until(&self, at: Instant) -> usize {
         // Segments are in the order of their first instants, so the last one that begins by then contains the boundary.
-        let place = self.segments.partition_point(|segment| segment.from <= at);
-        let Some(segment) = place.checked_sub(1).and_then(|place| self.segments.get(place)) else {
+        let position = self.segments.partition_point(|segment| segment.from <= at);
+        let Some(segment) = position.checked_sub(1).and_then(|position| self.segments.get(position)) else {
             return self.states.front().map_or(0, |state| state.after);
         };
         let steps = segment.steps();
@@ -329,11 +329,11 @@ impl Incarnation {
     /// Rebuilds the node as it was after so many steps.
     pub(super) fn node_after(&self, steps: usize) -> Option<Node> {
         let steps = steps.min(self.done);
-        let place = self
+        let position = self
             .states
             .partition_point(|state| state.after <= steps)
             .checked_sub(1)?;
-        let state = &self.states[place];
+        let state = &self.states[position];
         let mut done = state.after;
         let mut node = Node::load(&state.chunks.bytes()).ok()?;
         let mut outbox = NodeOutbox::default();
@@ -405,10 +405,10 @@ impl Incarnation {
     pub(super) fn arriving_after(&self, at: Instant, mut visit: impl FnMut(raft_core::NodeId, &[u8])) {
         const TRANSIT_MAX: Duration = Duration::from_millis(1_000);
         let first = self.steps_until(at);
-        let place = self
+        let position = self
             .segments
             .partition_point(|segment| segment.first + segment.count <= first);
-        for segment in self.segments.range(place..) {
+        for segment in self.segments.range(position..) {
             if segment.from > at + TRANSIT_MAX {
                 return;
             }
@@ -425,10 +425,10 @@ impl Incarnation {
         let edges = [Some(self.started), self.ended.filter(|_| self.has_ended)]
             .into_iter()
             .flatten();
-        let place = self.segments.partition_point(|segment| segment.from <= at);
+        let position = self.segments.partition_point(|segment| segment.from <= at);
         let near = self
             .segments
-            .range(place.saturating_sub(2)..(place + 2).min(self.segments.len()));
+            .range(position.saturating_sub(2)..(position + 2).min(self.segments.len()));
         let steps = near.flat_map(|segment| segment.steps().iter().filter_map(Step::at).collect::<Vec<_>>());
         let all = edges.chain(steps);
         if later {

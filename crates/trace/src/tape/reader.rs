@@ -157,7 +157,7 @@ impl TapeReader {
 
     /// Reports whether the next segment says how a member starts, running or not. Such a segment comes by itself.
     pub fn begins(&self) -> bool {
-        self.next_slot().is_some_and(|place| self.slots[place].begins())
+        self.next_slot().is_some_and(|position| self.slots[position].begins())
     }
 
     fn next_slot(&self) -> Option<usize> {
@@ -175,7 +175,7 @@ impl TapeReader {
                 all.extend(slices.into_iter().map(|slice| NodeSegment {
                     node: id,
                     boot,
-                    piece: slice.into_segment(),
+                    segment: slice.into_segment(),
                 }));
             }
         }
@@ -188,15 +188,15 @@ impl FromIterator<NodeSegment> for TapeReader {
     fn from_iter<I: IntoIterator<Item = NodeSegment>>(segments: I) -> TapeReader {
         let mut slots: BTreeMap<NodeId, VecDeque<IncarnationReader>> = BTreeMap::new();
         let mut reached: BTreeMap<NodeId, Instant> = BTreeMap::new();
-        for NodeSegment { node, boot, piece } in segments {
+        for NodeSegment { node, boot, segment } in segments {
             let reached = reached.entry(node).or_default();
-            let slice = match piece {
+            let slice = match segment {
                 TapeSegment::Began { origin, at } => Slice::Began {
                     at,
                     state: StartState::Origin(origin),
                 },
                 TapeSegment::Ended { at } => Slice::Ended { at },
-                TapeSegment::Down { at, .. } => Slice::Down { at, segment: piece },
+                TapeSegment::Down { at, .. } => Slice::Down { at, segment },
                 TapeSegment::Steps(steps) => Slice::Steps {
                     from: steps.iter().find_map(Step::at).unwrap_or(*reached),
                     flushes_first: steps.first() == Some(&Step::Flush),
@@ -228,14 +228,14 @@ impl Iterator for TapeReader {
     type Item = NodeSegment;
 
     fn next(&mut self) -> Option<NodeSegment> {
-        let place = self.next_slot()?;
-        let slot = &mut self.slots[place];
+        let position = self.next_slot()?;
+        let slot = &mut self.slots[position];
         let incarnation = slot.incarnations.front_mut()?;
         let (boot, slice) = (incarnation.boot, incarnation.slices.pop_front()?);
         self.returned += 1;
         self.remaining -= 1;
-        let piece = slice.into_segment();
-        let last = match &piece {
+        let segment = slice.into_segment();
+        let last = match &segment {
             TapeSegment::Began { at, .. } | TapeSegment::Ended { at } | TapeSegment::Down { at, .. } => Some(*at),
             TapeSegment::Steps(steps) => steps.iter().rev().find_map(Step::at),
         };
@@ -244,7 +244,7 @@ impl Iterator for TapeReader {
         Some(NodeSegment {
             node: slot.id,
             boot,
-            piece,
+            segment,
         })
     }
 }

@@ -17,8 +17,8 @@ use server::config::{self, ClusterConfig, StorageKind};
 
 use super::https::Authority;
 use crate::cluster_run::process_of;
-use crate::ends::send;
 use crate::servers::{WITHIN, eventually};
+use crate::signals::send;
 
 const NODES: usize = 5;
 const TLS: &str = "\n[tls]\ncertificate = \"node.pem\"\nkey = \"node.key\"\nauthority = \"ca.pem\"\n";

@@ -8,9 +8,9 @@ use server::activity::state_file;
 use server::roster::{Part, Roster};
 
 use super::deployment::{Deployment, Supervisor};
-use crate::ends::send;
 use crate::members::Node;
 use crate::servers::{WITHIN, eventually};
+use crate::signals::send;
 
 pub(super) struct Guest<'a> {
     deployment: &'a Deployment,

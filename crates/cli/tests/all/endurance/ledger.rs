@@ -51,16 +51,16 @@ impl Ledger {
     }
 
     pub(super) fn pushed(&mut self, item: i64) {
-        let place = self.place(item).unwrap();
-        self.items[place].acknowledged = Some(Instant::now());
+        let position = self.position(item).unwrap();
+        self.items[position].acknowledged = Some(Instant::now());
         self.answered += 1;
     }
 
     pub(super) fn popped(&mut self, item: i64, submitted: Instant) {
         self.answered += 1;
         match self
-            .place(item)
-            .map(|place| self.items[place].popped.replace(submitted..Instant::now()))
+            .position(item)
+            .map(|position| self.items[position].popped.replace(submitted..Instant::now()))
         {
             Ok(None) => {}
             Ok(Some(_)) => self.wrong.push(format!("{item} was popped twice")),
@@ -109,7 +109,7 @@ impl Ledger {
     ) -> Result<(), String> {
         let mut counts = vec![0_u32; self.items.len()];
         for item in queue {
-            counts[self.place(*item)?] += 1;
+            counts[self.position(*item)?] += 1;
         }
         let mut wrong = self.wrong.clone();
         for ((item, count), number) in self.items.iter().zip(counts).zip(self.first..) {
@@ -125,7 +125,7 @@ impl Ledger {
         }
     }
 
-    fn place(&self, item: i64) -> Result<usize, String> {
+    fn position(&self, item: i64) -> Result<usize, String> {
         let is_known = (self.first..self.next_item()).contains(&item);
         is_known
             .then(|| (item - self.first) as usize)

@@ -66,15 +66,15 @@ impl Load<'_> {
             });
             self.wait_for_answers(0);
         });
-        for (place, _) in self.deployment.config.nodes.iter().enumerate() {
+        for (position, _) in self.deployment.config.nodes.iter().enumerate() {
             scope.spawn(move || {
                 let mut connections = BTreeMap::new();
                 every(HTTP_INTERVAL, is_over, |round| {
                     let item = self.ledger().new_item();
-                    self.post(&mut connections, place, item);
+                    self.post(&mut connections, position, item);
                     self.ledger().pushed(item);
                     if round % REPEATED == 0 {
-                        self.post(&mut connections, place + 1, item);
+                        self.post(&mut connections, position + 1, item);
                     }
                 });
             });

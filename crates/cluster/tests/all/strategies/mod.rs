@@ -4,7 +4,7 @@
 
 use cluster::Epoch;
 use cluster::codec::Envelope;
-use cluster::host::MessageId;
+use cluster::protocol::MessageId;
 use ftqueue::{Command, Label, QueueId, Sequence, SessionId, Write};
 use proptest::collection::vec;
 use proptest::prelude::*;

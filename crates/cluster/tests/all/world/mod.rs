@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, VecDeque};
 use cluster::Epoch;
 use cluster::client::{Client, Failure, OperationResult};
 use cluster::history::Naming;
-use cluster::host::{Recovery, Reply, Request, RequestId};
 use cluster::node::{BootError, Node, NodeConfig, NodeInput, NodeOutbox, WriteId};
+use cluster::protocol::{Recovery, Reply, Request, RequestId};
 use cluster::record::Incarnation;
 use cluster::wal::{Identity, recover};
 use ftqueue::{Answer, Operation, QueueError};
@@ -491,7 +491,7 @@ impl World {
                 return;
             }
             self.now = self.now.max(next);
-            self.happen();
+            self.handle_event();
             self.settle();
         }
         panic!("the cluster does not come to rest at {}", self.now);
@@ -504,7 +504,7 @@ impl World {
         nodes.chain(clients).fold(flush, Instant::min)
     }
 
-    fn happen(&mut self) {
+    fn handle_event(&mut self) {
         while let Some(flush) = self.flushes.pop_front_if(|flush| flush.done_at <= self.now) {
             let Flush { id, write, .. } = flush;
             if self.boots[&id] == flush.boot && self.nodes.contains_key(&id) {

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use super::load::{self, ANSWER_MAX, Writes};
-use super::{Cluster, START_MAX};
+use super::{RunningCluster, START_MAX};
 use crate::bench::peers::{self, PEERS};
 use crate::signals::Signals;
 
@@ -108,7 +108,7 @@ fn free_ports(count: usize) -> std::io::Result<Vec<u16>> {
         .collect()
 }
 
-impl Cluster for Etcd {
+impl RunningCluster for Etcd {
     fn load(&self, clients: usize, time: Duration, signals: &Signals) -> Result<Vec<u32>, String> {
         let address = self.leader.replace("http://", "");
         if self.interface == Interface::Grpc {

@@ -9,7 +9,7 @@ use server::config::StorageKind;
 use tempfile::TempDir;
 
 use super::ours::Ours;
-use super::{Cluster as _, median};
+use super::{RunningCluster as _, median};
 use crate::memory::resident_bytes;
 use crate::signals::Signals;
 

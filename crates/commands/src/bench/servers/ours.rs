@@ -15,7 +15,7 @@ use server::supervisor::Supervisor;
 use tempfile::TempDir;
 
 use super::load::{self, Writes};
-use super::{Cluster, START_MAX};
+use super::{RunningCluster, START_MAX};
 use crate::args::BenchServers;
 use crate::servers;
 use crate::signals::Signals;
@@ -102,7 +102,7 @@ impl Ours {
     }
 }
 
-impl Cluster for Ours {
+impl RunningCluster for Ours {
     fn load(&self, clients: usize, time: Duration, signals: &Signals) -> Result<Vec<u32>, String> {
         let leader = self.config.nodes.iter().find(|node| node.id == self.leader);
         let address = leader.map_or_else(String::new, |node| format!("{}:{}", node.host, node.port));

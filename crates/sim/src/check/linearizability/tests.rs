@@ -237,8 +237,8 @@ mod exhaustive {
 
     impl Machine {
         fn queue(&mut self, qid: QueueId) -> Result<&mut VecDeque<i64>, QueueError> {
-            let place = (qid.0 as usize).wrapping_sub(1);
-            self.queues.get_mut(place).ok_or(QueueError::NoSuchQueue)
+            let position = (qid.0 as usize).wrapping_sub(1);
+            self.queues.get_mut(position).ok_or(QueueError::NoSuchQueue)
         }
     }
 
@@ -247,30 +247,33 @@ mod exhaustive {
     }
 
     fn extend(calls: &[Call], used: &mut [bool], machine: &Machine) -> bool {
-        if (0..calls.len()).all(|place| used[place] || calls[place].returned.is_none()) {
+        if (0..calls.len()).all(|position| used[position] || calls[position].returned.is_none()) {
             return true;
         }
-        for place in 0..calls.len() {
+        for position in 0..calls.len() {
             let too_late = |other: usize| {
                 !used[other]
-                    && other != place
+                    && other != position
                     && calls[other]
                         .returned
-                        .is_some_and(|returned| returned.order < calls[place].invoked)
+                        .is_some_and(|returned| returned.order < calls[position].invoked)
             };
-            if used[place] || (0..calls.len()).any(too_late) {
+            if used[position] || (0..calls.len()).any(too_late) {
                 continue;
             }
             let mut next = machine.clone();
-            let answer = next.answer(calls[place].operation.clone());
-            if calls[place].returned.is_some_and(|returned| returned.result != answer) {
+            let answer = next.answer(calls[position].operation.clone());
+            if calls[position]
+                .returned
+                .is_some_and(|returned| returned.result != answer)
+            {
                 continue;
             }
-            used[place] = true;
+            used[position] = true;
             if extend(calls, used, &next) {
                 return true;
             }
-            used[place] = false;
+            used[position] = false;
         }
         false
     }
@@ -340,12 +343,12 @@ fn drawn(random: &mut impl rand::Rng, with_sizes: bool, with_queues: bool, at_on
         if open.is_empty() {
             return history;
         }
-        let place = draw(open.len() as u64) as usize;
-        if open[place].2.is_none() {
-            open[place].2 = Some(machine.answer(open[place].1.clone()));
+        let position = draw(open.len() as u64) as usize;
+        if open[position].2.is_none() {
+            open[position].2 = Some(machine.answer(open[position].1.clone()));
             continue;
         }
-        let (call, operation, answer) = open.swap_remove(place);
+        let (call, operation, answer) = open.swap_remove(position);
         if draw(5) == 0 {
             // It never returns, although it took effect.
             continue;

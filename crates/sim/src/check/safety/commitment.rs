@@ -4,7 +4,7 @@
 use ftqueue::Command;
 use raft_core::{Entry, LogIndex, NodeId, Payload, Term};
 
-use super::{Checker, Committed, place};
+use super::{Checker, Committed, position};
 use crate::check::{Property, Violation};
 
 impl Checker {
@@ -15,7 +15,7 @@ impl Checker {
         index: usize,
         entry: &Entry<Command>,
     ) -> Result<(), Violation> {
-        let Some(&link) = self.slots[place(id)].log.get(index) else {
+        let Some(&link) = self.slots[position(id)].log.get(index) else {
             return Ok(());
         };
         if let Some(known) = self.committed.get(index) {
@@ -40,7 +40,7 @@ impl Checker {
         };
         // It counts by its last configuration, which can follow this entry. None follows an uncommitted configuration.
         let is_own_change = entry.configuration().is_some() && entry.term == term;
-        let following = self.slots[place(id)]
+        let following = self.slots[position(id)]
             .log
             .since(index)
             .take(if is_own_change { 1 } else { usize::MAX });

@@ -8,14 +8,14 @@ use raft_core::{Entry, HardState, Instant, NodeId};
 
 use super::logs::{Link, chained};
 use super::members::to_store;
-use super::{Checker, NodeSlot, place};
+use super::{Checker, NodeSlot, position};
 use crate::check::voters::{ConfigurationKey, Voters};
 use crate::check::window::Window;
 use crate::check::{Property, Violation};
 
 /// What a disk must have after a crash.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Disk {
+pub(super) struct ExpectedDisk {
     pub(super) hard_state: HardState,
     pub(super) base: usize,
     pub(super) log: Window<Link>,
@@ -58,7 +58,7 @@ impl Checker {
         self.meet(node);
         let hard_state = to_store(&view);
         let base = view.snapshot_index().0 as usize;
-        let slot = &mut self.slots[place(view.id)];
+        let slot = &mut self.slots[position(view.id)];
         let mut disk = std::mem::take(&mut slot.disk);
         if let Some(found) = slot.unflushed.take() {
             // A crash may have lost all or some of what was not flushed.
@@ -102,7 +102,7 @@ impl Checker {
     pub fn flushed(&mut self, at: Instant, id: NodeId, write: WriteId) -> Result<(), Violation> {
         self.now = at;
         self.slot_mut(id).unflushed.take_if(|found| found.write <= write);
-        let slot = &mut self.slots[place(id)];
+        let slot = &mut self.slots[position(id)];
         let mut dropped = None;
         while let Some(done) = slot.writes.pop_front_if(|pending| pending.write <= write) {
             let held = slot.disk.log.since(done.keep);
@@ -135,12 +135,12 @@ impl Checker {
 
     /// Records that a node continues on a new disk that has everything the node shows.
     pub fn moved(&mut self, id: NodeId) {
-        let slot = &mut self.slots[place(id)];
+        let slot = &mut self.slots[position(id)];
         slot.writes.clear();
         slot.appended.clear();
         slot.unflushed = None;
         slot.unwritten_from = slot.log.end();
-        slot.disk = Disk {
+        slot.disk = ExpectedDisk {
             hard_state: slot.to_store,
             base: slot.base,
             log: slot.log.clone(),
@@ -184,7 +184,7 @@ impl Checker {
     }
 }
 
-impl Disk {
+impl ExpectedDisk {
     /// Reports whether `log` is the log after the snapshot of this disk.
     fn holds(&self, log: &[Entry<Command>]) -> bool {
         let before = self.base.checked_sub(1).and_then(|last| self.log.get(last));

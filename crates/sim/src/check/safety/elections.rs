@@ -1,11 +1,11 @@
 //! Checks that each term has one leader and each node one vote, that leaders have all committed entries, and that a
 //! node flushes before it acknowledges or votes.
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use raft_core::{HardState, LogIndex, NodeId, Term};
 
 use super::logs::Link;
-use super::{Checker, Committed, place};
+use super::{Checker, Committed, position};
 use crate::check::{Property, Violation};
 
 /// Reports whether [`Checker::message_sent`] may have to check a message. The frequent messages of a leader promise
@@ -27,7 +27,7 @@ impl Checker {
         to: NodeId,
         summary: &MessageSummary,
     ) -> Result<(), Violation> {
-        let disk = &self.slots[place(from)].disk;
+        let disk = &self.slots[position(from)].disk;
         match *summary {
             MessageSummary::Vote { term, granted: true } => {
                 let kept = HardState {
@@ -52,8 +52,8 @@ impl Checker {
                 if match_index == LogIndex::ZERO {
                     return Ok(());
                 }
-                let disk = &self.slots[place(from)].disk;
-                let slot = &self.slots[place(from)];
+                let disk = &self.slots[position(from)].disk;
+                let slot = &self.slots[position(from)];
                 let last = match_index.0 as usize - 1;
                 // An answer of an earlier term is about the log that the node had then.
                 let is_of_before = term < now_in;
@@ -149,7 +149,7 @@ impl Checker {
             );
         }
         let earlier = self.committed.rposition(|committed| committed.known_in < term);
-        let (log, committed) = (&self.slots[place(id)].log, &self.committed);
+        let (log, committed) = (&self.slots[position(id)].log, &self.committed);
         match earlier.filter(|last| *last >= log.first()) {
             Some(last) if log.get(last) != committed.get(last).map(|committed| &committed.link) => {
                 let lacks = |(index, known): &(usize, &Committed)| log.get(*index) != Some(&known.link);

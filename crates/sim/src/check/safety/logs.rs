@@ -7,7 +7,7 @@ use cluster::Replica;
 use ftqueue::{Command, Write};
 use raft_core::{Entry, NodeId, Payload, Role, Term, View};
 
-use super::{Checker, place};
+use super::{Checker, position};
 use crate::check::voters::{ConfigurationKey, key_of};
 use crate::check::window::Window;
 use crate::check::{Property, Violation};
@@ -83,7 +83,7 @@ impl Checker {
     pub(super) fn log_changed(&mut self, view: &View<'_, Replica>, changed_from: usize) -> Result<(), Violation> {
         let (id, base) = (view.id, view.snapshot_index().0 as usize);
         let before = self.link_before(view)?;
-        let slot = &mut self.slots[place(id)];
+        let slot = &mut self.slots[position(id)];
         slot.checks += 1;
         let ends_alike = slot.log.end() == view.last_index().0 as usize
             && slot.log.last().map_or(Term(0), |link| link.term)
@@ -110,7 +110,7 @@ impl Checker {
     /// entry in the snapshot.
     fn replace_from(&mut self, keep: usize, before: Link, view: &View<'_, Replica>) -> Result<(), Violation> {
         let (id, base) = (view.id, view.snapshot_index().0 as usize);
-        let slot = &self.slots[place(id)];
+        let slot = &self.slots[position(id)];
         if keep == slot.log.end() && keep == view.last_index().0 as usize {
             return Ok(());
         }
@@ -129,14 +129,14 @@ impl Checker {
         let unwritten_from = keep;
         let known_from = self.committed.first().min(base);
         let keep = if keep < known_from {
-            let log = &mut self.slots[place(id)].log;
+            let log = &mut self.slots[position(id)].log;
             log.truncate(keep);
             log.skip_to(known_from);
             known_from
         } else {
             keep
         };
-        let slot = &self.slots[place(id)];
+        let slot = &self.slots[position(id)];
         let last_kept = keep.checked_sub(1).and_then(|last| slot.log.get(last)).copied();
         // Entries that the snapshot replaces and the log did not have, and entries that changed after it.
         let mut added = std::mem::take(&mut self.added);
@@ -163,7 +163,7 @@ impl Checker {
                 format!("the terms in the log of {id} decrease, or exceed its current term"),
             );
         }
-        let slot = &mut self.slots[place(id)];
+        let slot = &mut self.slots[position(id)];
         slot.unwritten_from = slot.unwritten_from.min(unwritten_from);
         slot.log.truncate(keep);
         slot.log.extend(added.iter().copied());
@@ -195,7 +195,7 @@ impl Checker {
 
     /// Returns the length up to which a node's log is unchanged.
     fn agrees_to(&self, id: NodeId, before: Link, view: &View<'_, Replica>) -> usize {
-        let (slot, base) = (&self.slots[place(id)], view.snapshot_index().0 as usize);
+        let (slot, base) = (&self.slots[position(id)], view.snapshot_index().0 as usize);
         if base > 0 && slot.log.get(base - 1) != Some(&before) {
             // The difference is among the entries that the snapshot replaces. A link identifies everything before it.
             let known = |last: &usize| {

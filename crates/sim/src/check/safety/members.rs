@@ -4,7 +4,7 @@ use cluster::Replica;
 use cluster::node::Node;
 use raft_core::{Configuration, EmptyDisk, HardState, NodeId, Term, View};
 
-use super::{Checker, NodeSlot, place};
+use super::{Checker, NodeSlot, position};
 use crate::check::voters::{ConfigurationKey, FOUNDERS, Voters, key_of};
 
 impl Checker {
@@ -92,10 +92,10 @@ impl Checker {
 
     /// Returns the state of a node, and creates it for a new one.
     pub(super) fn slot_mut(&mut self, id: NodeId) -> &mut NodeSlot {
-        if self.slots.len() <= place(id) {
-            self.slots.resize_with(place(id) + 1, NodeSlot::default);
+        if self.slots.len() <= position(id) {
+            self.slots.resize_with(position(id) + 1, NodeSlot::default);
         }
-        &mut self.slots[place(id)]
+        &mut self.slots[position(id)]
     }
 
     /// Records the founders that a starting node names, and whether it knows that it has lost its data.

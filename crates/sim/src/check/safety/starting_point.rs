@@ -3,10 +3,10 @@
 use cluster::node::Node;
 use raft_core::{Entry, Instant, NodeId, Role};
 
-use super::disks::{Disk, Unflushed};
+use super::disks::{ExpectedDisk, Unflushed};
 use super::logs::{Link, chained};
 use super::members::{comparable, to_store};
-use super::{Checker, Committed, NodeSlot, place};
+use super::{Checker, Committed, NodeSlot, position};
 use crate::check::voters::{FOUNDERS, key_of};
 use crate::check::window::Window;
 use crate::hash;
@@ -28,7 +28,7 @@ impl Checker {
             return Ok(());
         };
         let view = first.view();
-        let shown_by = |id: NodeId, index: usize| self.slots[place(id)].log.get(index);
+        let shown_by = |id: NodeId, index: usize| self.slots[position(id)].log.get(index);
         // Another node may still have the entries that its snapshot replaces.
         let link = |index: usize| {
             let others = nodes.iter().map(|node| node.view().id);
@@ -116,7 +116,7 @@ impl Checker {
         if view.role == Role::Leader {
             self.leaders.insert(view.term, view.id);
         }
-        self.slots[place(view.id)] = NodeSlot {
+        self.slots[position(view.id)] = NodeSlot {
             term: view.term,
             vote: view.voted_for,
             leads: view.role == Role::Leader,
@@ -131,7 +131,7 @@ impl Checker {
             last_applied: view.last_applied,
             base,
             unwritten_from: log.end(),
-            disk: Disk {
+            disk: ExpectedDisk {
                 hard_state,
                 base,
                 log: log.clone(),

@@ -1,7 +1,7 @@
 //! Carries out the actions that change the members, the features or the priorities of a simulated cluster.
 
-use cluster::host::{AdminRequest, WORKERS_MAX};
 use cluster::node::NodeInput;
+use cluster::protocol::{AdminRequest, WORKERS_MAX};
 use netem::LinkSettings;
 use raft_core::{NodeId, Options, Standing};
 use trace::tape::mark_wiped;
@@ -27,7 +27,7 @@ impl World<'_> {
         if let (AdminRequest::ChangeMembers(change), true) = (request, can_grow) {
             for &(id, _) in change.goals.iter().filter(|(_, goal)| *goal != Standing::Outside) {
                 self.add_nodes_up_to(id)?;
-                if self.member(id).is_some_and(|place| self.slots[place].boot == 0) {
+                if self.member(id).is_some_and(|position| self.slots[position].boot == 0) {
                     self.start(id)?;
                 }
             }
@@ -37,14 +37,14 @@ impl World<'_> {
 
     /// Changes the options of all nodes, also for their later boots.
     pub(super) fn change_options(&mut self, change: impl Fn(&mut Options)) -> Result<(), Violation> {
-        for place in 0..self.slots.len() {
-            let slot = &mut self.slots[place];
+        for position in 0..self.slots.len() {
+            let slot = &mut self.slots[position];
             change(&mut slot.config.options);
             if slot.boot > 0 && slot.node.is_none() && slot.disk.files().iter().all(|file| file.is_empty()) {
                 mark_wiped(&mut slot.config.options, self.scenario.settings.lost_disk);
             }
             let options = Box::new(slot.config.options.clone());
-            self.input(place, NodeInput::SetOptions(options))?;
+            self.input(position, NodeInput::SetOptions(options))?;
         }
         // A node with fixed members had links only to the founders.
         self.connect_all()
@@ -65,9 +65,9 @@ impl World<'_> {
         let usual = usual_link(self.slots.iter().flat_map(|slot| slot.config.links.iter().copied()));
         // The world of a scenario has a checker, and simulates the network itself.
         let usual = usual.or(self.checker.is_none().then(LinkSettings::default));
-        for (place, id) in ids.iter().enumerate() {
+        for (position, id) in ids.iter().enumerate() {
             for &peer in ids.iter().filter(|peer| *peer != id) {
-                let slot = &mut self.slots[place];
+                let slot = &mut self.slots[position];
                 let listed = slot
                     .config
                     .links
@@ -81,10 +81,10 @@ impl World<'_> {
                     .as_ref()
                     .is_some_and(|node| node.links().all(|link| link != (peer, settings)))
                 {
-                    self.input(place, NodeInput::SetLink { peer, settings })?;
+                    self.input(position, NodeInput::SetLink { peer, settings })?;
                 }
             }
-            self.record_disk(place);
+            self.record_disk(position);
         }
         Ok(())
     }

@@ -4,7 +4,7 @@ use ftqueue::{Answer, Operation, Write};
 use raft_core::{Duration, Instant};
 
 use crate::check::{Call, Property, Violation};
-use crate::plan::{Fault, FaultSpec, Scenario};
+use crate::scenario::{Fault, FaultSpec, Scenario};
 use crate::settings::{FaultKinds, ScenarioOptions};
 use crate::world::World;
 
@@ -48,9 +48,9 @@ fn eight_seconds(scenario: &Scenario) -> (World<'_>, Vec<Call>) {
 fn claims(world: &mut World<'_>, item: i64) -> Result<(), Violation> {
     let now = world.now();
     let pop = "pop 1".parse().unwrap();
-    let call = world.audit.history.invoke(9_000, pop, now);
-    world.audit.history.answer(call, Ok(Answer::Item(item)), now);
-    world.audit.judge(now, Instant::NEVER)
+    let call = world.history_checker.history.invoke(9_000, pop, now);
+    world.history_checker.history.answer(call, Ok(Answer::Item(item)), now);
+    world.history_checker.judge(now, Instant::NEVER)
 }
 
 #[test]
@@ -65,9 +65,12 @@ fn calls_before_and_after_a_rollback_are_judged_together() {
         let answered = |of: &[Call]| of.iter().filter(|call| call.returned.is_some()).count() as u64;
         let all = answered(calls);
         assert!(all > 450, "{all}");
-        world.audit.judge(world.now(), Instant::NEVER).unwrap();
+        world.history_checker.judge(world.now(), Instant::NEVER).unwrap();
         assert_eq!(
-            (world.audit.judged().calls, &world.audit.judged().unjudged),
+            (
+                world.history_checker.judged().calls,
+                &world.history_checker.judged().unjudged
+            ),
             (all, &None)
         );
     }

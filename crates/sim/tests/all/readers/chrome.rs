@@ -105,8 +105,8 @@ impl Reader for Chrome {
             );
         }
         let mut order: Vec<usize> = (0..self.events.len()).collect();
-        order.sort_by_key(|place| {
-            let event = &self.events[*place];
+        order.sort_by_key(|position| {
+            let event = &self.events[*position];
             let key = if event.ph == 'X' {
                 u64::MAX - event.dur
             } else {
@@ -118,17 +118,17 @@ impl Reader for Chrome {
         let mut inside: BTreeMap<(u64, u64), Vec<usize>> = BTreeMap::new();
         let mut begun: BTreeMap<u64, usize> = BTreeMap::new();
         let (mut arrows, mut taken) = (0, 0);
-        for place in order {
-            let event = self.events[place];
+        for position in order {
+            let event = self.events[position];
             assert!(self.named.contains_key(&event.thread) || event.ph == 'i');
             let stack = inside.entry(event.thread).or_default();
             match event.ph {
                 'X' => {
-                    let until = |place: usize| self.events[place].ts + self.events[place].dur;
+                    let until = |position: usize| self.events[position].ts + self.events[position].dur;
                     while stack.pop_if(|top| until(*top) <= event.ts).is_some() {}
-                    let fits = stack.last().is_none_or(|top| until(place) <= until(*top));
+                    let fits = stack.last().is_none_or(|top| until(position) <= until(*top));
                     assert!(fits, "{} overlaps another at {}", self.named[&event.thread], event.ts);
-                    stack.push(place);
+                    stack.push(position);
                 }
                 's' | 'f' => {
                     let slice = *stack.last().expect("an arrow's end lies in a slice");

@@ -27,6 +27,6 @@ impl Reader for JsonLines {
     }
 
     fn end(&self, counts: &Counts) {
-        assert_eq!(self.lines, counts.happenings);
+        assert_eq!(self.lines, counts.events);
     }
 }

@@ -11,7 +11,7 @@ pub(crate) mod shiviz;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 
-use cluster::host::Fact;
+use cluster::protocol::Fact;
 use netem::Fate;
 use raft_core::NodeId;
 use serde_json::Value;
@@ -35,14 +35,14 @@ pub(crate) struct Counts {
     pub(crate) dropped: u64,
     pub(crate) lost: u64,
     pub(crate) invoked: u64,
-    pub(crate) happenings: u64,
+    pub(crate) events: u64,
     pub(crate) nodes: BTreeSet<NodeId>,
 }
 
 impl Counts {
-    pub(crate) fn count(&mut self, happening: &RunEvent) {
-        self.happenings += 1;
-        match &happening.what {
+    pub(crate) fn count(&mut self, event: &RunEvent) {
+        self.events += 1;
+        match &event.what {
             RunEventKind::Invoked { .. } => self.invoked += 1,
             RunEventKind::Fact { node, fact } => {
                 self.nodes.insert(*node);
@@ -75,7 +75,7 @@ impl Counts {
         for line in lines.lines() {
             let line: Value = serde_json::from_str(line).unwrap();
             let fact = &line["fact"];
-            counts.happenings += 1;
+            counts.events += 1;
             counts.invoked += u64::from(line["kind"] == "invoked");
             if line["kind"] == "told" {
                 let node = line["node"].as_u64().unwrap();

@@ -36,17 +36,17 @@ pub(crate) fn clock(text: &str) -> Clock {
     let mut clock = Clock::default();
     for (host, count) in counts {
         assert!(count > 0, "an entry of 0 is as good as none: {text}");
-        clock[place(host)] = count;
+        clock[position(host)] = count;
     }
     clock
 }
 
-pub(crate) fn place(host: &str) -> usize {
+pub(crate) fn position(host: &str) -> usize {
     host.strip_prefix("Node").unwrap().parse::<usize>().unwrap() - 1
 }
 
 pub(crate) fn join(clock: &Clock, other: &Clock) -> Clock {
-    std::array::from_fn(|place| clock[place].max(other[place]))
+    std::array::from_fn(|position| clock[position].max(other[position]))
 }
 
 impl Reader for Shiviz {
@@ -60,7 +60,7 @@ impl Reader for Shiviz {
         self.greatest = join(&self.greatest, &clock);
 
         let mut expected = self.hosts.get(host).copied().unwrap_or_default();
-        expected[place(host)] += 1;
+        expected[position(host)] += 1;
         let message = |verb: &str| {
             let rest = line.strip_prefix(verb)?;
             rest.split(' ').next().map(str::to_owned)
@@ -82,7 +82,7 @@ impl Reader for Shiviz {
         assert_eq!(self.first, None);
         let mut events = Clock::default();
         for (host, clock) in &self.hosts {
-            events[place(host)] = clock[place(host)];
+            events[position(host)] = clock[position(host)];
         }
         assert_eq!(self.greatest, events, "no clock tells of an event that there is not");
         assert_eq!(self.hosts.len(), counts.nodes.len());
