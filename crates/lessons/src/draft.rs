@@ -8,7 +8,7 @@ use trace::protocol::{AnswerKind, Draft, DraftStep, Truth};
 use crate::file::AREAS;
 use crate::moment::{Member, Moment};
 use crate::sentence::{Declared, Names, Phrase};
-use crate::words::Part;
+use crate::words::PhraseKind;
 
 /// How many entries at the end of each log get sentences, and how many of all logs together.
 const LAST_ENTRIES: u64 = 2;
@@ -99,7 +99,7 @@ pub fn sentences_about(moment: &Moment) -> Vec<String> {
 pub fn phrases_for_nodes(moment: &Moment) -> Vec<(String, String)> {
     let single = moment.members.iter().map(|one| format!("node {}", one.id.0));
     let with_numbers = |text: String| {
-        let (_, phrase) = Phrase::parse(&text, &[Part::Nodes], &Declared::new()).ok()?;
+        let (_, phrase) = Phrase::parse(&text, &[PhraseKind::Nodes], &Declared::new()).ok()?;
         Some((text, phrase.value(moment, &Names::default()).text(moment)?))
     };
     ROLES
@@ -114,10 +114,10 @@ pub fn phrases_for_nodes(moment: &Moment) -> Vec<(String, String)> {
 pub fn file_of(draft: &Draft) -> String {
     let title = Some(one_line(&draft.title)).filter(|title| !title.is_empty());
     let mut file = line("title", title.as_deref().unwrap_or("Raft")) + &line("run", &draft.run);
-    for (place, step) in draft.steps.iter().enumerate() {
+    for (position, step) in draft.steps.iter().enumerate() {
         file.push('\n');
         file += &line("step", &step.title);
-        if place == 0 {
+        if position == 0 {
             file.extend([after(draft.start), line("mark", "here")]);
         }
         file.extend(step.asks_for.map(|_| caption("ask", &step.question)));

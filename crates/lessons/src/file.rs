@@ -1,4 +1,4 @@
-//! Reads the lines of a file into a [`Lesson`]. `docs/writing-lessons.md` describes the format.
+//! Reads the lines of a file into a [`Lesson`]. `docs/learn/writing-lessons.md` describes the format.
 
 use std::iter::Peekable;
 use std::ops::RangeInclusive;
@@ -9,7 +9,7 @@ use trace::protocol::{Area, LessonKind, Level};
 use crate::lesson::{ActionKind, Choice, Demand, Expected, FOUNDERS_MAX, Instruction, Lesson, Step, Task};
 use crate::lines::{self, LessonError, Line};
 use crate::sentence::{Caption, Condition, Declared, Phrase};
-use crate::words::Part;
+use crate::words::PhraseKind;
 
 /// The name of the node that a learner has chosen, in the reply to a wrong answer.
 pub(crate) const GUESS: &str = "guess";
@@ -126,7 +126,7 @@ impl Reader {
     fn instruction(&mut self, line: &Line) -> Result<Instruction, String> {
         let text = &line.text;
         Ok(match line.key {
-            "do" => Instruction::Do(Phrase::parse(text, &[Part::Action], &self.declared)?.1),
+            "do" => Instruction::Do(Phrase::parse(text, &[PhraseKind::Action], &self.declared)?.1),
             "wait" => Instruction::Wait(Condition::parse(text, &self.declared)?),
             "check" => Instruction::Check(Condition::parse(text, &self.declared)?),
             "name" => {
@@ -138,7 +138,9 @@ impl Reader {
             "ask" => Instruction::Ask(self.caption(line)?),
             "light" => match one_of(text, &AREAS) {
                 Ok(area) => Instruction::LightArea(area),
-                Err(_) => Instruction::Light(Phrase::parse(text, &[Part::Nodes, Part::Entry], &self.declared)?.1),
+                Err(_) => {
+                    Instruction::Light(Phrase::parse(text, &[PhraseKind::Nodes, PhraseKind::Entry], &self.declared)?.1)
+                }
             },
             key => return Err(misplaced(key)),
         })
@@ -152,7 +154,12 @@ impl Reader {
         let (name, meaning) = named
             .filter(|(name, _)| is_word(name))
             .ok_or("write a name like this: old = the leader")?;
-        let parts = [Part::Nodes, Part::Entry, Part::Number, Part::Numbers];
+        let parts = [
+            PhraseKind::Nodes,
+            PhraseKind::Entry,
+            PhraseKind::Number,
+            PhraseKind::Numbers,
+        ];
         let (part, phrase) = Phrase::parse(meaning.trim(), &parts, &self.declared)?;
         self.declared.insert(name.clone(), part);
         Ok((name, phrase))
@@ -195,8 +202,8 @@ impl Reader {
             Some(_) => return Err(misplaced(line.key)),
             None if line.text.eq_ignore_ascii_case("the instant") => *expected = Some(Expected::Instant),
             None => {
-                let (_, nodes) = Phrase::parse(&line.text, &[Part::Nodes], &self.declared)?;
-                self.declared.insert(GUESS.to_owned(), Part::Nodes);
+                let (_, nodes) = Phrase::parse(&line.text, &[PhraseKind::Nodes], &self.declared)?;
+                self.declared.insert(GUESS.to_owned(), PhraseKind::Nodes);
                 *expected = Some(Expected::Node(nodes, self.following_reason()?));
                 self.declared.remove(GUESS);
             }
@@ -269,8 +276,8 @@ fn read_head(lesson: &mut Lesson, Line { key, text, .. }: Line) -> Result<(), St
         }
         "extensions" => setup.features = features(&text)?,
         "priorities" => {
-            for (place, word) in text.split(',').enumerate() {
-                let priority = setup.priorities.get_mut(place).ok_or(TOO_MANY_PRIORITIES)?;
+            for (position, word) in text.split(',').enumerate() {
+                let priority = setup.priorities.get_mut(position).ok_or(TOO_MANY_PRIORITIES)?;
                 *priority = number(word.trim(), 0..=PRIORITY_MAX.into())? as u8;
             }
         }

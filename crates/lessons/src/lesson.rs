@@ -1,6 +1,6 @@
 //! A lesson as its file describes it, before any run.
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use raft_core::{COMPACT_AFTER_ENTRIES, Features, Instant, PRIORITY_DEFAULT, Rules};
 use trace::UserAction;
 use trace::protocol::{About, Area};

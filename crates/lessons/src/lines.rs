@@ -79,7 +79,7 @@ pub fn text_of(bytes: &[u8]) -> String {
     let narrow = |byte: &u8| {
         let special = byte
             .checked_sub(0x80)
-            .and_then(|place| WINDOWS.chars().nth(place.into()));
+            .and_then(|position| WINDOWS.chars().nth(position.into()));
         special.unwrap_or(char::from(*byte))
     };
     match bytes {

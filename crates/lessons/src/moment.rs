@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 
 use cluster::Replica;
-use cluster::host::{Fact, Reply};
 use cluster::node::Node;
+use cluster::protocol::{Fact, Reply};
 use ftqueue::{Answer, Operation, QueueError};
 use raft_core::{
     CommitHold, Configuration, Event, Features, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Role,

@@ -9,7 +9,7 @@ use raft_core::{Duration, Instant};
 
 use crate::moment::Moment;
 use crate::value::Value;
-use crate::words::{Meaning, Part, patterns};
+use crate::words::{Meaning, PhraseKind, patterns};
 
 /// The most words in a sentence. The time to parse one grows with the third power of its length.
 const WORDS_MAX: usize = 40;
@@ -18,7 +18,7 @@ const NUMBER_WORDS: [&str; 11] = [
 ];
 
 /// The names that a script has introduced so far, and the kind of phrase that each stands for.
-pub(crate) type Declared = BTreeMap<String, Part>;
+pub(crate) type Declared = BTreeMap<String, PhraseKind>;
 
 /// The values of the names in a script.
 #[derive(Clone, Debug, Default)]
@@ -34,7 +34,7 @@ pub(crate) enum Phrase {
 
 impl Phrase {
     /// Parses a text as the first of these kinds of phrases that fits.
-    pub(crate) fn parse(text: &str, parts: &[Part], declared: &Declared) -> Result<(Part, Phrase), String> {
+    pub(crate) fn parse(text: &str, parts: &[PhraseKind], declared: &Declared) -> Result<(PhraseKind, Phrase), String> {
         let spaced = text.trim_end_matches('.').to_lowercase().replace(',', " , ");
         let words: Vec<&str> = spaced.split_whitespace().collect();
         if words.len() > WORDS_MAX {
@@ -51,7 +51,7 @@ impl Phrase {
             .find_map(|part| Some((*part, parser.phrase(*part, 0, words.len())?)));
         parsed.ok_or_else(|| match words.iter().find(|word| !is_known(word, declared)) {
             Some(word) => format!("“{word}” is neither a word of scripts nor a name from an earlier line"),
-            None => format!("“{text}” fits no pattern for such a line; docs/writing-lessons.md lists them"),
+            None => format!("“{text}” fits no pattern for such a line; docs/reference/lesson-vocabulary.md lists them"),
         })
     }
 
@@ -86,7 +86,7 @@ impl Condition {
             Some((sentence, Duration::from_millis(ms.trim().parse().ok()?)))
         });
         let (sentence, lasts) = lasting.unwrap_or((text, Duration(0)));
-        let (_, phrase) = Phrase::parse(sentence, &[Part::Condition], declared)?;
+        let (_, phrase) = Phrase::parse(sentence, &[PhraseKind::Condition], declared)?;
         let text = text.to_owned();
         Ok(Condition { text, phrase, lasts })
     }
@@ -142,7 +142,12 @@ impl Caption {
             let (inside, rest) = rest.split_once('}').ok_or("a brace is not closed")?;
             let (_, phrase) = Phrase::parse(
                 inside,
-                &[Part::Number, Part::Nodes, Part::Entry, Part::Numbers],
+                &[
+                    PhraseKind::Number,
+                    PhraseKind::Nodes,
+                    PhraseKind::Entry,
+                    PhraseKind::Numbers,
+                ],
                 declared,
             )?;
             pieces.push((before.to_owned(), Some((inside.to_owned(), phrase))));
@@ -172,11 +177,11 @@ struct Parser<'a> {
     stems: Vec<&'a str>,
     declared: &'a Declared,
     /// The result for each kind of phrase and range of words that was tried.
-    known: BTreeMap<(Part, usize, usize), Option<Phrase>>,
+    known: BTreeMap<(PhraseKind, usize, usize), Option<Phrase>>,
 }
 
 impl Parser<'_> {
-    fn phrase(&mut self, part: Part, from: usize, to: usize) -> Option<Phrase> {
+    fn phrase(&mut self, part: PhraseKind, from: usize, to: usize) -> Option<Phrase> {
         if let Some(known) = self.known.get(&(part, from, to)) {
             return known.clone();
         }
@@ -195,15 +200,15 @@ impl Parser<'_> {
     }
 
     /// Parses a name, a number, a list of numbers or a queue operation.
-    fn simple(&self, part: Part, words: &[&str]) -> Option<Phrase> {
+    fn simple(&self, part: PhraseKind, words: &[&str]) -> Option<Phrase> {
         let value = match (part, words) {
             (_, [name]) if self.declared.get(*name) == Some(&part) => return Some(Phrase::Name((*name).to_owned())),
-            (Part::Number, [word]) => Value::Number(number(word)?),
-            (Part::Numbers, [first, ..]) if *first != "," && words.last() != Some(&",") => {
+            (PhraseKind::Number, [word]) => Value::Number(number(word)?),
+            (PhraseKind::Numbers, [first, ..]) if *first != "," && words.last() != Some(&",") => {
                 let numbers = words.iter().filter(|word| **word != ",").map(|word| word.parse().ok());
                 Value::Numbers(numbers.collect::<Option<_>>()?)
             }
-            (Part::Operation, [name, ..]) if OperationHelp::named(name).is_some() => {
+            (PhraseKind::Operation, [name, ..]) if OperationHelp::named(name).is_some() => {
                 Value::Operation(words.join(" ").parse().ok()?)
             }
             _ => return None,
@@ -222,7 +227,7 @@ impl Parser<'_> {
         if first == "a" && self.stems[from] != "a" && self.words[..from].ends_with(&["are"]) {
             return self.fit(rest, from, to);
         }
-        let Some(part) = Part::named(first) else {
+        let Some(part) = PhraseKind::named(first) else {
             return (stem(first) == self.stems[from]).then(|| self.fit(rest, from + 1, to))?;
         };
         // The rest comes first: its next word rules out most ends at once.

@@ -7,7 +7,7 @@ use cluster::node::{Node, NodeConfig, NodeOutbox};
 use netem::LinkSettings;
 use raft_core::{Config, Duration, Instant, NodeId, Options, Timing};
 use sim::World;
-use sim::chronicle::CheckedRun;
+use sim::checked_run::CheckedRun;
 use trace::UserAction;
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape, TapeSegment};
 
@@ -87,7 +87,7 @@ impl Setup {
             NodeSegment {
                 node: id,
                 boot: 0,
-                piece: TapeSegment::Down { at, starts_as },
+                segment: TapeSegment::Down { at, starts_as },
             }
         };
         self.members().into_iter().map(disk).collect()
@@ -114,8 +114,8 @@ impl Simulation {
     /// Creates the cluster at instant 0, with all members down.
     pub fn new(setup: &Setup) -> Simulation {
         let mut start = Tape::new(&setup.members(), TAPE_BYTES_MAX);
-        for NodeSegment { node, boot, piece } in setup.empty_disks() {
-            start.add_segment(node, boot, piece).expect(OWN_RUN);
+        for NodeSegment { node, boot, segment } in setup.empty_disks() {
+            start.add_segment(node, boot, segment).expect(OWN_RUN);
         }
         let mut simulation = Simulation {
             world: World::from_tape(&start, Instant(0), Vec::new(), setup.seed, None),
@@ -141,10 +141,10 @@ impl Simulation {
             .run_until(at, |world| world.events() >= EVENTS_MAX)
             .expect(OWN_RUN);
         let mut changed_disks = Vec::new();
-        for NodeSegment { node, boot, piece } in self.world.take_segments() {
-            changed_disks.extend(matches!(piece, TapeSegment::Down { .. }).then_some(node));
+        for NodeSegment { node, boot, segment } in self.world.take_segments() {
+            changed_disks.extend(matches!(segment, TapeSegment::Down { .. }).then_some(node));
             // Without some rule, a disk can hold an impossible state. A branch leaves such a boot out, too.
-            let _ = self.checked.add_segment(node, boot, piece);
+            let _ = self.checked.add_segment(node, boot, segment);
         }
         let mut note = |event| self.past.note(&event);
         while self.checked.replay_next(&mut note) {}

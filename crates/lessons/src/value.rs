@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use cluster::host::{MessageId, MessageSummary};
+use cluster::protocol::{MessageId, MessageSummary};
 use ftqueue::{Command, Operation, Write};
 use raft_core::{Feature, LogIndex, NodeId, Payload, Term};
 use trace::UserAction;
@@ -48,7 +48,7 @@ pub(crate) enum WhichEntry {
 
 impl WhichEntry {
     /// Returns the indexes at which a member has the entry. Inside a snapshot, only an index can be recognized.
-    pub(crate) fn places(&self, member: &Member) -> Vec<LogIndex> {
+    pub(crate) fn indexes(&self, member: &Member) -> Vec<LogIndex> {
         let Some(view) = member.view() else { return Vec::new() };
         let (index, is_there) = match *self {
             WhichEntry::At(index) => (index, index > LogIndex::ZERO && index <= view.last_index()),
@@ -69,13 +69,13 @@ impl WhichEntry {
 
     /// Reports whether a member has the entry at an index up to `last`.
     pub(crate) fn is_within(&self, member: &Member, last: LogIndex) -> bool {
-        self.places(member).first().is_some_and(|index| *index <= last)
+        self.indexes(member).first().is_some_and(|index| *index <= last)
     }
 
     /// Returns a member that has the entry, the leader if possible, and the index there.
     pub(crate) fn find(&self, moment: &Moment) -> Option<(NodeId, LogIndex)> {
         let mut members = moment.leader().into_iter().chain(&moment.members);
-        members.find_map(|member| Some((member.id, *self.places(member).first()?)))
+        members.find_map(|member| Some((member.id, *self.indexes(member).first()?)))
     }
 
     pub(crate) fn index(&self, moment: &Moment) -> Option<LogIndex> {

@@ -1,6 +1,6 @@
 //! The vocabulary of scripts: each pattern of words, with its meaning.
 //!
-//! A word in capitals stands for a phrase of that [`Part`]. The first pattern that fits is taken. A meaning gets the
+//! A word in capitals stands for a phrase of that [`PhraseKind`]. The first pattern that fits is taken. A meaning gets the
 //! moment `m` and the values `v` of these phrases, and returns `None` if the phrase names nothing at that moment.
 
 mod actions;
@@ -18,7 +18,7 @@ pub(crate) type Form = (&'static str, Meaning);
 
 /// The kinds of phrases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Part {
+pub(crate) enum PhraseKind {
     Action,
     Condition,
     Nodes,
@@ -36,27 +36,27 @@ pub(crate) enum Part {
     Extension,
 }
 
-const PARTS: [(Part, &str, &[Form]); 15] = [
-    (Part::Action, "ACTION", actions::ACTIONS),
-    (Part::Condition, "CONDITION", conditions::CONDITIONS),
-    (Part::Nodes, "NODES", nodes::NODES),
-    (Part::Kind, "KIND", nodes::KINDS),
-    (Part::State, "STATE", nodes::STATES),
-    (Part::Event, "EVENT", nodes::EVENTS),
-    (Part::Entry, "ENTRY", things::ENTRIES),
-    (Part::Count, "COUNT", things::COUNTS),
-    (Part::Number, "NUMBER", things::NUMBERS),
-    (Part::Numbers, "NUMBERS", things::LISTS),
-    (Part::Operation, "OPERATION", &[]),
-    (Part::Call, "CALL", things::CALLS),
-    (Part::Messages, "MESSAGES", things::MESSAGES),
-    (Part::Message, "MESSAGE", things::MESSAGE_KINDS),
-    (Part::Extension, "EXTENSION", things::EXTENSIONS),
+const PARTS: [(PhraseKind, &str, &[Form]); 15] = [
+    (PhraseKind::Action, "ACTION", actions::ACTIONS),
+    (PhraseKind::Condition, "CONDITION", conditions::CONDITIONS),
+    (PhraseKind::Nodes, "NODES", nodes::NODES),
+    (PhraseKind::Kind, "KIND", nodes::KINDS),
+    (PhraseKind::State, "STATE", nodes::STATES),
+    (PhraseKind::Event, "EVENT", nodes::EVENTS),
+    (PhraseKind::Entry, "ENTRY", things::ENTRIES),
+    (PhraseKind::Count, "COUNT", things::COUNTS),
+    (PhraseKind::Number, "NUMBER", things::NUMBERS),
+    (PhraseKind::Numbers, "NUMBERS", things::LISTS),
+    (PhraseKind::Operation, "OPERATION", &[]),
+    (PhraseKind::Call, "CALL", things::CALLS),
+    (PhraseKind::Messages, "MESSAGES", things::MESSAGES),
+    (PhraseKind::Message, "MESSAGE", things::MESSAGE_KINDS),
+    (PhraseKind::Extension, "EXTENSION", things::EXTENSIONS),
 ];
 
-impl Part {
+impl PhraseKind {
     /// Returns the part that a word of a pattern stands for.
-    pub(crate) fn named(word: &str) -> Option<Part> {
+    pub(crate) fn named(word: &str) -> Option<PhraseKind> {
         if !word.starts_with(|letter: char| letter.is_ascii_uppercase()) {
             return None;
         }

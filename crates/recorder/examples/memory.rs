@@ -3,8 +3,8 @@
 //! `cargo run --release --package recorder --example memory -- MINUTES OPERATIONS_PER_SECOND [world]`. With `world`, it measures only the
 //! simulated world that produces the run, so that you can subtract it.
 
-#[path = "../../sim/tests/all/node_pieces/mod.rs"]
-mod node_pieces;
+#[path = "../../sim/tests/all/node_segments/mod.rs"]
+mod node_segments;
 #[path = "../tests/all/page.rs"]
 mod page;
 
@@ -13,7 +13,7 @@ use sim::World;
 use trace::ClientEvent;
 use trace::protocol::{Question, ToRecorder};
 
-use node_pieces::Teller;
+use node_segments::Teller;
 use page::{Page, busy_scenario};
 
 /// Returns the memory of this process in bytes, or 0 if the system does not report it.
@@ -26,7 +26,7 @@ fn resident_bytes() -> usize {
 
 fn main() {
     let given: Vec<String> = std::env::args().collect();
-    let number = |place: usize, usual: u32| given.get(place).and_then(|it| it.parse().ok()).unwrap_or(usual);
+    let number = |position: usize, usual: u32| given.get(position).and_then(|it| it.parse().ok()).unwrap_or(usual);
     let (minutes, rate) = (number(1, 13), number(2, 100));
     let is_alone = given.iter().any(|it| it == "world");
     let scenario = busy_scenario(5, minutes * 60 + 1, rate);
@@ -44,7 +44,7 @@ fn main() {
         operations += asked.iter().filter(returned).count();
         let told = world.take_segments();
         if !is_alone {
-            page.hear(ToRecorder::ClientEvents(asked));
+            page.receive(ToRecorder::ClientEvents(asked));
             page.post(told);
             if tenth % 10 == 0 {
                 page.judge();

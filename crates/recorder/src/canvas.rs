@@ -142,8 +142,8 @@ impl Surface for Canvas {
         self.context.begin_path();
         // `fill` closes each polygon. Closing them one by one is slow in Chromium: it checks all earlier ones each time.
         for polygon in polygons {
-            for (place, (x, y)) in polygon.iter().enumerate() {
-                match place {
+            for (position, (x, y)) in polygon.iter().enumerate() {
+                match position {
                     0 => self.context.move_to(*x, *y),
                     _ => self.context.line_to(*x, *y),
                 }

@@ -1,7 +1,7 @@
 //! Carries out the recorder's [`FileCommand`](crate::FileCommand)s in the browser's private file system (OPFS).
 //!
 //! Each cluster has a directory of its own, and the tab that uses it holds a Web Lock of the same name. A directory is deleted only while this
-//! lock is free. `docs/formats.md` lists the files.
+//! lock is free. `docs/internals/node-data.md` lists the files.
 //!
 //! `site` is the name of this copy of the site: the directory of all its clusters, and the prefix of their locks.
 
@@ -18,7 +18,7 @@ use web_sys::{
 };
 
 use crate::cluster_names::{BESIDE_MAX, BESIDE_PREFIX, free_numbers};
-use crate::recorder::rollback::carry_over;
+use crate::recording::rollback::carry_over;
 
 /// The file with the title of a cluster that was started from an opened run.
 const TITLE_FILE: &str = "title";
@@ -226,8 +226,8 @@ async fn bytes_in(directory: &str) -> f64 {
 }
 
 async fn size(directory: &str, name: &str) -> Option<f64> {
-    let place = open(directory, false).await.ok()??;
-    let handle = JsFuture::from(place.get_file_handle(name)).await.ok()?;
+    let folder = open(directory, false).await.ok()??;
+    let handle = JsFuture::from(folder.get_file_handle(name)).await.ok()?;
     let handle: FileSystemFileHandle = handle.unchecked_into();
     let file: File = JsFuture::from(handle.get_file()).await.ok()?.unchecked_into();
     Some(file.size())
@@ -266,10 +266,10 @@ pub(crate) async fn tidy(home: &str, record: EpochRecord) {
 async fn write(directory: &str, name: &str, parts: &[(u64, &[u8])], truncate: bool) -> Result<(), Failure> {
     let refused =
         |what: &str, error: &JsValue| format!("the browser refused to {what} {directory}/{name}: {}", message(error));
-    let place = open(directory, true).await?.ok_or("the directory is gone")?;
+    let folder = open(directory, true).await?.ok_or("the directory is gone")?;
     let create = FileSystemGetFileOptions::new();
     create.set_create(true);
-    let file = JsFuture::from(place.get_file_handle_with_options(name, &create))
+    let file = JsFuture::from(folder.get_file_handle_with_options(name, &create))
         .await
         .map_err(|error| refused("create", &error))?;
     let file: FileSystemFileHandle = file.unchecked_into();
@@ -328,11 +328,11 @@ impl Drop for Handle {
 
 /// Returns the content of a file, or `None` if it does not exist.
 async fn read(directory: &str, name: &str) -> Result<Option<Vec<u8>>, Failure> {
-    let Some(place) = open(directory, false).await? else {
+    let Some(folder) = open(directory, false).await? else {
         return Ok(None);
     };
     let refused = |error: &JsValue| format!("the browser refused to read {directory}/{name}: {}", message(error));
-    let handle = match JsFuture::from(place.get_file_handle(name)).await {
+    let handle = match JsFuture::from(folder.get_file_handle(name)).await {
         Ok(handle) => handle.unchecked_into::<FileSystemFileHandle>(),
         Err(error) if is_missing(&error) => return Ok(None),
         Err(error) => return Err(refused(&error)),
@@ -349,11 +349,11 @@ async fn read(directory: &str, name: &str) -> Result<Option<Vec<u8>>, Failure> {
 
 /// Returns the names in a directory; an empty list if it does not exist.
 async fn names(directory: &str) -> Result<Vec<String>, Failure> {
-    let Some(place) = open(directory, false).await? else {
+    let Some(folder) = open(directory, false).await? else {
         return Ok(Vec::new());
     };
     let mut names = Vec::new();
-    let keys = place.keys();
+    let keys = folder.keys();
     loop {
         let next = keys.next().map_err(|error| message(&error))?;
         let next = JsFuture::from(next).await.map_err(|error| message(&error))?;
@@ -365,12 +365,12 @@ async fn names(directory: &str) -> Result<Vec<String>, Failure> {
 }
 
 async fn remove(directory: &str, name: &str) -> Result<(), Failure> {
-    let Some(place) = open(directory, false).await? else {
+    let Some(folder) = open(directory, false).await? else {
         return Ok(());
     };
     let whole = FileSystemRemoveOptions::new();
     whole.set_recursive(true);
-    let removed = JsFuture::from(place.remove_entry_with_options(name, &whole)).await;
+    let removed = JsFuture::from(folder.remove_entry_with_options(name, &whole)).await;
     removed
         .map(|_| ())
         .map_err(|error| format!("the browser refused to remove {directory}/{name}: {}", message(&error)))

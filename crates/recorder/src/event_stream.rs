@@ -7,7 +7,7 @@ use std::io;
 
 use raft_core::{Instant, NodeId};
 use sim::Scenario;
-use sim::chronicle::CheckedRun;
+use sim::checked_run::CheckedRun;
 use trace::tape::{NodeSegment, TapeReader, TapeSegment};
 use trace::{RunEvent, RunEventKind};
 
@@ -61,17 +61,17 @@ impl EventStream {
         let mut started: BTreeSet<(NodeId, u32)> = BTreeSet::new();
         for Section { from, until, of, .. } in self.sections {
             let mut starts = BTreeSet::new();
-            let mut pass_on = |happening: &RunEvent| {
-                if !(from..=until).contains(&happening.at) {
+            let mut pass_on = |event: &RunEvent| {
+                if !(from..=until).contains(&event.at) {
                     return Ok(());
                 }
-                if let RunEventKind::Started { node, boot, .. } = happening.what {
+                if let RunEventKind::Started { node, boot, .. } = event.what {
                     if started.contains(&(node, boot)) {
                         return Ok(());
                     }
                     starts.insert((node, boot));
                 }
-                handle(happening)
+                handle(event)
             };
             match of {
                 Source::World(scenario) => {
@@ -80,9 +80,9 @@ impl EventStream {
                         yielder.pause(done(progress.now)).await;
                         progress.now <= until
                     };
-                    sim::run_observed_async(&scenario, continues, |happening| {
+                    sim::run_observed_async(&scenario, continues, |event| {
                         if outcome.is_ok() {
-                            outcome = pass_on(&happening);
+                            outcome = pass_on(&event);
                         }
                     })
                     .await;
@@ -91,8 +91,8 @@ impl EventStream {
                 Source::Tape(mut replay) => {
                     let mut events = Vec::new();
                     while replay.advance(&mut events) {
-                        for happening in events.drain(..) {
-                            pass_on(&happening)?;
+                        for event in events.drain(..) {
+                            pass_on(&event)?;
                         }
                         yielder.pause(done(replay.reached())).await;
                     }
@@ -106,7 +106,7 @@ impl EventStream {
 
 /// Replays the recorded inputs of all nodes and merges their events with those that no node reports.
 pub(crate) struct TapeReplay {
-    chronicle: CheckedRun,
+    checked_run: CheckedRun,
     reader: TapeReader,
     /// Events that wait because an earlier one can still follow.
     held: Vec<RunEvent>,
@@ -118,9 +118,9 @@ pub(crate) struct TapeReplay {
 impl TapeReplay {
     /// Creates a replay of these members' inputs. `off_tape` has the events that no node reports.
     pub(crate) fn new(members: &[NodeId], reader: TapeReader, mut off_tape: Vec<RunEvent>) -> TapeReplay {
-        off_tape.sort_by_key(|happening| happening.at);
+        off_tape.sort_by_key(|event| event.at);
         TapeReplay {
-            chronicle: CheckedRun::without_history(members),
+            checked_run: CheckedRun::without_history(members),
             reader,
             held: Vec::new(),
             off_tape: off_tape.into(),
@@ -130,7 +130,9 @@ impl TapeReplay {
 
     /// Returns the instant that the replay has reached.
     fn reached(&self) -> Instant {
-        self.reader.earliest().unwrap_or_else(|| self.chronicle.tape.reached())
+        self.reader
+            .earliest()
+            .unwrap_or_else(|| self.checked_run.tape.reached())
     }
 
     /// Replays the next steps and appends their events to `events`, in order. Returns `false` once the replay has ended.
@@ -139,40 +141,40 @@ impl TapeReplay {
             return false;
         }
         let (held, mut steps) = (&mut self.held, 0);
-        let mut see = |happening: RunEvent| {
-            if !matches!(happening.what, RunEventKind::Violated { .. }) {
-                held.push(happening);
+        let mut see = |event: RunEvent| {
+            if !matches!(event.what, RunEventKind::Violated { .. }) {
+                held.push(event);
             }
         };
         while steps < STEPS_A_PAUSE
-            && let Some(NodeSegment { node, boot, piece }) = self.reader.next()
+            && let Some(NodeSegment { node, boot, segment }) = self.reader.next()
         {
-            if let TapeSegment::Steps(some) = &piece {
+            if let TapeSegment::Steps(some) = &segment {
                 steps += some.len();
             }
             // A boot that cannot be rebuilt is left out.
-            let _ = self.chronicle.add_segment(node, boot, piece);
+            let _ = self.checked_run.add_segment(node, boot, segment);
             // The members that run at the beginning start together.
-            if !self.chronicle.has_started() && !self.reader.begins() {
-                self.chronicle.start_known_members(&mut see);
+            if !self.checked_run.has_started() && !self.reader.begins() {
+                self.checked_run.start_known_members(&mut see);
             }
         }
-        if !self.chronicle.has_started() {
-            self.chronicle.start_known_members(&mut see);
+        if !self.checked_run.has_started() {
+            self.checked_run.start_known_members(&mut see);
         }
         let next = self.reader.earliest();
         self.is_over = next.is_none();
-        while self.chronicle.replay_next(&mut see) || self.is_over && self.chronicle.tape.skip_awaited_node() {}
-        let waiting = self.chronicle.tape.earliest_pending().filter(|_| !self.is_over);
+        while self.checked_run.replay_next(&mut see) || self.is_over && self.checked_run.tape.skip_awaited_node() {}
+        let waiting = self.checked_run.tape.earliest_pending().filter(|_| !self.is_over);
         let border = next.into_iter().chain(waiting).min();
-        let is_before = |happening: &RunEvent| border.is_none_or(|border| happening.at < border);
+        let is_before = |event: &RunEvent| border.is_none_or(|border| event.at < border);
         // The sort is stable: events of the same instant stay in the order of the replay.
-        self.held.sort_by_key(|happening| happening.at);
-        let place = self.held.partition_point(is_before);
-        events.extend(self.held.drain(..place));
-        let place = self.off_tape.partition_point(is_before);
-        events.extend(self.off_tape.drain(..place));
-        events.sort_by_key(|happening| happening.at);
+        self.held.sort_by_key(|event| event.at);
+        let position = self.held.partition_point(is_before);
+        events.extend(self.held.drain(..position));
+        let position = self.off_tape.partition_point(is_before);
+        events.extend(self.off_tape.drain(..position));
+        events.sort_by_key(|event| event.at);
         true
     }
 }

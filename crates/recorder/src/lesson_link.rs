@@ -1,4 +1,4 @@
-//! Packs a lesson file into the letters of a link. `docs/formats.md` describes them.
+//! Packs a lesson file into the letters of a link. `docs/internals/run-files.md` describes them.
 
 use miniz_oxide::{deflate, inflate};
 

@@ -2,29 +2,44 @@
 //!
 //! [`Recorder`] works without a browser: it receives node inputs and the page's messages, and returns messages for the page.
 //! Native tests drive it directly. On the page, a loop in a Web Worker drives it (`worker.rs`). `ftq cluster` uses [`ServerRun`] instead.
+//!
+//! A recorder has four parts, each with its own state. A part imports only from those above it:
+//!
+//! | part | state |
+//! |---|---|
+//! | [`Recording`] | the runs, the shown instant, the timeline, rollbacks |
+//! | [`RunFiles`] | files and links that are being opened or created; the runs for the next visit |
+//! | `Learning` | the open lesson, the gallery, the editor's work |
+//! | `Searches` | repetitions of a run with other rules |
 
-mod answers;
 pub mod claims;
 mod cluster_names;
 mod event_stream;
-mod futures;
-mod instant;
+mod fault_search;
+mod files;
+mod format;
+mod learning;
 mod lesson_link;
 mod open_lesson;
 mod packed_log;
 mod paper;
 mod recorded_stage;
 mod recorder;
+mod recording;
 mod run;
 mod run_file;
 mod scenario_cuts;
+mod searches;
 mod server_run;
+mod shown_nodes;
 mod task;
 mod timeline_control;
 mod words;
 
-pub use futures::Search;
-pub use recorder::{FileCommand, FilePart, KEPT_BYTES_MAX, OPENED_BYTES_MAX, Recorder, ReplayedRun};
+pub use fault_search::Search;
+pub use files::{FilePart, OPENED_BYTES_MAX, ReplayedRun, RunFiles};
+pub use recorder::Recorder;
+pub use recording::{FileCommand, KEPT_BYTES_MAX, Recording};
 pub use run_file::{FILE_BYTES_MAX, RUN_BYTES_MAX, RunFileError, body_of, with_head};
 pub use scenario_cuts::ScenarioCuts;
 pub use server_run::ServerRun;

@@ -85,8 +85,8 @@ impl OpenLesson {
 
     /// Returns the shown step.
     pub(crate) fn step(&self) -> (&Step, &PlayedStep) {
-        let place = self.bookmark.step as usize;
-        (&self.lesson.steps[place], &self.played.steps[place])
+        let position = self.bookmark.step as usize;
+        (&self.lesson.steps[position], &self.played.steps[position])
     }
 
     pub(crate) fn is_challenge(&self) -> bool {
@@ -111,7 +111,7 @@ impl OpenLesson {
     /// Returns the instant of the next open question that the rest of the run would give away.
     pub(crate) fn next_prediction(&self) -> Option<Instant> {
         let steps = (0..).zip(&self.played.steps).skip(self.bookmark.step as usize);
-        let open = steps.filter(|(place, _)| self.bookmark.done.iter().all(|(done, _)| done != place));
+        let open = steps.filter(|(position, _)| self.bookmark.done.iter().all(|(done, _)| done != position));
         let next = open
             .filter_map(|(_, step)| step.asked.as_ref())
             .find(|asked| !matches!(asked.answers, Answers::Instant))?;
@@ -227,7 +227,7 @@ fn question(asked: &Asked, step: &PlayedStep, answer: Option<u64>) -> QuestionVi
             chosen: chosen as u32,
             right: (0..)
                 .zip(&replies)
-                .filter_map(|(place, reply)| reply.is_right.then_some(place))
+                .filter_map(|(position, reply)| reply.is_right.then_some(position))
                 .collect(),
             facts: reply.facts,
             because: reply.because,

@@ -17,13 +17,13 @@ const PART_OVERHEAD_BYTES: usize = 64;
 /// Timed items in the order in which they were added, which is almost the order of time.
 #[derive(Clone, Debug)]
 pub(crate) struct PackedLog<T> {
-    parts: VecDeque<Part>,
+    parts: VecDeque<PackedPart>,
     recent: Vec<(Instant, T)>,
     packed_bytes: usize,
 }
 
 #[derive(Clone, Debug)]
-struct Part {
+struct PackedPart {
     /// The latest instant of its items.
     last: Instant,
     bytes: Rc<[u8]>,
@@ -58,7 +58,7 @@ impl<T: Clone + Serialize + DeserializeOwned> PackedLog<T> {
 
     /// Returns all items in the order in which they were added.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Instant, T)> {
-        let packed = self.parts.iter().flat_map(Part::items);
+        let packed = self.parts.iter().flat_map(PackedPart::items);
         packed.chain(self.recent.iter().cloned())
     }
 
@@ -78,25 +78,25 @@ impl<T: Clone + Serialize + DeserializeOwned> PackedLog<T> {
         if whole == 0 {
             return;
         }
-        let gone: Vec<Part> = self.parts.drain(..whole).collect();
-        self.packed_bytes -= gone.iter().map(Part::bytes).sum::<usize>();
-        let stay = select(gone.iter().flat_map(Part::items).collect());
+        let gone: Vec<PackedPart> = self.parts.drain(..whole).collect();
+        self.packed_bytes -= gone.iter().map(PackedPart::bytes).sum::<usize>();
+        let stay = select(gone.iter().flat_map(PackedPart::items).collect());
         if !stay.is_empty() {
-            let part = Part::of(stay);
+            let part = PackedPart::of(stay);
             self.packed_bytes += part.bytes();
             self.parts.push_front(part);
         }
     }
 
     fn pack(&mut self, items: Vec<(Instant, T)>) {
-        let part = Part::of(items);
+        let part = PackedPart::of(items);
         self.packed_bytes += part.bytes();
         self.parts.push_back(part);
     }
 }
 
-impl Part {
-    fn of<T: Serialize>(items: Vec<(Instant, T)>) -> Part {
+impl PackedPart {
+    fn of<T: Serialize>(items: Vec<(Instant, T)>) -> PackedPart {
         let times = || items.iter().map(|(at, _)| *at);
         let first = times().next().unwrap_or_default();
         let last = times().max().unwrap_or_default();
@@ -106,7 +106,7 @@ impl Part {
             items: items.into_iter().map(near).collect(),
         };
         let bytes = codec::encode(&packed);
-        Part {
+        PackedPart {
             last,
             bytes: bytes.into(),
         }
@@ -133,7 +133,7 @@ mod tests {
     fn packed_items_read_back_as_they_were_added() {
         let mut log = PackedLog::default();
         let all: Vec<(Instant, String)> = (0..1_000_u64)
-            .map(|place| (Instant(5_000 + place * 10 - place % 7), place.to_string()))
+            .map(|position| (Instant(5_000 + position * 10 - position % 7), position.to_string()))
             .collect();
         for (at, item) in all.clone() {
             log.push(at, item);

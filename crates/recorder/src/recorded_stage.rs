@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::io;
 
-use cluster::host::Fact;
 use cluster::node::Node;
+use cluster::protocol::Fact;
 use lessons::{Member, Moment, Past, Stage};
 use raft_core::{Duration, Instant, NodeId};
 use trace::{RunEvent, RunEventKind, UserAction};
@@ -90,8 +90,8 @@ impl<'a> RecordedStage<'a> {
         self.events.drain(..passed).for_each(|event| self.past.note(&event));
         let begun = || self.lineage.iter().filter(|(run, _)| run.left() <= at);
         let Some((run, _)) = begun().next() else { return };
-        let disk = |id| begun().find_map(|(run, until)| run.chronicle.tape.disk(id, at.min(*until)));
-        let nodes = run.chronicle.tape.cluster_at(at).nodes.into_iter();
+        let disk = |id| begun().find_map(|(run, until)| run.checked_run.tape.disk(id, at.min(*until)));
+        let nodes = run.checked_run.tape.cluster_at(at).nodes.into_iter();
         self.nodes = nodes
             .map(|(id, node)| (id, node.is_some(), node.or_else(|| Some(disk(id)?.starts_as))))
             .collect();
@@ -153,7 +153,7 @@ fn violation(run: &Run, until: Instant) -> Option<RunEvent> {
     let (at, text) = match &run.judged_elsewhere {
         Some(verdict) => verdict.violation.clone()?,
         None => run
-            .chronicle
+            .checked_run
             .report()
             .violations
             .first()

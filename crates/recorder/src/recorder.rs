@@ -1,124 +1,32 @@
-//! [`Recorder`]: all runs of a page, and the instant that the page shows.
-
-mod ablation;
-mod branches;
-mod challenges;
-mod comparison;
-mod deleted_runs;
-mod elections;
-mod exports;
-mod found_futures;
-mod gaps;
-mod gestures;
-mod learning;
-mod lesson_runs;
-mod lineage;
-mod live_tasks;
-mod members;
-mod missing_rule;
-mod opening;
-mod own_lessons;
-mod paper_tab;
-mod pending_instant;
-mod persisted_runs;
-mod playback;
-mod retention;
-mod rewind_cost;
-pub(crate) mod rollback;
-mod run_tree;
-mod saved_runs;
-mod schedule;
-mod state_checks;
-mod teaching;
-mod tracks;
-mod view;
-mod with_and_without;
-
-pub use exports::FilePart;
-pub use rollback::FileCommand;
-pub use saved_runs::{OPENED_BYTES_MAX, ReplayedRun};
-
-use std::collections::{BTreeMap, VecDeque};
+//! [`Recorder`]: passes each message of the page to the part that handles it, and lets all parts work in turn.
 
 use cluster::clock::Clock;
-use cluster::host::ToNode;
-use raft_core::{Instant, NodeId};
-use sim::chronicle::CheckedRun;
+use cluster::protocol::ToNode;
+use raft_core::NodeId;
 use trace::UserAction;
-use trace::protocol::{Answer, ConfirmableAction, FromRecorder, LIVE, Question, Request, RunId, ToRecorder};
-use trace::tape::{BeginError, TAPE_BYTES_MAX, TapeSegment};
+use trace::protocol::{Answer, ConfirmableAction, Question, Request, ToRecorder};
 
-use self::state_checks::Check;
-use self::view::View;
-use crate::run::Run;
-use crate::task::Task;
-use crate::timeline_control::TimelineControl;
+use crate::files::RunFiles;
+use crate::learning::{Learning, read_lesson_file};
+use crate::recording::{KEPT_BYTES_MAX, LongWork, Recording};
+use crate::searches::{Searches, open_future, send_future_start};
 
-/// The number of calls of [`Recorder::judge`] after which the live run starts without the members that have not reported: they may
-/// never start.
-const JUDGEMENTS_BEFORE_START: u32 = 3;
-/// The maximum number of runs, including the live run.
-const RUNS_MAX: usize = 32;
-/// The default memory limit of the live run, in bytes. All other runs together have the same limit.
-pub const KEPT_BYTES_MAX: usize = TAPE_BYTES_MAX;
-/// The maximum length of a note and of a run's name, in bytes.
-const TEXT_BYTES_MAX: usize = 400;
-
-/// The recorder of one cluster: the live run, its branches and all opened runs.
+/// The recorder of one cluster: its runs, their files, lessons and searches.
 ///
 /// To drive it:
 ///
-/// 1. Pass it node inputs ([`Recorder::piece`]) and the page's messages ([`Recorder::hear`]) as they arrive.
+/// 1. Pass it node inputs ([`Recording::add_segment`]) and the page's messages ([`Recorder::receive`]) as they arrive.
 /// 2. Call [`Recorder::work`] until it returns `false`. It replays the inputs in small steps, so that the caller can pause in between.
 /// 3. Call [`Recorder::judge`] about once a second, and [`Recorder::frame`] before each frame of the page.
-/// 4. After each call, send what [`Recorder::take_out`] returns to the page, carry out [`Recorder::take_file_commands`] in order, and
-///    save the files of [`Recorder::take_parts`].
+/// 4. After each call, send what [`Recording::take_out`] returns to the page, carry out [`Recording::take_file_commands`] in order, and
+///    save the files of [`RunFiles::take_parts`].
 pub struct Recorder {
-    /// The founders of the page's cluster.
-    founders: Vec<NodeId>,
-    clock: Clock,
-    /// The virtual time at the last frame.
-    now: Instant,
-    /// The speed of virtual time; 0 while it stands still.
-    rate: f64,
-    /// Always contains [`LIVE`].
-    runs: BTreeMap<RunId, Run>,
-    /// The number of the next run. Numbers are never used twice.
-    next_run: u32,
-    /// Deleted runs that can be restored, oldest deletion first.
-    deleted: Vec<deleted_runs::Deleted>,
-    /// The memory limit of the live run, in bytes.
-    bytes_max: usize,
-    /// The number of calls of [`Recorder::judge`] since the live run started.
-    judgements: u32,
-    /// The number of such calls for which the live run has waited for the inputs of an unknown node.
-    waits_for_node: u32,
-    segment_counts: gaps::SegmentCounts,
-    view: View,
-    timeline: TimelineControl,
-    playback: playback::Playback,
-    learning: learning::Learning,
-    lesson_work: Option<Task<own_lessons::Finish>>,
-    /// Requests to compare a node's state with the tape.
-    checks: Vec<Check>,
-    /// The latest durations of each kind of work, in microseconds, oldest first.
-    durations: BTreeMap<&'static str, VecDeque<u64>>,
-    rollback: rollback::RollbackState,
-    violation_watch: ablation::ViolationWatch,
-    rule_search: Option<missing_rule::Search>,
-    twins: with_and_without::Twins,
-    pending: pending_instant::Pending,
-    paper: paper_tab::PaperTab,
-    election: elections::Explained,
-    opening: Option<opening::Opening>,
-    /// The names and contents of further files to open, in order.
-    files_to_open: VecDeque<(String, Vec<u8>)>,
-    exports: exports::Exports,
-    persisted_runs: persisted_runs::PersistedRuns,
-    /// Whether files are opened and created in small steps: see [`Recorder::work_in_steps`].
-    works_in_steps: bool,
-    /// Messages for the page that the host has not taken yet.
-    out: Vec<FromRecorder>,
+    /// The runs, and the instant that the page shows.
+    pub recording: Recording,
+    /// The files and links that are being read or written.
+    pub files: RunFiles,
+    learning: Learning,
+    searches: Searches,
 }
 
 impl Recorder {
@@ -129,135 +37,111 @@ impl Recorder {
 
     /// Returns a recorder with another memory limit, in bytes: one for the live run, and the same once more for all other runs together.
     pub fn keeping(members: Vec<NodeId>, clock: Clock, bytes_max: usize) -> Recorder {
-        let live = Run::live(&members, bytes_max);
         Recorder {
-            founders: members,
-            clock,
-            now: Instant(0),
-            rate: 1.0,
-            runs: BTreeMap::from([(LIVE, live)]),
-            next_run: 1,
-            deleted: Vec::new(),
-            bytes_max,
-            judgements: 0,
-            waits_for_node: 0,
-            segment_counts: BTreeMap::new(),
-            view: View::default(),
-            timeline: TimelineControl::new(),
-            playback: playback::Playback::default(),
-            learning: learning::Learning::default(),
-            lesson_work: None,
-            checks: Vec::new(),
-            durations: BTreeMap::new(),
-            rollback: rollback::RollbackState::default(),
-            violation_watch: ablation::ViolationWatch::default(),
-            rule_search: None,
-            twins: with_and_without::Twins::default(),
-            pending: pending_instant::Pending::default(),
-            paper: paper_tab::PaperTab::default(),
-            election: elections::Explained::default(),
-            opening: None,
-            files_to_open: VecDeque::new(),
-            exports: exports::Exports::default(),
-            persisted_runs: persisted_runs::PersistedRuns::default(),
-            works_in_steps: false,
-            out: Vec::new(),
-        }
-    }
-
-    /// Reports whether the next [`Recorder::frame`] rebuilds the shown instant.
-    pub fn wants_look(&self) -> bool {
-        self.view.is_stale
-    }
-
-    /// Stores how long a piece of work took, in microseconds, for [`Question::Timings`].
-    pub fn record_duration(&mut self, what: &'static str, us: u64) {
-        const KEPT_MAX: usize = 1_000;
-        let durations = self.durations.entry(what).or_default();
-        if durations.len() == KEPT_MAX {
-            durations.pop_front();
-        }
-        durations.push_back(us);
-    }
-
-    /// Returns the messages for the page, in order, and forgets them.
-    pub fn take_out(&mut self) -> Vec<FromRecorder> {
-        std::mem::take(&mut self.out)
-    }
-
-    /// Records a segment of a node's inputs. The segments of one boot must arrive in order.
-    pub fn piece(&mut self, node: NodeId, boot: u32, piece: TapeSegment) {
-        self.record_segment(node, boot, |chronicle| chronicle.add_segment(node, boot, piece));
-    }
-
-    /// Records a segment as the node's host encoded it.
-    pub fn piece_bytes(&mut self, node: NodeId, boot: u32, bytes: &[u8]) {
-        self.record_segment(node, boot, |chronicle| chronicle.add_encoded_segment(node, boot, bytes));
-    }
-
-    /// Shows a node as down from `at` on, although its last inputs have not arrived yet. The caller still has to report the end after
-    /// them, with [`ToRecorder::Ended`].
-    pub fn ends_soon(&mut self, node: NodeId, boot: u32, at: Instant) {
-        self.pending.expect_end(node, boot, at);
-        if let Some(run) = self.run_of(node, boot) {
-            run.record.ends_soon(node, at);
-        }
-    }
-
-    fn record_segment(
-        &mut self,
-        node: NodeId,
-        boot: u32,
-        record: impl FnOnce(&mut CheckedRun) -> Result<(), BeginError>,
-    ) {
-        self.segment_counts.entry((node, boot)).or_default().arrived += 1;
-        let Some(run) = self.run_of(node, boot) else { return };
-        let (id, recorded) = (run.id, record(&mut run.chronicle));
-        if let Err(why) = recorded {
-            self.notify(format!("{node} cannot be recorded: {why}"));
-        } else if id == LIVE && self.rollback.was_last_to_start(node) {
-            self.start_live_run();
+            recording: Recording::new(members, clock, bytes_max),
+            files: RunFiles::default(),
+            learning: Learning::default(),
+            searches: Searches::default(),
         }
     }
 
     /// Replays up to `steps_max` recorded steps, and continues other long work. Returns whether more work remains.
     pub fn work(&mut self, steps_max: usize) -> bool {
-        let more = self.continue_opening()
-            | self.continue_export()
-            | self.continue_lesson_work()
-            | self.draw_next_card()
-            | self.live_mut().work(steps_max)
-            | self.continue_twin()
-            | self.search_missing_rule()
-            | self.read_for_paper()
-            | self.replay_undone_run(steps_max)
-            | self.work_on_persisted_runs();
-        // While time runs, the page is updated regularly anyway. While it stands still, inputs from before the pause can still arrive.
-        if self.rate == 0.0 {
-            self.view.panel_is_stale = true;
-            self.timeline.stale = true;
+        let recording = &mut self.recording;
+        let mut more = self.files.continue_opening(recording)
+            | self.files.continue_export(recording)
+            | self.learning.continue_lesson_work(recording)
+            | self.learning.draw_next_card(recording)
+            | recording.live_mut().work(steps_max)
+            | self.searches.continue_twin(recording)
+            | self.searches.search_missing_rule(recording)
+            | recording.read_for_paper()
+            | recording.replay_undone_run(steps_max);
+        // Work that a person waits for comes first.
+        if !self.is_busy() {
+            let lesson_start = self.learning.untouched_lesson_start(&self.recording);
+            more |= self.files.work_on_persisted_runs(&mut self.recording, lesson_start);
         }
-        self.enforce_limit();
-        if !self.checks.is_empty() {
-            self.check();
-        }
+        self.recording.finish_work();
         more
     }
 
-    /// Returns how many more runs fit. There can be more than [`RUNS_MAX`]: a rollback and the runs of the last visit need their places only at
-    /// the end of their work, and other runs may have taken them by then.
-    fn room(&self) -> usize {
-        RUNS_MAX.saturating_sub(self.runs.len())
+    /// Reports whether a person waits for long work, such as opening a file.
+    pub fn is_busy(&self) -> bool {
+        self.recording.paper.is_awaited() || self.learning.is_busy() || self.searches.is_busy() || self.files.is_busy()
     }
 
-    /// Starts the live run with the members that have reported: the others may never start.
-    fn start_live_run(&mut self) {
-        self.live_mut().open();
+    /// Reports whether a few pictures a second are enough: the timeline shows only heartbeats, and nobody waits for long work.
+    pub fn is_calm(&self) -> bool {
+        !self.is_busy() && self.recording.is_calm()
+    }
+
+    /// Prepares the messages for the page's next frame: the shown instant and everything around it, if they have changed. `wall_ms` is
+    /// the page's wall clock in milliseconds.
+    pub fn frame(&mut self, wall_ms: f64) {
+        let Recorder {
+            recording,
+            files,
+            learning,
+            searches,
+        } = self;
+        recording.start_frame(wall_ms);
+        learning.judge_challenge(recording);
+        learning.judge_live_task(recording, wall_ms);
+        let was_stale = recording.send_instant(wall_ms);
+        learning.send_lesson(recording);
+        recording.send_panel(was_stale, |recording| LongWork {
+            opening: files.opening_progress().or(learning.progress()).or(searches.progress()),
+            exporting: files.export_progress(),
+            is_saved: files.is_saved_for_next_visit(recording, learning.untouched_lesson_start(recording)),
+        });
+        recording.send_paper(wall_ms, was_stale);
+        recording.send_election();
+        if !recording.is_incomplete() {
+            self.handle_deferred();
+            self.recording.answer_looks();
+        }
+    }
+
+    /// Checks the clients' answers in the live run, and saves branches and notes for the next visit if they have changed.
+    pub fn judge(&mut self) {
+        self.recording.judge();
+        let lesson_start = self.learning.untouched_lesson_start(&self.recording);
+        self.files.save_for_next_visit(&mut self.recording, lesson_start);
+    }
+
+    /// Opens the run of a link. `link` is the text after `#run=`.
+    pub fn open_link(&mut self, link: &str) {
+        self.files.open_link(&mut self.recording, link);
+    }
+
+    /// Starts to restore the runs of the last visit. `files` has the contents of both files, as far as they exist.
+    pub fn restore_earlier_runs(&mut self, files: Vec<Vec<u8>>) {
+        self.files.restore_earlier_runs(&mut self.recording, files);
+    }
+
+    /// Handles the result of [`FileCommand::Keep`](crate::FileCommand::Keep).
+    pub fn kept(&mut self, outcome: Result<(), String>) {
+        self.files.kept(&mut self.recording, outcome);
+    }
+
+    /// Handles the result of [`FileCommand::Commit`](crate::FileCommand::Commit). After an error, the old epoch is still in force.
+    pub fn committed(&mut self, outcome: Result<(), String>) {
+        if self.recording.committed(outcome) {
+            self.searches.abandon();
+        }
     }
 
     /// Handles a message from the page. A message about the shown instant waits until that instant is complete.
-    pub fn hear(&mut self, message: ToRecorder) {
-        if !self.defer_if_incomplete(&message) {
+    pub fn receive(&mut self, message: ToRecorder) {
+        if !self.recording.defer_if_incomplete(&message) {
+            self.handle_message(message);
+        }
+    }
+
+    /// Handles the messages that have waited for the shown instant.
+    fn handle_deferred(&mut self) {
+        for message in self.recording.take_deferred() {
             self.handle_message(message);
         }
     }
@@ -265,61 +149,67 @@ impl Recorder {
     fn handle_message(&mut self, message: ToRecorder) {
         match message {
             ToRecorder::Begin { .. } | ToRecorder::Attach { .. } => {}
-            ToRecorder::Timeline(gesture) => self.gesture(gesture),
-            ToRecorder::Posted { node, boot, segments } => self.expect_segments(node, boot, segments),
-            ToRecorder::Ended { node, boot, at } => {
-                self.check_for_gap(node, boot, at);
-                self.pending.ended(node, boot);
-                self.piece(node, boot, TapeSegment::Ended { at });
-                self.segment_counts.remove(&(node, boot));
+            ToRecorder::Timeline(gesture) => self.recording.gesture(gesture, self.learning.awaits_instant()),
+            ToRecorder::Posted { node, boot, segments } => self.recording.expect_segments(node, boot, segments),
+            ToRecorder::Ended { node, boot, at } => self.recording.end_boot(node, boot, at),
+            ToRecorder::Stopped { boots } => {
+                if self.recording.stopped(boots) {
+                    self.searches.abandon();
+                }
             }
-            ToRecorder::Stopped { boots } => self.stopped(boots),
             ToRecorder::Wiped { node, at } => {
-                self.forget_disk(node);
-                self.live_mut().chronicle.tape.wiped(node, at);
+                self.recording.forget_disk(node);
+                self.recording.live_mut().checked_run.tape.wiped(node, at);
             }
-            ToRecorder::Fault { at, key, text } => self.live_mut().fault(at, key, text),
+            ToRecorder::Fault { at, key, text } => self.recording.live_mut().fault(at, key, text),
             ToRecorder::ClientEvents(events) => {
                 for (at, client, event) in events {
-                    self.live_mut().client_event(at, client, event);
+                    self.recording.live_mut().client_event(at, client, event);
                 }
-                self.update_confirmation();
+                self.recording.update_confirmation();
             }
-            ToRecorder::Requests { at, added, waiting } => self.live_mut().follow_requests(at, added, waiting as usize),
+            ToRecorder::Requests { at, added, waiting } => {
+                self.recording.live_mut().follow_requests(at, added, waiting as usize)
+            }
             ToRecorder::Clock(setting) => {
-                self.set_clock(setting);
-                self.rate = setting.rate;
-                self.view.panel_is_stale = true;
+                self.recording.set_clock(setting);
+                self.recording.rate = setting.rate;
+                self.recording.view.panel_is_stale = true;
             }
             ToRecorder::Do(request) => self.carry_out(request),
-            ToRecorder::Act(act) => self.watch_for_violation(|recorder| recorder.act(&act)),
-            ToRecorder::Learn(request) => self.learn(request),
-            ToRecorder::Teach(request) => self.teach(request),
-            ToRecorder::OpenFile { name, bytes } => self.open_file(name, bytes),
-            ToRecorder::OpenLink(link) => self.open_another_link(&link),
+            ToRecorder::Act(act) => self
+                .recording
+                .watch_for_violation(&mut self.learning, |recording, filter| recording.act(&act, filter)),
+            ToRecorder::Learn(request) => self.learning.learn(&mut self.recording, request),
+            ToRecorder::Teach(request) => self.learning.teach(&mut self.recording, &mut self.files, request),
+            ToRecorder::OpenFile { name, bytes } => {
+                if !read_lesson_file(&mut self.recording, &name, &bytes) {
+                    self.files.open_file(&mut self.recording, name, bytes);
+                }
+            }
+            ToRecorder::OpenLink(link) => self.files.open_another_link(&mut self.recording, &link),
             ToRecorder::Ask { number, question } => self.answer_question(number, question),
         }
     }
 
     fn answer_question(&mut self, number: u32, question: Question) {
         match question {
-            Question::Look(at) => self.look_and_answer(number, at),
-            // This question waits in `defer_if_incomplete`, so the instant is complete now.
-            Question::Settled => self.answer(number, Answer::Done),
-            Question::FutureStart(goal) => self.send_future_start(number, &goal),
-            Question::Trace => self.trace(number),
-            Question::Timings => {
-                let timings = self.timings();
-                self.answer(number, Answer::Json(timings));
+            Question::Look(at) => {
+                // Waiting messages are about the previous instant.
+                self.handle_deferred();
+                self.recording.look_and_answer(number, at);
             }
-            Question::Check { node, recorded } => self.checks.push(Check {
-                node,
-                recorded,
-                number,
-                since_ms: None,
-            }),
+            // This question waits in `defer_if_incomplete`, so the instant is complete now.
+            Question::Settled => self.recording.answer(number, Answer::Done),
+            Question::FutureStart(goal) => send_future_start(&mut self.recording, number, &goal),
+            Question::Trace => self.files.trace(&mut self.recording, number),
+            Question::Timings => {
+                let timings = self.recording.timings();
+                self.recording.answer(number, Answer::Json(timings));
+            }
+            Question::Check { node, recorded } => self.recording.request_check(number, node, recorded),
             Question::UnusedClusters { .. } => {
-                self.answer(
+                self.recording.answer(
                     number,
                     Answer::Refused("this recorder has no access to files".to_owned()),
                 );
@@ -327,149 +217,67 @@ impl Recorder {
         }
     }
 
-    /// Prepares the messages for the page's next frame: the shown instant and everything around it, if they have changed. `wall_ms` is
-    /// the page's wall clock in milliseconds.
-    pub fn frame(&mut self, wall_ms: f64) {
-        // The recorder's clock must not be behind an event that it already knows.
-        self.clock.witness(wall_ms, self.live().end());
-        let now = self.clock.now(wall_ms);
-        self.now = now;
-        // Only the live run continues with time. The timeline of any other run stays at the end of that run.
-        if self.view.run == LIVE {
-            self.timeline.follow_time(now, self.rate);
-        }
-        self.show_caused_violation(wall_ms);
-        self.judge_challenge();
-        self.judge_live_task(wall_ms);
-        self.advance_playback(wall_ms);
-        self.refresh_incomplete_instant(wall_ms);
-        self.give_up_checks(wall_ms);
-        let was_stale = std::mem::take(&mut self.view.is_stale);
-        if was_stale {
-            self.send_shown();
-        }
-        // While the timeline follows the present, screen readers get a description every few seconds, not with each frame.
-        const ANNOUNCED_EVERY_US: u64 = 5_000_000;
-        if was_stale || now.0 >= self.view.announced_at.0.saturating_add(ANNOUNCED_EVERY_US) {
-            self.announce_view();
-        }
-        self.send_lesson();
-        self.send_panel(was_stale);
-        self.send_paper(wall_ms, was_stale);
-        self.send_election();
-        self.run_deferred();
-    }
-
     fn carry_out(&mut self, request: Request) {
         match request {
-            Request::Show(run) => self.show(run),
-            Request::Delete(run) => self.delete_with_empty_start(run),
-            Request::Undelete => self.undelete(),
+            Request::Show(run) => self.recording.show(run),
+            Request::Delete(run) => self.recording.delete_with_empty_start(run),
+            Request::Undelete => self.recording.undelete(),
             Request::ForgetDeleted => {
-                self.deleted.clear();
-                self.view.panel_is_stale = true;
+                self.recording.deleted.clear();
+                self.recording.view.panel_is_stale = true;
             }
-            Request::Compare(run) => self.compare(run),
-            Request::WithAndWithout => self.with_and_without(),
-            Request::MarkRules(at, rules) => self.mark_rules(at, rules),
-            Request::Extend => self.watch_for_violation(Recorder::extend),
-            Request::OpenFuture(recipe) => self.open_future(&recipe),
-            Request::Ask(ConfirmableAction::GoLive) => self.ask_go_live(),
-            Request::Confirm(ConfirmableAction::GoLive) => self.go_live(),
-            Request::Ask(ConfirmableAction::Recover) => self.ask_recover(),
-            Request::Confirm(ConfirmableAction::Recover) => self.recover_shown(),
-            Request::RecoverLive(running) => self.recover_by_itself(&running),
-            Request::Ask(ConfirmableAction::UndoGoingBack) => self.ask_undo(),
-            Request::Confirm(ConfirmableAction::UndoGoingBack) => self.undo(),
-            Request::Ask(ConfirmableAction::DeleteCluster(name)) => self.ask_delete(name),
-            Request::Confirm(ConfirmableAction::DeleteCluster(name)) => self.delete_cluster(name),
+            Request::Compare(run) => self.recording.compare(run),
+            Request::WithAndWithout => self.searches.with_and_without(&mut self.recording),
+            Request::MarkRules(at, rules) => self.recording.mark_rules(at, rules),
+            Request::Extend => self
+                .recording
+                .watch_for_violation(&mut self.learning, |recording, _| recording.extend()),
+            Request::OpenFuture(recipe) => open_future(&mut self.recording, &recipe),
+            Request::Ask(ConfirmableAction::GoLive) => self.recording.ask_go_live(),
+            Request::Confirm(ConfirmableAction::GoLive) => self.recording.go_live(),
+            Request::Ask(ConfirmableAction::Recover) => self.recording.ask_recover(),
+            Request::Confirm(ConfirmableAction::Recover) => self.recording.recover_shown(&mut self.learning),
+            Request::RecoverLive(running) => self.recording.recover_by_itself(&running),
+            Request::Ask(ConfirmableAction::UndoGoingBack) => self.recording.ask_undo(),
+            Request::Confirm(ConfirmableAction::UndoGoingBack) => self.recording.undo(),
+            Request::Ask(ConfirmableAction::DeleteCluster(name)) => self.recording.ask_delete(name),
+            Request::Confirm(ConfirmableAction::DeleteCluster(name)) => self.recording.delete_cluster(name),
             Request::Decline => {
-                self.rollback.confirmation = None;
-                self.view.panel_is_stale = true;
+                self.recording.rollback.confirmation = None;
+                self.recording.view.panel_is_stale = true;
             }
-            Request::OpenCluster(name) => self.open_cluster(name),
+            Request::OpenCluster(name) => self.recording.open_cluster(name),
             // The Worker handles this: only it has access to files.
             Request::DeleteUnused { .. } => {}
-            Request::CancelOpening if self.opening.is_none() && self.lesson_work.is_some() => self.cancel_lesson_work(),
-            Request::CancelOpening if self.opening.is_none() && self.twins.making.is_some() => {
-                self.twins.making = None;
-                self.view.panel_is_stale = true;
+            Request::CancelOpening if !self.files.is_opening() && self.learning.is_busy() => {
+                self.learning.cancel_lesson_work(&mut self.recording)
             }
-            Request::CancelOpening => self.cancel_opening(),
-            Request::CancelExport => self.cancel_export(),
-            Request::LookAt(None) => self.look(None),
-            Request::LookAt(Some(at)) => match self.why_dropped(at) {
-                Some(reason) => self.notify(reason),
-                None => self.look(Some(at)),
+            Request::CancelOpening if !self.files.is_opening() && self.searches.is_busy() => {
+                self.searches.cancel_twin(&mut self.recording)
+            }
+            Request::CancelOpening => self.files.cancel_opening(&mut self.recording),
+            Request::CancelExport => self.files.cancel_export(&mut self.recording),
+            Request::LookAt(None) => self.recording.look(None),
+            Request::LookAt(Some(at)) => match self.recording.why_dropped(at) {
+                Some(reason) => self.recording.notify(reason),
+                None => self.recording.look(Some(at)),
             },
-            Request::Step { later } => self.step(later),
-            Request::Paper(request) => self.handle_paper_request(request),
-            Request::ExplainElection(leader) => self.election = elections::Explained::of(leader),
-            Request::Play(speed) => self.play(speed),
-            Request::Rename(name) => self.name(self.view.run, &name),
-            Request::Note(text) => self.note(&text),
-            Request::Export(product) => self.export(product),
-            Request::Grab(to, message) => self.grab(to, message),
-            Request::AlterMessage(surgery) => self.alter_message(surgery),
-            Request::FireTimer(node) => self.act_on_node(node, ToNode::FireTimer, UserAction::FireTimer(node)),
-            Request::View(request) => self.change_view(request),
-            Request::SaveState(node) => self.save_state(node),
-            Request::SaveActivity(node) => self.save_activity(node),
+            Request::Step { later } => self.recording.step(later),
+            Request::Paper(request) => self.recording.handle_paper_request(request),
+            Request::ExplainElection(leader) => self.recording.follow_election(leader),
+            Request::Play(speed) => self.recording.play(speed),
+            Request::Rename(name) => self.recording.name(self.recording.view.run, &name),
+            Request::Note(text) => self.recording.note(&text),
+            Request::Export(product) => self.files.export(&mut self.recording, product),
+            Request::Grab(to, message) => self.recording.grab(to, message),
+            Request::AlterMessage(action) => self.recording.alter_message(action, &mut self.learning),
+            Request::FireTimer(node) => {
+                self.recording
+                    .act_on_node(node, ToNode::FireTimer, UserAction::FireTimer(node), &mut self.learning)
+            }
+            Request::View(request) => self.recording.change_view(request),
+            Request::SaveState(node) => self.files.save_state(&mut self.recording, node),
+            Request::SaveActivity(node) => self.files.save_activity(&mut self.recording, node),
         }
     }
-
-    /// Checks the clients' answers in the live run, and saves branches and notes for the next visit if they have changed.
-    pub fn judge(&mut self) {
-        self.live_mut().judge();
-        self.show_live_violation();
-        self.judgements += 1;
-        if self.judgements == JUDGEMENTS_BEFORE_START {
-            self.start_live_run();
-        }
-        self.skip_unrecorded_node();
-        self.save_for_next_visit();
-        self.view.panel_is_stale = true;
-    }
-
-    /// Shows a notice on the page.
-    fn notify(&mut self, text: String) {
-        self.out.push(FromRecorder::Notice(text));
-    }
-
-    fn look(&mut self, at: Option<Instant>) {
-        self.view.at = at;
-        // The open question was about the previous instant.
-        self.rollback.confirmation = None;
-        self.view.is_stale = true;
-    }
-
-    /// Returns the end of a run; for the live run, that is the present.
-    fn end_of(&self, run: &Run) -> Instant {
-        end_of(run, self.now)
-    }
-
-    fn show(&mut self, run: RunId) {
-        if self.runs.contains_key(&run) {
-            self.view.run = run;
-            self.rollback.confirmation = None;
-            self.view.compared = self.view.compared.filter(|other| *other != run);
-            self.view.is_stale = true;
-        }
-    }
-
-    fn answer(&mut self, number: u32, answer: Answer) {
-        self.out.push(FromRecorder::Answer { number, answer });
-    }
-}
-
-fn end_of(run: &Run, now: Instant) -> Instant {
-    if run.id == LIVE { now.max(run.end()) } else { run.end() }
-}
-
-/// Returns the text, shortened to [`TEXT_BYTES_MAX`].
-fn cut(text: &str) -> String {
-    let end = (0..=TEXT_BYTES_MAX.min(text.len()))
-        .rev()
-        .find(|end| text.is_char_boundary(*end));
-    text[..end.unwrap_or(0)].to_owned()
 }

@@ -14,8 +14,8 @@ use std::rc::Rc;
 
 use netem::LinkSettings;
 use raft_core::{Duration, Instant, MEMBERS_MAX, NodeId, Rule};
-use sim::chronicle::CheckedRun;
-use sim::{Outcome, Scenario, World};
+use sim::checked_run::CheckedRun;
+use sim::{RunOutcome, Scenario, World};
 use timeline::EventIndex;
 use trace::protocol::{LIVE, RunId, Verdict};
 use trace::tape::{InFlightFrame, NodeSegment, TAPE_BYTES_MAX, TapeSegment};
@@ -57,9 +57,9 @@ pub(crate) struct Run {
     /// The run that it continues from, and at which instant.
     pub(crate) branched_from: Option<(RunId, Instant)>,
     /// The recorded node inputs and the checkers.
-    pub(crate) chronicle: CheckedRun,
+    pub(crate) checked_run: CheckedRun,
     /// All events, for the timeline.
-    pub(crate) record: EventIndex,
+    pub(crate) event_index: EventIndex,
     /// `Some` only in a branch.
     pub(crate) branch: Option<Branch>,
     /// The events that no node reports. A replay of the tape does not produce them, so they are stored for files and exports.
@@ -87,7 +87,7 @@ pub(crate) struct Run {
 }
 
 /// Converts the outcome of a simulated run to the verdict that the page shows.
-fn verdict_of(outcome: Outcome) -> Verdict {
+fn verdict_of(outcome: RunOutcome) -> Verdict {
     let is_over = outcome.linearizable.is_some() || outcome.unjudged.is_some();
     let was_cut_short = outcome.violation.is_none() && !is_over;
     let is_judged = outcome.linearizable == Some(true);
@@ -144,16 +144,16 @@ impl Run {
     /// Creates a run without any inputs. Add them with [`Run::replay_next`] or [`Run::record_all`].
     pub(crate) fn new(members: &[NodeId], id: RunId, name: String, bytes_max: usize) -> Run {
         // `Run::enforce_limit` drops the old part of the timeline together with the tape.
-        let mut record = EventIndex::new(members.to_vec());
-        record.limit(bytes_max);
+        let mut event_index = EventIndex::new(members.to_vec());
+        event_index.limit(bytes_max);
         Run {
             id,
             identity: Rc::default(),
             name,
             is_own: false,
             branched_from: None,
-            chronicle: CheckedRun::new(members, bytes_max),
-            record,
+            checked_run: CheckedRun::new(members, bytes_max),
+            event_index,
             branch: None,
             off_tape: PackedLog::default(),
             scenario_calls: PackedLog::default(),
@@ -175,14 +175,14 @@ impl Run {
     /// # Errors
     /// Too many boots are unfinished. Only a file that was made to do harm contains this.
     pub(crate) fn replay_next(&mut self, segment: NodeSegment) -> Result<(), &'static str> {
-        let NodeSegment { node, boot, piece } = segment;
-        if !self.chronicle.has_started() && !matches!(piece, TapeSegment::Began { .. } | TapeSegment::Down { .. }) {
+        let NodeSegment { node, boot, segment } = segment;
+        if !self.checked_run.has_started() && !matches!(segment, TapeSegment::Began { .. } | TapeSegment::Down { .. }) {
             self.open();
         }
         // A boot that cannot be rebuilt is left out: the node is shown as down.
-        let _ = self.chronicle.add_segment(node, boot, piece);
+        let _ = self.checked_run.add_segment(node, boot, segment);
         while self.work(1 << 16) {}
-        if self.chronicle.tape.unfinished_incarnations() > LIVES_UNDER_WAY_MAX {
+        if self.checked_run.tape.unfinished_incarnations() > LIVES_UNDER_WAY_MAX {
             return Err("nodes start again and again, and wait for messages that never arrive");
         }
         Ok(())
@@ -190,15 +190,15 @@ impl Run {
 
     /// Starts the run with the members that have reported so far. The others count as down until they report.
     pub(crate) fn open(&mut self) {
-        if !self.chronicle.has_started() {
+        if !self.checked_run.has_started() {
             // The nodes of a branch continue, so they do not appear as started. The world of a scenario reports its own events.
-            let (record, is_recorded) = (
-                &mut self.record,
+            let (event_index, is_recorded) = (
+                &mut self.event_index,
                 self.branch.is_none() && self.judged_elsewhere.is_none(),
             );
-            self.chronicle.start_known_members(&mut |happening| {
+            self.checked_run.start_known_members(&mut |event| {
                 if is_recorded {
-                    record.happen(&happening);
+                    event_index.add_event(&event);
                 }
             });
         }
@@ -214,23 +214,23 @@ impl Run {
     ) -> Run {
         // The time after the last fault can be as long as the scenario, but is mostly short, so the progress leaves it out.
         let whole = scenario.settings.duration.0.max(1) as f64;
-        let mut record = EventIndex::new(members.to_vec());
-        record.limit(SCENARIO_RECORD_BYTES_MAX);
+        let mut event_index = EventIndex::new(members.to_vec());
+        event_index.limit(SCENARIO_RECORD_BYTES_MAX);
         let mut run = Run::new(members, id, name, SCENARIO_BYTES_MAX);
         run.judged_elsewhere = Some(Verdict::default());
-        run.chronicle.disable_checks();
+        run.checked_run.disable_checks();
         let of_clients = RefCell::new(Vec::new());
         let mut cuts = ScenarioCuts::new(&scenario);
         let outcome = sim::run_recorded_async(
             &scenario,
             EVENTS_MAX,
-            |happening| {
-                record.happen(&happening);
-                cuts.note(&scenario, &happening);
+            |event| {
+                event_index.add_event(&event);
+                cuts.note(&scenario, &event);
                 if let RunEventKind::Invoked { .. } | RunEventKind::Returned { .. } | RunEventKind::GaveUp { .. } =
-                    happening.what
+                    event.what
                 {
-                    of_clients.borrow_mut().push(happening);
+                    of_clients.borrow_mut().push(event);
                 }
             },
             async |segments, sent, progress| {
@@ -246,7 +246,7 @@ impl Run {
             },
         )
         .await;
-        let tape = &run.chronicle.tape;
+        let tape = &run.checked_run.tape;
         let nodes = tape.members().filter_map(|id| tape.node(id));
         run.judged_elsewhere = Some(Verdict {
             committed: nodes.map(|node| node.view().commit_index.0).max().unwrap_or_default(),
@@ -254,7 +254,7 @@ impl Run {
         });
         (run.scenario, run.scenario_cuts) = (Some(scenario), Some(cuts));
         // The world knows the fate of each message. A replay of the tape does not, because the nodes' own links are perfect here.
-        run.record = record;
+        run.event_index = event_index;
         run
     }
 
@@ -268,28 +268,29 @@ impl Run {
         in_progress: Option<InProgress>,
         seed: u64,
     ) -> Run {
-        let tape = &parent.chronicle.tape;
+        let tape = &parent.checked_run.tape;
         let members = tape.members_at(at);
         let name = format!("Branch {}", id.0);
         let mut run = Run::new(&members, id, name, BRANCH_BYTES_MAX);
         run.branched_from = Some((parent.id, at));
         run.is_own = parent.is_own;
-        run.record = parent.record.until(at);
-        run.record.limit(BRANCH_BYTES_MAX);
-        run.record.forget_before(Instant(at.0.saturating_sub(REMEMBERED_US)));
-        run.chronicle.inherit_losses(&parent.chronicle, at);
+        run.event_index = parent.event_index.until(at);
+        run.event_index.limit(BRANCH_BYTES_MAX);
+        run.event_index
+            .forget_before(Instant(at.0.saturating_sub(REMEMBERED_US)));
+        run.checked_run.inherit_losses(&parent.checked_run, at);
         let inherited = parent
             .branch
             .as_ref()
             .map_or(Vec::new(), |branch| branch.slow_disks_at(at));
         let mut world = World::from_tape_after(tape, at, frames.clone(), seed, parent.links(), &inherited);
-        world.inherit_faults(parent.faults(), run.record.open_faults());
+        world.inherit_faults(parent.faults(), run.event_index.open_faults());
         let call_numbers = in_progress
             .as_ref()
             .map(|work| parent.numbers_of(&work.calls, at))
             .unwrap_or_default();
         for (client, call) in &call_numbers {
-            run.record.continue_call(*client, *call);
+            run.event_index.continue_call(*client, *call);
         }
         if let Some(work) = &in_progress {
             let done = world.take_over(work, |client| call_numbers.get(&client).copied());
@@ -317,13 +318,13 @@ impl Run {
 
     /// Makes the timeline of this run continue from an instant of another run.
     pub(crate) fn continue_from(&mut self, before: &Run, at: Instant) {
-        self.record = before.record.until(at);
-        self.chronicle
+        self.event_index = before.event_index.until(at);
+        self.checked_run
             .tape
             .ablations
-            .add(before.chronicle.tape.ablations.until(at));
-        self.record.limit(self.bytes_max);
-        self.faults = before.faults().continued(self.record.open_faults(), 0);
+            .add(before.checked_run.tape.ablations.until(at));
+        self.event_index.limit(self.bytes_max);
+        self.faults = before.faults().continued(self.event_index.open_faults(), 0);
     }
 
     fn faults(&self) -> &Faults {
@@ -334,26 +335,26 @@ impl Run {
 
     /// Adds segments of a simulated world and starts the run.
     pub(crate) fn record_all(&mut self, segments: Vec<NodeSegment>) {
-        for NodeSegment { node, boot, piece } in segments {
+        for NodeSegment { node, boot, segment } in segments {
             // A boot that cannot be rebuilt is left out: the node is shown as down.
-            let _ = self.chronicle.add_segment(node, boot, piece);
+            let _ = self.checked_run.add_segment(node, boot, segment);
         }
         self.open();
     }
 
     /// Replays up to `steps_max` steps that were added. Returns whether more remain.
     pub(crate) fn work(&mut self, steps_max: usize) -> bool {
-        let record = &mut self.record;
+        let event_index = &mut self.event_index;
         let is_judged_elsewhere = self.judged_elsewhere.is_some();
-        let mut record_event = |happening| {
-            self.past.iter_mut().for_each(|past| past.note(&happening));
+        let mut record_event = |event| {
+            self.past.iter_mut().for_each(|past| past.note(&event));
             // The world of a scenario reports its own events.
             if !is_judged_elsewhere {
-                record.happen(&happening);
+                event_index.add_event(&event);
             }
         };
-        let more = (0..steps_max).all(|_| self.chronicle.replay_next(&mut record_event));
-        if let Some((node, at)) = self.chronicle.take_found_gap() {
+        let more = (0..steps_max).all(|_| self.checked_run.replay_next(&mut record_event));
+        if let Some((node, at)) = self.checked_run.take_found_gap() {
             self.record_gap(node, at, at);
         }
         self.enforce_limit();
@@ -373,26 +374,26 @@ impl Run {
 
     /// Returns how much memory the run takes, in bytes: the tape, the timeline, and the events that no node reports.
     pub(crate) fn bytes(&self) -> usize {
-        self.chronicle.tape.bytes() + self.record.bytes() + self.off_tape.bytes()
+        self.checked_run.tape.bytes() + self.event_index.bytes() + self.off_tape.bytes()
     }
 
     /// Drops the oldest data of the run if it exceeds its memory limit. The tape decides from which instant on the run stays available; everything
     /// else is dropped up to the same instant.
     fn enforce_limit(&mut self) {
-        let tape = &mut self.chronicle.tape;
+        let tape = &mut self.checked_run.tape;
         let left = self
             .bytes_max
-            .saturating_sub(self.record.bytes() + self.off_tape.bytes());
+            .saturating_sub(self.event_index.bytes() + self.off_tape.bytes());
         let before = tape.kept_from();
         tape.limit(left.max(self.bytes_max / TAPE_PART));
         let kept_from = tape.kept_from();
-        if kept_from > before || kept_from > self.record.kept_from() {
-            self.record.forget_before(kept_from);
+        if kept_from > before || kept_from > self.event_index.kept_from() {
+            self.event_index.forget_before(kept_from);
             self.off_tape.forget_before(kept_from, lasting);
             self.scenario_calls.forget_before(kept_from, lasting);
             self.requests
                 .retain(|made| made.ended.is_none_or(|ended| ended >= kept_from));
-            let known: BTreeSet<usize> = self.record.faults().collect();
+            let known: BTreeSet<usize> = self.event_index.faults().collect();
             self.faults.forget_all_but(|fault| known.contains(&fault));
         }
     }
@@ -420,29 +421,29 @@ impl Run {
         let (sent, history) = (branch.world.take_sent_writes(), branch.world.history().clone());
         self.record_all(segments);
         while self.work(1 << 16) {}
-        happened.iter().for_each(|happening| self.show_external(happening));
+        happened.iter().for_each(|event| self.show_external(event));
         for (at, what) in ExternalEvent::merged(happened, sent) {
             self.off_tape.push(at, what);
         }
-        self.record.reach(until);
-        self.chronicle.set_history(&history);
+        self.event_index.reach(until);
+        self.checked_run.set_history(&history);
         self.judge();
     }
 
     /// Records an event of a client call.
     pub(crate) fn client_event(&mut self, at: Instant, client: u16, event: ClientEvent) {
-        self.chronicle.add_client_event(at, client, event.clone());
+        self.checked_run.add_client_event(at, client, event.clone());
         if let ClientEvent::Sent(..) | ClientEvent::Cancelled = event {
             self.off_tape.push(at, ExternalEvent::OfCall(client, event));
         }
-        let seen = self.chronicle.audit.history.take_events();
+        let seen = self.checked_run.history_checker.history.take_events();
         self.record_external(seen);
     }
 
     /// Checks the answers that clients received since the last call.
     pub(crate) fn judge(&mut self) {
         let mut violations = Vec::new();
-        self.chronicle.judge_calls(&mut |happening| violations.push(happening));
+        self.checked_run.judge_calls(&mut |event| violations.push(event));
         self.record_external(violations);
     }
 
@@ -455,24 +456,24 @@ impl Run {
     /// Records that inputs of a node are missing between two instants. As a fault, the gap is on the timeline, in exports and in files.
     pub(crate) fn record_gap(&mut self, node: NodeId, from: Instant, until: Instant) {
         let (key, text) = (format!("{GAP}{}", node.0), CheckedRun::describe_gap(node));
-        self.chronicle.note_gap(from, text.clone());
+        self.checked_run.note_gap(from, text.clone());
         self.fault(from, key.clone(), Some(text));
         self.fault(until, key, None);
     }
 
     /// Records events that no node reports.
-    fn record_external(&mut self, happenings: impl IntoIterator<Item = RunEvent>) {
-        for happening in happenings {
-            self.show_external(&happening);
-            if let Some(what) = ExternalEvent::of(happening.what) {
-                self.off_tape.push(happening.at, what);
+    fn record_external(&mut self, events: impl IntoIterator<Item = RunEvent>) {
+        for event in events {
+            self.show_external(&event);
+            if let Some(what) = ExternalEvent::of(event.what) {
+                self.off_tape.push(event.at, what);
             }
         }
     }
 
-    fn show_external(&mut self, happening: &RunEvent) {
-        self.past.iter_mut().for_each(|past| past.note(happening));
-        self.record.happen(happening);
+    fn show_external(&mut self, event: &RunEvent) {
+        self.past.iter_mut().for_each(|past| past.note(event));
+        self.event_index.add_event(event);
     }
 
     /// Returns the events of all client calls, in order, with the number of the client.
@@ -510,12 +511,12 @@ impl Run {
 
     /// Returns the first instant that is on this run's own tape.
     pub(crate) fn first(&self) -> Instant {
-        self.chronicle.tape.kept_from().max(self.left())
+        self.checked_run.tape.kept_from().max(self.left())
     }
 
     /// Returns the instant of the first state on this run's own tape. The run of a link can begin long after 0.
     pub(crate) fn first_state(&self) -> Instant {
-        let earliest = self.chronicle.tape.reader(self.first(), Instant::NEVER).earliest();
+        let earliest = self.checked_run.tape.reader(self.first(), Instant::NEVER).earliest();
         earliest.unwrap_or_default().max(self.first())
     }
 
@@ -532,7 +533,7 @@ impl Run {
             .as_ref()
             .and_then(|judged| judged.violation.as_ref());
         let violated_at = violation.map_or(Instant(0), |(at, _)| *at);
-        let reached = self.chronicle.tape.reached().max(self.left()).max(violated_at);
+        let reached = self.checked_run.tape.reached().max(self.left()).max(violated_at);
         let end = self.branch.as_ref().map_or(reached, |branch| branch.world.now());
         self.hidden.as_ref().map_or(end, |(last, _)| end.min(*last))
     }
@@ -540,11 +541,11 @@ impl Run {
     /// Makes the run appear to end at an instant, or shows all of it again.
     pub(crate) fn hide_after(&mut self, last: Option<Instant>) {
         if let Some((_, whole)) = self.hidden.take() {
-            self.record = whole;
+            self.event_index = whole;
         }
         if let Some(last) = last {
-            let visible = self.record.until(last);
-            self.hidden = Some((last, std::mem::replace(&mut self.record, visible)));
+            let visible = self.event_index.until(last);
+            self.hidden = Some((last, std::mem::replace(&mut self.event_index, visible)));
         }
     }
 
@@ -613,7 +614,7 @@ mod tests {
             (ExternalEvent::GaveUp(3, 3), false),
         ];
         let stays = (1..).zip(&gone).filter(|(_, (_, stays))| *stays);
-        let stays: Vec<Instant> = stays.map(|(place, _)| Instant(place)).collect();
+        let stays: Vec<Instant> = stays.map(|(at, _)| Instant(at)).collect();
         let gone = (1..).map(Instant).zip(gone.map(|(what, _)| what));
         let lasts: Vec<Instant> = lasting(gone.collect()).iter().map(|(at, _)| *at).collect();
         assert_eq!(lasts, stays);

@@ -13,7 +13,7 @@
 //! ```
 //!
 //! A file can come from anybody, so it is read twice. The first pass checks it part by part, each within a memory limit
-//! (`cluster::metered`), and keeps nothing. Runs are rebuilt only in the second pass. Refusing a file therefore never costs more memory
+//! (`cluster::bounded_decode`), and keeps nothing. Runs are rebuilt only in the second pass. Refusing a file therefore never costs more memory
 //! than its largest part may take.
 
 mod error;
@@ -22,10 +22,10 @@ pub(crate) mod growing;
 mod link_text;
 pub(crate) mod visit;
 
+use cluster::bounded_decode::{BoundedDecodeError, take_within};
 use cluster::codec;
-use cluster::host::AdminRequest;
-use cluster::metered::{MeteredError, take_within};
 use cluster::node::Node;
+use cluster::protocol::AdminRequest;
 use raft_core::{Instant, MEMBERS_MAX, NodeId, Rule};
 use serde::{Deserialize, Serialize};
 use trace::protocol::RunId;
@@ -155,7 +155,7 @@ impl SavedRun {
     /// Returns the approximate unpacked size, in bytes.
     pub(crate) fn bytes(&self) -> usize {
         match &self.root {
-            Root::Pieces(reader) => reader.bytes(),
+            Root::Segments(reader) => reader.bytes(),
             Root::Scenario(bytes) => bytes.len(),
         }
     }
@@ -165,7 +165,7 @@ impl SavedRun {
 #[derive(Debug)]
 pub(crate) enum Root {
     /// The inputs of its nodes.
-    Pieces(TapeReader),
+    Segments(TapeReader),
     /// The bytes of a scenario file.
     Scenario(Vec<u8>),
 }
@@ -184,11 +184,11 @@ pub(crate) struct SavedBranch {
 
 /// A part of a file after its head.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Part {
+pub(crate) enum RunFilePart {
     /// The bytes of a scenario file: the first run. No part follows it.
     Scenario(Vec<u8>),
     /// Inputs of a node.
-    Pieces(NodeSegment),
+    Segments(NodeSegment),
     /// Events of client calls.
     ClientEvents(Vec<(Instant, u16, ClientEvent)>),
     /// The rules that were off, each with its first such instant. That can be before the first input of the file.
@@ -216,7 +216,7 @@ struct Packed<'a> {
 
 impl Opened<'_> {
     /// Reads the parts a second time. Each comes with the share of the file that has been read, from 0 to 1.
-    pub(crate) fn parts(&self) -> impl Iterator<Item = (Part, f64)> {
+    pub(crate) fn parts(&self) -> impl Iterator<Item = (RunFilePart, f64)> {
         let mut frames = FrameReader::new(self.packed);
         let _ = frames.next(HEAD_BYTES_MAX);
         std::iter::from_fn(move || {
@@ -241,17 +241,17 @@ pub(crate) async fn write_in_steps(saved: SavedRun, yielder: &Yielder, part: f64
         .requests
         .drain(..unanswered.requests.len().saturating_sub(ACTS_MAX));
     if unanswered != Unanswered::default() {
-        frames.put(&Part::Unanswered(unanswered))?;
+        frames.put(&RunFilePart::Unanswered(unanswered))?;
     }
     match saved.root {
-        Root::Scenario(bytes) => frames.put(&Part::Scenario(bytes))?,
-        Root::Pieces(mut reader) => {
+        Root::Scenario(bytes) => frames.put(&RunFilePart::Scenario(bytes))?,
+        Root::Segments(mut reader) => {
             if !saved.ablations.is_empty() {
-                frames.put(&Part::Ablations(saved.ablations))?;
+                frames.put(&RunFilePart::Ablations(saved.ablations))?;
             }
             while let Some(segment) = reader.next() {
                 for segment in in_parts(segment) {
-                    frames.put(&Part::Pieces(segment))?;
+                    frames.put(&RunFilePart::Segments(segment))?;
                 }
                 yielder.pause(part * (1.0 - CHECKING) * reader.done()).await;
             }
@@ -259,7 +259,7 @@ pub(crate) async fn write_in_steps(saved: SavedRun, yielder: &Yielder, part: f64
     }
     let calls = &saved.client_events[saved.client_events.len().saturating_sub(CALLS_MAX)..];
     for some in calls.chunks(CALLS_A_PART) {
-        frames.put(&Part::ClientEvents(some.to_vec()))?;
+        frames.put(&RunFilePart::ClientEvents(some.to_vec()))?;
         yielder.pause(part * (1.0 - CHECKING)).await;
     }
     let bytes = with_packed(&[&frames.end()?]);
@@ -271,18 +271,18 @@ pub(crate) async fn write_in_steps(saved: SavedRun, yielder: &Yielder, part: f64
 
 /// Splits a segment so that each part of the file stays within the limits of a reader.
 fn in_parts(segment: NodeSegment) -> Vec<NodeSegment> {
-    let NodeSegment { node, boot, piece } = segment;
-    match piece {
+    let NodeSegment { node, boot, segment } = segment;
+    match segment {
         TapeSegment::Steps(mut steps) if steps.len() > STEPS_A_PART => {
             let mut parts = Vec::new();
             while !steps.is_empty() {
                 let rest = steps.split_off(steps.len().min(STEPS_A_PART));
-                let piece = TapeSegment::Steps(std::mem::replace(&mut steps, rest));
-                parts.push(NodeSegment { node, boot, piece });
+                let segment = TapeSegment::Steps(std::mem::replace(&mut steps, rest));
+                parts.push(NodeSegment { node, boot, segment });
             }
             parts
         }
-        piece => vec![NodeSegment { node, boot, piece }],
+        segment => vec![NodeSegment { node, boot, segment }],
     }
 }
 
@@ -404,8 +404,8 @@ fn decoded<'de, T: Deserialize<'de>>(bytes: &'de [u8], memory_bytes_max: usize) 
     match take_within(bytes, memory_bytes_max) {
         Ok((value, [])) => Ok(value),
         Ok(_) => Err(RunFileError::Wrong("a part is longer than its content")),
-        Err(MeteredError::Spent) => Err(RunFileError::TooLarge),
-        Err(MeteredError::Malformed) => Err(RunFileError::Wrong("a part of it cannot be read")),
+        Err(BoundedDecodeError::Spent) => Err(RunFileError::TooLarge),
+        Err(BoundedDecodeError::Malformed) => Err(RunFileError::Wrong("a part of it cannot be read")),
     }
 }
 
@@ -423,10 +423,12 @@ fn check_head(head: &Head) -> Result<(), RunFileError> {
     if head.branches.len() > BRANCHES_MAX || head.branches.iter().any(|branch| branch.acts.len() > ACTS_MAX) {
         return Err(RunFileError::TooLarge);
     }
-    let mut places = (1..).zip(&head.branches);
+    let mut positions = (1..).zip(&head.branches);
     let is_there = |run: RunId| run.0 as usize <= head.branches.len();
     let shown = [Some(head.shown), head.compared];
-    if !places.all(|(place, branch)| branch.branched_from.0 < place) || !shown.into_iter().flatten().all(is_there) {
+    if !positions.all(|(position, branch)| branch.branched_from.0 < position)
+        || !shown.into_iter().flatten().all(is_there)
+    {
         return Err(RunFileError::Wrong("a branch continues from a run that is missing"));
     }
     let mut ends = head.frames.iter().flatten().flat_map(|frame| [frame.from, frame.to]);
@@ -478,21 +480,21 @@ struct Seen {
 }
 
 impl Seen {
-    fn check(&mut self, head: &Head, part: Part) -> Result<(), RunFileError> {
+    fn check(&mut self, head: &Head, part: RunFilePart) -> Result<(), RunFileError> {
         if self.is_scenario {
             return Err(RunFileError::Wrong("something follows the scenario"));
         }
         self.parts += 1;
         match part {
-            Part::Scenario(bytes) => {
+            RunFilePart::Scenario(bytes) => {
                 self.is_scenario = true;
                 let scenario = sim::file::read(&bytes).map_err(RunFileError::Scenario)?;
                 if self.parts > 1 + usize::from(self.unanswered.is_some()) || scenario.settings.nodes != head.members {
                     return Err(RunFileError::Wrong("the scenario has another number of nodes"));
                 }
             }
-            Part::Pieces(NodeSegment { node, piece, .. }) => {
-                match piece {
+            RunFilePart::Segments(NodeSegment { node, segment, .. }) => {
+                match segment {
                     TapeSegment::Steps(steps) => self.steps += steps.len(),
                     TapeSegment::Began {
                         origin: Origin::State(state),
@@ -514,9 +516,9 @@ impl Seen {
                     return Err(RunFileError::Wrong("it has inputs of a node that is no member"));
                 }
             }
-            Part::ClientEvents(some) => self.calls += some.len(),
-            Part::Ablations(_) => {}
-            Part::Unanswered(unanswered) => {
+            RunFilePart::ClientEvents(some) => self.calls += some.len(),
+            RunFilePart::Ablations(_) => {}
+            RunFilePart::Unanswered(unanswered) => {
                 check_unanswered(&unanswered)?;
                 self.unanswered = Some(unanswered);
             }
@@ -534,14 +536,14 @@ impl Seen {
 
 /// Checks that a saved state belongs to this node and this cluster, and that a node can be in it. Returns its number of founders.
 fn check_state(head: &Head, id: NodeId, bytes: &[u8]) -> Result<usize, RunFileError> {
-    let Some((&cluster::host::PROTOCOL_VERSION, body)) = bytes.split_first() else {
+    let Some((&cluster::protocol::PROTOCOL_VERSION, body)) = bytes.split_first() else {
         return Err(RunFileError::Wrong("the state of a node cannot be read"));
     };
     match take_within::<Node>(body, STATE_MEMORY_BYTES_MAX) {
         Ok((node, _)) if node.view().id == id && node.members().len() <= usize::from(head.members) => {}
         Ok(_) => return Err(RunFileError::Wrong("a node has the state of another node")),
-        Err(MeteredError::Spent) => return Err(RunFileError::TooLarge),
-        Err(MeteredError::Malformed) => return Err(RunFileError::Wrong("the state of a node cannot be read")),
+        Err(BoundedDecodeError::Spent) => return Err(RunFileError::TooLarge),
+        Err(BoundedDecodeError::Malformed) => return Err(RunFileError::Wrong("the state of a node cannot be read")),
     }
     match Node::load(bytes) {
         Ok(node) => Ok(node.members().len()),
@@ -576,21 +578,21 @@ mod tests {
     }
 
     /// Inputs of node 2 in its first boot.
-    fn segment(piece: TapeSegment) -> NodeSegment {
+    fn segment(segment: TapeSegment) -> NodeSegment {
         NodeSegment {
             node: NodeId(2),
             boot: 1,
-            piece,
+            segment,
         }
     }
 
     const ENDED: TapeSegment = TapeSegment::Ended { at: Instant(9) };
     const CLIENT_EVENT: (Instant, u16, ClientEvent) = (Instant(3), 1, ClientEvent::Cancelled);
 
-    fn file_of(pieces: Vec<NodeSegment>) -> Vec<u8> {
+    fn file_of(segments: Vec<NodeSegment>) -> Vec<u8> {
         let saved = SavedRun {
             head: head(),
-            root: Root::Pieces(pieces.into_iter().collect()),
+            root: Root::Segments(segments.into_iter().collect()),
             client_events: vec![CLIENT_EVENT],
             ablations: Vec::new(),
             unanswered: Unanswered::default(),
@@ -602,7 +604,7 @@ mod tests {
         file_of(vec![segment(ENDED)])
     }
 
-    fn parts(file: &[u8]) -> Vec<Part> {
+    fn parts(file: &[u8]) -> Vec<RunFilePart> {
         read(file).unwrap().parts().map(|(part, _)| part).collect()
     }
 
@@ -618,7 +620,10 @@ mod tests {
         let file = file();
         let opened = read(&file).unwrap();
         assert_eq!((&opened.head, opened.build.as_str()), (&head(), BUILD));
-        let wanted = [Part::Pieces(segment(ENDED)), Part::ClientEvents(vec![CLIENT_EVENT])];
+        let wanted = [
+            RunFilePart::Segments(segment(ENDED)),
+            RunFilePart::ClientEvents(vec![CLIENT_EVENT]),
+        ];
         assert_eq!(parts(&file), wanted);
     }
 
@@ -626,9 +631,9 @@ mod tests {
     fn steps_are_written_in_parts_and_by_time() {
         let steps = |node, from, until| {
             let step = |at| Step::Take(Instant(at), cluster::node::NodeInput::Tick);
-            let piece = TapeSegment::Steps((from..until).map(step).collect());
+            let steps = TapeSegment::Steps((from..until).map(step).collect());
             let node = NodeId(node);
-            NodeSegment { node, ..segment(piece) }
+            NodeSegment { node, ..segment(steps) }
         };
         let file = file_of(vec![steps(1, 0, 5_000), steps(1, 5_000, 5_010), steps(2, 4_000, 4_010)]);
         let wanted = [
@@ -638,7 +643,7 @@ mod tests {
             steps(2, 4_000, 4_010),
             steps(1, 5_000, 5_010),
         ];
-        assert_eq!(parts(&file)[..5], wanted.map(Part::Pieces));
+        assert_eq!(parts(&file)[..5], wanted.map(RunFilePart::Segments));
     }
 
     #[test]
@@ -671,7 +676,7 @@ mod tests {
         assert_eq!(read(&newer).err(), Some(RunFileError::Newer { version, build }));
         // The same format with nodes of another build: the file is not called damaged.
         let (origin, at) = (Origin::State(vec![99, 1, 2]), Instant(0));
-        let state = Part::Pieces(segment(TapeSegment::Began { origin, at }));
+        let state = RunFilePart::Segments(segment(TapeSegment::Began { origin, at }));
         let head = postcard::to_allocvec(&head()).unwrap();
         let state = postcard::to_allocvec(&state).unwrap();
         let ours = of(&[&head, &state]);
@@ -693,7 +698,7 @@ mod tests {
     fn files_of_earlier_formats_are_read() {
         let mut before = postcard::to_allocvec(&head()).unwrap();
         assert_eq!(before.pop(), Some(NOTHING));
-        let part = Part::Pieces(segment(ENDED));
+        let part = RunFilePart::Segments(segment(ENDED));
         let earlier = of(&[&before, &postcard::to_allocvec(&part).unwrap()]);
         let content = packed(&earlier).unwrap().bytes;
         for (version, initial) in [(WITH_GUESSES, 8), (6, 2), (5, 1), (4, 0)] {
@@ -726,7 +731,7 @@ mod tests {
             postcard::to_allocvec(&head).unwrap()
         };
         let good = head(&|_| ());
-        let part = |part: Part| postcard::to_allocvec(&part).unwrap();
+        let part = |part: RunFilePart| postcard::to_allocvec(&part).unwrap();
         let stranger = NodeSegment {
             node: NodeId(4),
             ..segment(ENDED)
@@ -782,8 +787,11 @@ mod tests {
                 })]),
                 "too large",
             ),
-            (of(&[&good, &part(Part::Pieces(stranger))]), "no member"),
-            (of(&[&good, &part(Part::Scenario(vec![1]))]), "not a run of FTQueue"),
+            (of(&[&good, &part(RunFilePart::Segments(stranger))]), "no member"),
+            (
+                of(&[&good, &part(RunFilePart::Scenario(vec![1]))]),
+                "not a run of FTQueue",
+            ),
             (of(&[&good, b"\x09"]), "cannot be read"),
             (of(&[&[&good[..], b"\x00"].concat()]), "longer than its content"),
             (with_head(&[9, 0]), "end is missing"),

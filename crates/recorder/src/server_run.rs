@@ -12,7 +12,7 @@ use cluster::node::{Node, NodeInput, NodeOutbox};
 use cluster::record::Step;
 use raft_core::{Duration, Instant, LogIndex, MEMBERS_MAX, NodeId};
 use sim::check::Checker;
-use sim::chronicle::CheckedRun;
+use sim::checked_run::CheckedRun;
 use timeline::{Look, Scene};
 use trace::protocol::RunId;
 use trace::tape::{Durability, NodeSegment, Origin, TapeSegment};
@@ -135,9 +135,9 @@ impl ServerRun {
                     self.replay_waiting();
                 }
             }
-            Ok(piece) => {
+            Ok(segment) => {
                 self.booting.remove(&node);
-                self.record(NodeSegment { node, boot, piece });
+                self.record(NodeSegment { node, boot, segment });
             }
             Err(why) => self.stop(format!("the inputs of {node} cannot be read: {why}")),
         }
@@ -153,8 +153,8 @@ impl ServerRun {
         let at = self.run.tape.reached();
         self.ended_at = self.ended_at.filter(|first| at.since(*first) < TOGETHER).or(Some(at));
         self.in_turn.remove(&node);
-        let piece = TapeSegment::Ended { at };
-        self.record(NodeSegment { node, boot, piece });
+        let segment = TapeSegment::Ended { at };
+        self.record(NodeSegment { node, boot, segment });
     }
 
     /// Ends the recording. The checkers would take missing inputs for a violation.
@@ -217,8 +217,8 @@ impl ServerRun {
         loop {
             let head = self.head();
             let chapters = self.finished.iter_mut().chain([&mut self.chapter]).enumerate();
-            let sections = chapters.flat_map(|(place, Chapter { states, inputs, .. })| {
-                (place == 0).then_some(states).into_iter().chain([inputs])
+            let sections = chapters.flat_map(|(position, Chapter { states, inputs, .. })| {
+                (position == 0).then_some(states).into_iter().chain([inputs])
             });
             let file = growing::join(&head, sections);
             if file.is_ok() || self.finished.pop_front().is_none() {
@@ -271,21 +271,21 @@ impl ServerRun {
             } else {
                 self.in_turn.insert(node);
             }
-            let piece = TapeSegment::Steps(steps);
-            self.record(NodeSegment { node, boot, piece });
+            let segment = TapeSegment::Steps(steps);
+            self.record(NodeSegment { node, boot, segment });
         }
     }
 
     /// Packs a segment, and replays it as a reader of the file does.
-    fn record(&mut self, NodeSegment { node, boot, piece }: NodeSegment) {
-        if !self.run.has_started() && !matches!(piece, TapeSegment::Began { .. }) {
+    fn record(&mut self, NodeSegment { node, boot, segment }: NodeSegment) {
+        if !self.run.has_started() && !matches!(segment, TapeSegment::Began { .. }) {
             self.run.start_known_members(&mut drop);
         }
-        if let Err(why) = self.run.add_segment(node, boot, piece.clone()) {
+        if let Err(why) = self.run.add_segment(node, boot, segment.clone()) {
             return self.stop(format!("{node} cannot be replayed: {why}"));
         }
-        for piece in for_file(piece) {
-            self.chapter.inputs.push(NodeSegment { node, boot, piece });
+        for segment in for_file(segment) {
+            self.chapter.inputs.push(NodeSegment { node, boot, segment });
         }
         while self.run.replay_next(&mut drop) {}
     }
@@ -326,11 +326,11 @@ impl ServerRun {
         // The old nodes go first, so that the new ones can take their memory.
         self.run = run;
         for (node, boot, origin, at) in saved {
-            let piece = TapeSegment::Began { origin, at };
-            if let Err(why) = self.run.add_segment(node, boot, piece.clone()) {
+            let segment = TapeSegment::Began { origin, at };
+            if let Err(why) = self.run.add_segment(node, boot, segment.clone()) {
                 return self.stop(format!("{node} cannot be replayed: {why}"));
             }
-            states.push(NodeSegment { node, boot, piece });
+            states.push(NodeSegment { node, boot, segment });
         }
         self.run.start_known_members(&mut drop);
         let finished = mem::replace(&mut self.chapter, Chapter::new(states, &self.run));
@@ -342,7 +342,7 @@ impl ServerRun {
 }
 
 /// Returns a segment as a file contains it: there, a node starts from a state, not from its disk.
-fn for_file(piece: TapeSegment) -> Vec<TapeSegment> {
+fn for_file(segment: TapeSegment) -> Vec<TapeSegment> {
     let TapeSegment::Began {
         origin: Origin::Disk {
             config,
@@ -350,9 +350,9 @@ fn for_file(piece: TapeSegment) -> Vec<TapeSegment> {
             durability,
         },
         at,
-    } = piece
+    } = segment
     else {
-        return vec![piece];
+        return vec![segment];
     };
     // The tape has booted the same node.
     let Ok((node, _)) = Node::boot(*config, [&files[0], &files[1]], at, &mut NodeOutbox::default()) else {

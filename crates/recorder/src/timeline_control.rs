@@ -115,7 +115,7 @@ impl TimelineControl {
     pub(crate) fn handle_gesture(
         &mut self,
         gesture: Gesture,
-        record: &EventIndex,
+        event_index: &EventIndex,
         now: Instant,
     ) -> Vec<TimelineAction> {
         self.stale = true;
@@ -130,11 +130,11 @@ impl TimelineControl {
                 Vec::new()
             }
             Gesture::Press { pointer, x, y } => {
-                self.press(pointer, x, y, record);
+                self.press(pointer, x, y, event_index);
                 vec![TimelineAction::Tip(None)]
             }
-            Gesture::Move { pointer, x, y } => self.moved(pointer, x, y, record, now),
-            Gesture::Release { pointer, x, y, whole } => self.release(pointer, x, y, whole, record, now),
+            Gesture::Move { pointer, x, y } => self.moved(pointer, x, y, event_index, now),
+            Gesture::Release { pointer, x, y, whole } => self.release(pointer, x, y, whole, event_index, now),
             Gesture::Leave => {
                 self.scene.hovered = None;
                 vec![TimelineAction::Tip(None)]
@@ -147,15 +147,20 @@ impl TimelineControl {
                 }
                 vec![TimelineAction::Tip(None)]
             }
-            Gesture::Key(key) => self.key(&key, record, now),
+            Gesture::Key(key) => self.key(&key, event_index, now),
         }
     }
 
     /// Changes how the timeline is displayed.
-    pub(crate) fn change(&mut self, request: ViewRequest, record: &EventIndex, now: Instant) -> Vec<TimelineAction> {
+    pub(crate) fn change(
+        &mut self,
+        request: ViewRequest,
+        event_index: &EventIndex,
+        now: Instant,
+    ) -> Vec<TimelineAction> {
         self.stale = true;
         match request {
-            ViewRequest::Key(key) => return self.key(&key, record, now),
+            ViewRequest::Key(key) => return self.key(&key, event_index, now),
             ViewRequest::Stay => self.scene.viewport.stay(),
             ViewRequest::Keep(Some(at)) => self.scene.viewport.keep(at, now),
             ViewRequest::Keep(None) => self.scene.viewport.release(now),
@@ -171,7 +176,7 @@ impl TimelineControl {
             }
             ViewRequest::Search(text) => {
                 self.searched = text;
-                return self.search(record, now);
+                return self.search(event_index, now);
             }
             ViewRequest::LightNothing => return vec![TimelineAction::Choose(None)],
             // The page explains the entry elsewhere. The timeline only highlights its way through the nodes.
@@ -184,8 +189,8 @@ impl TimelineControl {
     }
 
     /// Describes how the timeline is displayed, for its toolbar.
-    pub(crate) fn view(&self, record: &EventIndex) -> TimelineView {
-        let members = record.members();
+    pub(crate) fn view(&self, event_index: &EventIndex) -> TimelineView {
+        let members = event_index.members();
         let compared_px = (self.scene.beside_px > 0.0).then(|| Layout::compared(members).height + self.scene.beside_px);
         let usual = Layout::new(members);
         TimelineView {
@@ -198,7 +203,7 @@ impl TimelineControl {
             hidden: self.scene.hidden,
             hidden_nodes: self.scene.hidden_nodes.clone(),
             heartbeats: self.scene.heartbeats,
-            clients: record.clients().into_iter().collect(),
+            clients: event_index.clients().into_iter().collect(),
             client: self.scene.client,
         }
     }
@@ -229,7 +234,7 @@ impl TimelineControl {
         self.scene.viewport.zoom(factor, x, now);
     }
 
-    fn key(&mut self, key: &str, record: &EventIndex, now: Instant) -> Vec<TimelineAction> {
+    fn key(&mut self, key: &str, event_index: &EventIndex, now: Instant) -> Vec<TimelineAction> {
         let width = self.scene.viewport.width_px();
         let at = self.scene.playhead.unwrap_or(now);
         let earlier = key.chars().all(char::is_uppercase);
@@ -242,7 +247,7 @@ impl TimelineControl {
             "s" | "arrowdown" => self.zoom(ZOOM_STEP, self.middle(), now),
             "f" => {
                 self.scaled = true;
-                self.scene.viewport.fit(record.first(), now);
+                self.scene.viewport.fit(event_index.first(), now);
                 if self.scene.playhead.is_some() {
                     self.scene.viewport.stay();
                 }
@@ -252,25 +257,25 @@ impl TimelineControl {
                 let later = self.scene.at(self.scene.x(at) + STEP_PX);
                 return vec![TimelineAction::Look(Some(later).filter(|later| *later < now))];
             }
-            "home" => return vec![TimelineAction::Look(Some(record.first()))],
+            "home" => return vec![TimelineAction::Look(Some(event_index.first()))],
             "end" => return vec![TimelineAction::Choose(None), TimelineAction::Look(None)],
             "escape" if self.scene.chosen.is_some() => return vec![TimelineAction::Choose(None)],
             "escape" => return vec![TimelineAction::Look(None)],
             "," => return vec![TimelineAction::Step { later: false }],
             "." => return vec![TimelineAction::Step { later: true }],
-            "e" => return self.jump(Jump::Election, !earlier, record, now),
-            "c" => return self.jump(Jump::Commit, !earlier, record, now),
-            "x" => return self.jump(Jump::Crash, !earlier, record, now),
-            "m" => return self.jump(Jump::Message, !earlier, record, now),
-            "snapshot" => return self.jump(Jump::Snapshot, !earlier, record, now),
-            "v" => return self.jump(Jump::Violation, !earlier, record, now),
-            "n" | "enter" => return self.search(record, now),
+            "e" => return self.jump(Jump::Election, !earlier, event_index, now),
+            "c" => return self.jump(Jump::Commit, !earlier, event_index, now),
+            "x" => return self.jump(Jump::Crash, !earlier, event_index, now),
+            "m" => return self.jump(Jump::Message, !earlier, event_index, now),
+            "snapshot" => return self.jump(Jump::Snapshot, !earlier, event_index, now),
+            "v" => return self.jump(Jump::Violation, !earlier, event_index, now),
+            "n" | "enter" => return self.search(event_index, now),
             _ => {}
         }
         Vec::new()
     }
 
-    fn jump(&mut self, jump: Jump, later: bool, record: &EventIndex, now: Instant) -> Vec<TimelineAction> {
+    fn jump(&mut self, jump: Jump, later: bool, event_index: &EventIndex, now: Instant) -> Vec<TimelineAction> {
         let from = match &self.scene.chosen {
             // The playhead is half-way between sending and arrival. The next message can have been sent before that, so the search starts at the
             // sending of this one.
@@ -283,13 +288,13 @@ impl TimelineControl {
         };
         // Nothing comes after the present, so a person there wants to see the last event.
         let is_later = later && self.scene.playhead.is_some();
-        if let Some(subject) = self.scene.jump(record, jump, from, is_later) {
+        if let Some(subject) = self.scene.jump(event_index, jump, from, is_later) {
             if jump == Jump::Election {
                 let began = match &subject {
-                    Subject::Mark(mark) => record.campaign_start(mark.node, mark.at),
+                    Subject::Mark(mark) => event_index.campaign_start(mark.node, mark.at),
                     other => other.at(),
                 };
-                self.zoom_to_votes(began, subject.at(), record, now);
+                self.zoom_to_votes(began, subject.at(), event_index, now);
             }
             return self.choose(subject, now);
         }
@@ -315,12 +320,12 @@ impl TimelineControl {
     }
 
     /// Zooms in on an election until its messages lie apart, with its first requests at `began`. Never zooms out.
-    fn zoom_to_votes(&mut self, began: Instant, at: Instant, record: &EventIndex, now: Instant) {
+    fn zoom_to_votes(&mut self, began: Instant, at: Instant, event_index: &EventIndex, now: Instant) {
         /// How many message delays are displayed on each side.
         const DELAYS: u64 = 6;
         /// The least time on each side, in microseconds. It leaves room for the flushes.
         const SIDE_US_MIN: u64 = 50_000;
-        let side_us = match self.scene.jump(record, Jump::Message, at, true) {
+        let side_us = match self.scene.jump(event_index, Jump::Message, at, true) {
             Some(Subject::Flight(flight)) if flight.end == FlightEnd::Arrives => {
                 (flight.ends.since(flight.sent).0 * DELAYS).max(SIDE_US_MIN)
             }
@@ -334,12 +339,12 @@ impl TimelineControl {
         viewport.span(Instant(from), Instant(from + 2 * side_us), now);
     }
 
-    fn search(&mut self, record: &EventIndex, now: Instant) -> Vec<TimelineAction> {
+    fn search(&mut self, event_index: &EventIndex, now: Instant) -> Vec<TimelineAction> {
         if self.searched.trim().is_empty() {
             return Vec::new();
         }
         let from = self.scene.chosen.as_ref().map_or(Instant(0), Subject::at);
-        match self.scene.search(record, &self.searched, from) {
+        match self.scene.search(event_index, &self.searched, from) {
             Some(subject) => {
                 let wraps_around = subject.at() < from;
                 let mut actions = self.choose(subject, now);
@@ -374,8 +379,8 @@ impl TimelineControl {
         ]
     }
 
-    fn press(&mut self, id: i32, x: f64, y: f64, record: &EventIndex) {
-        let drags = match self.scene.hit(record, x, y) {
+    fn press(&mut self, id: i32, x: f64, y: f64, event_index: &EventIndex) {
+        let drags = match self.scene.hit(event_index, x, y) {
             Hit::BrushStart => Drag::BrushStart,
             Hit::BrushEnd => Drag::BrushEnd,
             Hit::Overview(_) | Hit::Run(_) => Drag::Brush,
@@ -389,7 +394,7 @@ impl TimelineControl {
         });
     }
 
-    fn moved(&mut self, id: i32, x: f64, y: f64, record: &EventIndex, now: Instant) -> Vec<TimelineAction> {
+    fn moved(&mut self, id: i32, x: f64, y: f64, event_index: &EventIndex, now: Instant) -> Vec<TimelineAction> {
         let others: Vec<f64> = self
             .pointers
             .iter()
@@ -397,7 +402,7 @@ impl TimelineControl {
             .map(|pointer| pointer.x)
             .collect();
         let Some(pointer) = self.pointers.iter_mut().find(|pointer| pointer.id == id) else {
-            return self.hover(x, y, record);
+            return self.hover(x, y, event_index);
         };
         let before = pointer.x;
         pointer.x = x;
@@ -419,19 +424,19 @@ impl TimelineControl {
             }
             Drag::Brush => {
                 let (from, to) = (
-                    self.scene.overview_at(record, before),
-                    self.scene.overview_at(record, x),
+                    self.scene.overview_at(event_index, before),
+                    self.scene.overview_at(event_index, x),
                 );
                 let begins = Instant((start.0 + to.0).saturating_sub(from.0));
                 self.scene.viewport.begin_at(begins, now);
             }
             Drag::BrushStart => {
-                let at = self.scene.overview_at(record, x);
+                let at = self.scene.overview_at(event_index, x);
                 self.scaled = true;
                 self.scene.viewport.span(at.min(end), end, now);
             }
             Drag::BrushEnd => {
-                let at = self.scene.overview_at(record, x);
+                let at = self.scene.overview_at(event_index, x);
                 self.scaled = true;
                 self.scene.viewport.span(start, at.max(start), now);
             }
@@ -445,17 +450,17 @@ impl TimelineControl {
         x: f64,
         y: f64,
         whole: bool,
-        record: &EventIndex,
+        event_index: &EventIndex,
         now: Instant,
     ) -> Vec<TimelineAction> {
-        let Some(place) = self.pointers.iter().position(|pointer| pointer.id == id) else {
+        let Some(position) = self.pointers.iter().position(|pointer| pointer.id == id) else {
             return Vec::new();
         };
-        let pointer = self.pointers.remove(place);
+        let pointer = self.pointers.remove(position);
         if !whole || pointer.travelled_px >= CLICK_PX {
             return Vec::new();
         }
-        match self.scene.hit(record, x, y) {
+        match self.scene.hit(event_index, x, y) {
             Hit::Node(node) => vec![TimelineAction::ChooseNode(node)],
             // A message that has arrived is shown half-way, where a person can act on it.
             Hit::Subject(Subject::Flight(flight)) if flight.ends < now => {
@@ -488,8 +493,8 @@ impl TimelineControl {
         }
     }
 
-    fn hover(&mut self, x: f64, y: f64, record: &EventIndex) -> Vec<TimelineAction> {
-        let subject = match self.scene.hit(record, x, y) {
+    fn hover(&mut self, x: f64, y: f64, event_index: &EventIndex) -> Vec<TimelineAction> {
+        let subject = match self.scene.hit(event_index, x, y) {
             Hit::Subject(subject) => Some(subject),
             Hit::Run(run) => return vec![TimelineAction::Name(run, x, y)],
             _ => None,

@@ -8,13 +8,13 @@ use trace::words::{message, role};
 const BAR_PX: f64 = 4.0;
 
 /// Returns the keys that explain a position of the last picture. An empty place between the nodes has none.
-pub(crate) fn at(scene: &Scene, record: &EventIndex, x: f64, y: f64) -> Vec<&'static str> {
-    let rows = scene.layout(record.members());
+pub(crate) fn at(scene: &Scene, event_index: &EventIndex, x: f64, y: f64) -> Vec<&'static str> {
+    let rows = scene.layout(event_index.members());
     let is_in = |top: f64, bottom: f64| top >= 0.0 && (top..bottom).contains(&y);
     let is_on_bar = rows
         .node_at(y)
         .is_some_and(|node| (rows.lane(node) - y).abs() <= BAR_PX);
-    match scene.hit(record, x, y) {
+    match scene.hit(event_index, x, y) {
         _ if is_in(rows.term, rows.clients) => vec!["term", "term-row"],
         Hit::Subject(subject) => of(&subject),
         Hit::Node(_) => vec!["lane"],

@@ -28,7 +28,9 @@ use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent, MessagePort, Offsc
 use crate::BUILD;
 use crate::canvas::Sheet;
 use crate::file_parts::FileParts;
-use crate::recorder::{FileCommand, FilePart, Recorder};
+use crate::files::FilePart;
+use crate::recorder::Recorder;
+use crate::recording::FileCommand;
 
 /// How long the recorder works at once, and how long it then leaves the processor to the nodes, in wall milliseconds.
 const WORK_MS: f64 = 4.0;
@@ -128,7 +130,7 @@ impl Host {
             .ok()
             .and_then(|file| file.as_string());
         if let Some(Ok(catalogue)) = file.as_deref().map(Catalogue::parse) {
-            self.with(|recorder| recorder.set_language(catalogue));
+            self.with(|recorder| recorder.recording.set_language(catalogue));
         }
         let Some(bytes) = bytes_of(data) else { return };
         let message = match codec::decode::<ToRecorder>(&bytes) {
@@ -175,7 +177,7 @@ impl Host {
                 }
             }
             ToRecorder::Ended { node, boot, at } => {
-                self.with(|recorder| recorder.ends_soon(node, boot, at));
+                self.with(|recorder| recorder.recording.ends_soon(node, boot, at));
                 self.ending.borrow_mut().push((node, boot));
                 self.end_after_turns(1, (node, boot), message);
             }
@@ -192,7 +194,7 @@ impl Host {
     /// that, it records the inputs of later boots that had to wait.
     fn end_after_turns(self: &Rc<Self>, turn: u32, life: (NodeId, u32), ended: ToRecorder) {
         self.after(LAST_INPUTS_MS, move |host| {
-            let awaits = host.recorded(|recorder| recorder.awaits_segments(life.0, life.1)) == Some(true);
+            let awaits = host.recorded(|recorder| recorder.recording.awaits_segments(life.0, life.1)) == Some(true);
             if turn < LAST_INPUTS_TURNS || awaits && turn < POSTED_INPUTS_TURNS {
                 return host.end_after_turns(turn + 1, life, ended);
             }
@@ -215,14 +217,14 @@ impl Host {
         if self.ending.borrow().iter().any(is_before) {
             return self.held.borrow_mut().push((node, boot, bytes));
         }
-        self.recorded(|recorder| recorder.piece_bytes(node, boot, &bytes));
+        self.recorded(|recorder| recorder.recording.add_encoded_segment(node, boot, &bytes));
         self.work();
     }
 
     fn create_recorder(self: &Rc<Self>, members: Vec<NodeId>, founders: u8, clock: Clock, link: Option<String>) {
         let mut recorder = Recorder::new(members, clock);
-        recorder.set_founders(founders);
-        recorder.work_in_steps();
+        recorder.recording.set_founders(founders);
+        recorder.recording.work_in_steps();
         if let Some(letters) = link {
             recorder.open_link(&letters);
         }
@@ -256,7 +258,7 @@ impl Host {
 
     /// Passes a message of the page to the recorder.
     fn pass_on(self: &Rc<Self>, message: ToRecorder) {
-        self.with(|recorder| recorder.hear(message));
+        self.with(|recorder| recorder.receive(message));
         self.make_png();
         self.heard_ms.set(self.wall_ms());
         if let Some(timer) = self.calm_timer.take() {
@@ -271,7 +273,7 @@ impl Host {
     fn with(self: &Rc<Self>, act: impl FnOnce(&mut Recorder)) {
         let commands = self.recorded(|recorder| {
             act(recorder);
-            recorder.take_file_commands()
+            recorder.recording.take_file_commands()
         });
         self.flush_output();
         if let Some(commands) = commands.filter(|commands| !commands.is_empty()) {
@@ -304,7 +306,7 @@ impl Host {
 
     /// Reports whether the page shows the recorder's timeline.
     fn is_seen(&self) -> bool {
-        self.recorded(|recorder| recorder.size().1 > 0.0) == Some(true)
+        self.recorded(|recorder| recorder.recording.size().1 > 0.0) == Some(true)
     }
 
     /// Works for a few milliseconds, and again after a rest if more work remains.
@@ -343,7 +345,10 @@ impl Host {
                 }
                 host.show();
                 host.paint();
-                if host.recorded(|recorder| recorder.is_playing()).unwrap_or_default() {
+                if host
+                    .recorded(|recorder| recorder.recording.is_playing())
+                    .unwrap_or_default()
+                {
                     host.after(PLAYED_FRAME_MS, Host::frame);
                 }
             });
@@ -360,7 +365,9 @@ impl Host {
 
     fn show(self: &Rc<Self>) {
         let wall_ms = self.wall_ms();
-        let looks = self.recorded(|recorder| recorder.wants_look()).unwrap_or_default();
+        let looks = self
+            .recorded(|recorder| recorder.recording.wants_look())
+            .unwrap_or_default();
         self.with(|recorder| recorder.frame(wall_ms));
         if looks {
             self.record_duration("look", wall_ms);
@@ -378,13 +385,17 @@ impl Host {
             return;
         };
         let started = self.wall_ms();
-        if !recorder.wants_paint() || (!recorder.timeline_was_touched() && started < self.rests_until_ms.get()) {
+        if !recorder.recording.wants_paint()
+            || (!recorder.recording.timeline_was_touched() && started < self.rests_until_ms.get())
+        {
             return;
         }
-        if let Some(mut surface) = sheet.ready(recorder.size()) {
-            recorder.paint(&mut surface);
+        if let Some(mut surface) = sheet.ready(recorder.recording.size()) {
+            recorder.recording.paint(&mut surface);
         }
-        recorder.record_duration("paint", ((self.wall_ms() - started) * 1_000.0) as u64);
+        recorder
+            .recording
+            .record_duration("paint", ((self.wall_ms() - started) * 1_000.0) as u64);
         self.rests_until_ms.set(f64::INFINITY);
         // By then, the browser has drawn the picture. That can take longer than the calls that describe it.
         self.after(0, move |host| host.rest_from_painting(started));
@@ -398,7 +409,10 @@ impl Host {
         if self.is_calm() {
             // A picture follows each piece of work.
             self.work();
-        } else if self.recorded(|recorder| recorder.wants_paint()).unwrap_or_default() {
+        } else if self
+            .recorded(|recorder| recorder.recording.wants_paint())
+            .unwrap_or_default()
+        {
             self.after(rest_ms.ceil() as i32, Host::frame);
         }
     }
@@ -406,7 +420,7 @@ impl Host {
     /// Saves the timeline as a PNG if a person requested that. It is drawn at once on a separate canvas, because the page's canvas is not painted
     /// while the page is hidden.
     fn make_png(self: &Rc<Self>) {
-        let Some(name) = self.recorded(Recorder::take_wanted_png).flatten() else {
+        let Some(name) = self.recorded(|recorder| recorder.files.take_wanted_png()).flatten() else {
             return;
         };
         self.spawn(async move |host| match host.png().await {
@@ -421,11 +435,11 @@ impl Host {
         let blob = {
             let recorder = self.recorder.borrow();
             let recorder = recorder.as_ref().ok_or(JsValue::NULL)?;
-            let (width, height, ratio) = recorder.picture_size();
+            let (width, height, ratio) = recorder.recording.picture_size();
             let canvas = OffscreenCanvas::new((width * ratio) as u32, (height * ratio) as u32)?;
             let sheet = Sheet::new(canvas).ok_or(JsValue::NULL)?;
             let mut surface = sheet.ready((width, height, ratio)).ok_or(JsValue::NULL)?;
-            recorder.paint_picture(&mut surface);
+            recorder.recording.paint_picture(&mut surface);
             sheet.canvas().convert_to_blob()?
         };
         Ok(JsFuture::from(blob).await?.unchecked_into())
@@ -434,12 +448,14 @@ impl Host {
     /// Stores the duration of work that started at `started_ms`, in wall milliseconds.
     fn record_duration(&self, what: &'static str, started_ms: f64) {
         let took_us = ((self.wall_ms() - started_ms) * 1_000.0) as u64;
-        self.recorded(|recorder| recorder.record_duration(what, took_us));
+        self.recorded(|recorder| recorder.recording.record_duration(what, took_us));
     }
 
     /// Posts the recorder's messages to the page in one message, and collects the parts of files.
     fn flush_output(&self) {
-        let Some((messages, parts)) = self.recorded(|recorder| (recorder.take_out(), recorder.take_parts())) else {
+        let Some((messages, parts)) =
+            self.recorded(|recorder| (recorder.recording.take_out(), recorder.files.take_parts()))
+        else {
             return;
         };
         if !messages.is_empty() {

@@ -39,10 +39,10 @@ unsafe impl GlobalAlloc for Counting {
         unsafe { System.alloc(layout) }
     }
 
-    unsafe fn dealloc(&self, place: *mut u8, layout: Layout) {
+    unsafe fn dealloc(&self, pointer: *mut u8, layout: Layout) {
         NOW.fetch_sub(layout.size(), Ordering::Relaxed);
         // SAFETY: as the caller promises.
-        unsafe { System.dealloc(place, layout) }
+        unsafe { System.dealloc(pointer, layout) }
     }
 }
 
@@ -61,7 +61,10 @@ fn measured<T>(act: impl FnOnce() -> T) -> (T, Duration, usize) {
 /// Opens a file and returns the notices.
 fn open(page: &mut Page, bytes: Vec<u8>) -> Vec<String> {
     page.open("it.ftqr", bytes);
-    notices(&page.take_out()).into_iter().map(str::to_owned).collect()
+    notices(&page.recording.take_out())
+        .into_iter()
+        .map(str::to_owned)
+        .collect()
 }
 
 /// Returns a sound file of a small run with a branch.
@@ -180,7 +183,7 @@ fn links_that_unpack_to_huge_runs_are_refused_at_once() {
         let link = "RlRRUgI".to_owned() + &"A".repeat(letters);
         let (said, took, memory) = measured(|| {
             reader.open_link(&link);
-            reader.take_out()
+            reader.recording.take_out()
         });
         assert_eq!(notices(&said).len(), 1, "{said:?}");
         assert!(

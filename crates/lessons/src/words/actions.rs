@@ -1,6 +1,6 @@
 //! Sentences that act on the cluster.
 
-use cluster::host::{AdminRequest, MessageAction, WORKERS_MAX};
+use cluster::protocol::{AdminRequest, MessageAction, WORKERS_MAX};
 use ftqueue::{Operation, QueueId, Write};
 use netem::LinkSettings;
 use raft_core::{Change, Duration, NodeId, PRIORITY_MAX, Standing, Timing};
@@ -174,9 +174,9 @@ fn set_disks(nodes: &Value, flush_takes: Option<Duration>) -> Option<Value> {
     })
 }
 
-fn alter(messages: &Value, surgery: MessageAction) -> Option<Value> {
-    let action = |&(to, message)| UserAction::AlterMessage { to, message, surgery };
-    some(messages.messages().iter().map(action).collect())
+fn alter(messages: &Value, action: MessageAction) -> Option<Value> {
+    let alter = |&(to, message)| UserAction::AlterMessage { to, message, action };
+    some(messages.messages().iter().map(alter).collect())
 }
 
 fn millis(number: &Value) -> Option<Duration> {

@@ -136,9 +136,9 @@ fn has_lost(moment: &Moment, counts: fn(&ftqueue::Write) -> bool) -> Option<bool
     // The log has the writes nearly in the order of their calls, so each search begins where the last one ended.
     let mut last = 0_usize;
     let mut is_in_log = |write: &ftqueue::Write| {
-        let mut places = (0..view.log.len()).flat_map(|distance| [last + distance, last.saturating_sub(distance)]);
-        let found = places.find(|place| {
-            let payload = view.log.get(*place).map(|entry| &entry.payload);
+        let mut positions = (0..view.log.len()).flat_map(|distance| [last + distance, last.saturating_sub(distance)]);
+        let found = positions.find(|position| {
+            let payload = view.log.get(*position).map(|entry| &entry.payload);
             matches!(payload, Some(Payload::Command(Command::Write { write: logged, .. })) if logged == write)
         });
         last = found.unwrap_or(last);

@@ -102,13 +102,13 @@ pub(super) const STATES: &[Form] = &[
         some(vec![waiting.min_by_key(|one| one.view().map(|view| view.deadline))?.id])
     }),
     ("has ENTRY", |m, v| {
-        those(m, |one| Some(!v[0].entry()?.places(one).is_empty()))
+        those(m, |one| Some(!v[0].entry()?.indexes(one).is_empty()))
     }),
     ("lacks ENTRY", |m, v| {
-        those(m, |one| Some(v[0].entry()?.places(one).is_empty()))
+        those(m, |one| Some(v[0].entry()?.indexes(one).is_empty()))
     }),
     ("has COUNT copies of ENTRY", |m, v| {
-        those(m, |one| Some(v[0].admits(v[1].entry()?.places(one).len())))
+        those(m, |one| Some(v[0].admits(v[1].entry()?.indexes(one).len())))
     }),
     ("has ENTRY on disk", |m, v| {
         those(m, |one| Some(v[0].entry()?.is_within(one, one.view()?.durable_index)))

@@ -1,7 +1,7 @@
 //! Phrases that name entries, numbers, calls, messages and extensions.
 
-use cluster::host::MessageSummary;
 use cluster::node::Node;
+use cluster::protocol::MessageSummary;
 use ftqueue::{Answer, Operation, Write};
 use raft_core::{Duration, Feature, LogIndex, Term};
 
@@ -19,8 +19,8 @@ pub(super) const ENTRIES: &[Form] = &[
     ("the first entry of term NUMBER", |m, v| {
         let term = Term(v[0].number()?);
         let firsts = m.members.iter().filter_map(Member::view).filter_map(|view| {
-            let place = view.log.iter().position(|entry| entry.term == term)?;
-            Some(LogIndex(view.snapshot_index().0 + place as u64 + 1))
+            let position = view.log.iter().position(|entry| entry.term == term)?;
+            Some(LogIndex(view.snapshot_index().0 + position as u64 + 1))
         });
         exactly(firsts.min()?, term)
     }),

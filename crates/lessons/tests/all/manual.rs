@@ -1,10 +1,11 @@
-//! Compares `docs/writing-lessons.md` with the crate.
+//! Compares `docs/learn/writing-lessons.md` and `docs/reference/lesson-vocabulary.md` with the crate.
 
 use std::collections::BTreeSet;
 
 use lessons::{Lesson, check, patterns};
 
-const MANUAL: &str = include_str!("../../../../docs/writing-lessons.md");
+const MANUAL: &str = include_str!("../../../../docs/learn/writing-lessons.md");
+const VOCABULARY: &str = include_str!("../../../../docs/reference/lesson-vocabulary.md");
 
 #[test]
 fn the_example_and_its_translation_play() {
@@ -23,7 +24,7 @@ fn the_tables_list_exactly_the_vocabulary() {
     let known: BTreeSet<_> = patterns().collect();
     let mut listed = BTreeSet::new();
     // The head of a table names the kind of phrase, and its first column has the patterns.
-    for table in MANUAL.split("\n\n") {
+    for table in VOCABULARY.split("\n\n") {
         let mut cells = table.lines().filter_map(|row| row.split('|').nth(1)).map(str::trim);
         if let Some(part) = cells.next().filter(|head| head.chars().all(char::is_uppercase)) {
             let quoted = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use cluster::host::{Fact, MessageId, MessageSummary, Reply, RequestId};
+use cluster::protocol::{Fact, MessageId, MessageSummary, Reply, RequestId};
 use ftqueue::Operation;
 use raft_core::{AppendRefusal, Event, FollowReason, Instant, LeadershipEvent, NodeId, Role, VoteRefusal};
 use trace::{RunEvent, RunEventKind};

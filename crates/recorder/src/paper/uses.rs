@@ -37,11 +37,11 @@ impl Uses {
         let block = self.0.entry((line, at.0 / BLOCK_US)).or_default();
         let packed = (((at.0 % BLOCK_US) as u32) << 8) | u32::from(node.0);
         match block.firsts.binary_search_by_key(&(packed >> 8), |known| known >> 8) {
-            Err(place) => block.firsts.insert(place, packed),
-            Ok(place) if block.firsts[place] == packed => {}
+            Err(position) => block.firsts.insert(position, packed),
+            Ok(position) if block.firsts[position] == packed => {}
             Ok(_) => {
-                if let Err(place) = block.others.binary_search(&packed) {
-                    block.others.insert(place, packed);
+                if let Err(position) = block.others.binary_search(&packed) {
+                    block.others.insert(position, packed);
                 }
             }
         }

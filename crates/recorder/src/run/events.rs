@@ -28,10 +28,10 @@ impl Run {
 
     /// Returns a replay of the tape between two instants.
     pub(crate) fn tape_replay(&self, from: Instant, until: Instant) -> Source {
-        let members = self.chronicle.tape.members_at(from);
+        let members = self.checked_run.tape.members_at(from);
         let off_tape = self.off_tape.iter().filter(|(at, _)| (from..=until).contains(at));
         let off_tape = off_tape.filter_map(|(at, what)| Some(RunEvent { at, what: what.what()? }));
-        let reader = self.chronicle.tape.reader(from, until);
+        let reader = self.checked_run.tape.reader(from, until);
         Source::Tape(Box::new(TapeReplay::new(&members, reader, off_tape.collect())))
     }
 
@@ -47,8 +47,8 @@ impl Run {
         }]);
         let (mut all, yielder) = (Vec::new(), Yielder::default());
         // The closure never fails.
-        let _ = task::run_to_completion(events.replay(&yielder, |happening| {
-            all.push(happening.clone());
+        let _ = task::run_to_completion(events.replay(&yielder, |event| {
+            all.push(event.clone());
             Ok(())
         }));
         all

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use cluster::admin::ADMIN_NUMBER;
 use cluster::client::number_of;
-use cluster::host::{AdminRequest, Request};
+use cluster::protocol::{AdminRequest, Request};
 use ftqueue::Operation;
 use raft_core::{Instant, Role};
 use serde::{Deserialize, Serialize};
@@ -92,9 +92,9 @@ impl Run {
         }
         for (_, _, event) in self.client_events().filter(|(when, ..)| (since..=at).contains(when)) {
             if let ClientEvent::Invoked(begun) = event
-                && let Some(place) = submitted.iter().position(|operation| **operation == begun)
+                && let Some(position) = submitted.iter().position(|operation| **operation == begun)
             {
-                submitted.remove(place);
+                submitted.remove(position);
             }
         }
         submitted.into_iter().cloned().collect()
@@ -145,7 +145,7 @@ impl Run {
 
     /// Returns the request that the leader works on. Runs of server processes and of earlier versions know no others.
     fn requests_at_leader(&self, at: Instant) -> Vec<AdminRequest> {
-        let nodes = self.chronicle.tape.cluster_at(at).nodes;
+        let nodes = self.checked_run.tape.cluster_at(at).nodes;
         let running = nodes.iter().filter_map(|(_, node)| node.as_ref());
         let leader = running
             .filter(|node| node.view().role == Role::Leader)

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use trace::tape::{NodeSegment, TapeSegment};
 
 use super::frames::FrameWriter;
-use super::{FILE_BYTES_MAX, Head, PART_BYTES_MAX, Part, RUN_BYTES_MAX, RunFileError, Seen, in_parts, start_of};
+use super::{FILE_BYTES_MAX, Head, PART_BYTES_MAX, RUN_BYTES_MAX, RunFileError, RunFilePart, Seen, in_parts, start_of};
 
 /// The compression level. It is low because the nodes need the processor.
 const LEVEL: u8 = 2;
@@ -35,14 +35,14 @@ impl Section {
 
     /// Appends a segment.
     pub(crate) fn push(&mut self, segment: NodeSegment) {
-        if let TapeSegment::Steps(steps) = &segment.piece {
+        if let TapeSegment::Steps(steps) = &segment.segment {
             self.seen.steps += steps.len();
         }
         for segment in in_parts(segment) {
             let before = self.frames.unpacked_bytes();
             self.seen.parts += 1;
             self.is_too_large = self.is_too_large
-                || self.frames.put(&Part::Pieces(segment)).is_err()
+                || self.frames.put(&RunFilePart::Segments(segment)).is_err()
                 || self.frames.unpacked_bytes() - before > PART_BYTES_MAX;
             self.blocks.extend(self.frames.take_packed());
         }

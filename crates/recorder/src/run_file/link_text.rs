@@ -14,8 +14,8 @@ pub(crate) fn to_letters(bytes: &[u8]) -> String {
     let mut letters = String::with_capacity(bytes.len().div_ceil(3) * 4 + 1);
     for three in bytes.chunks(3) {
         let word = three.iter().fold(0_u32, |word, byte| word << 8 | u32::from(*byte)) << (8 * (3 - three.len()));
-        for place in 0..=three.len() {
-            letters.push(char::from(LETTERS[(word >> (18 - 6 * place) & 63) as usize]));
+        for position in 0..=three.len() {
+            letters.push(char::from(LETTERS[(word >> (18 - 6 * position) & 63) as usize]));
         }
     }
     letters.push(END);
@@ -84,8 +84,8 @@ fn bytes_of(letters: &str) -> Option<Vec<u8>> {
     let mut bytes = Vec::with_capacity(letters.len() / 4 * 3);
     for four in letters.as_bytes().chunks(4) {
         let mut word = 0_u32;
-        for place in 0..4 {
-            let six = match four.get(place) {
+        for position in 0..4 {
+            let six = match four.get(position) {
                 Some(letter) => LETTERS.iter().position(|known| known == letter)? as u32,
                 None => 0,
             };

@@ -7,7 +7,7 @@
 //!
 //! There are two such files, written in turn, so an interrupted write leaves the other one intact. The one with the higher number is in force.
 
-use cluster::metered::take_within;
+use cluster::bounded_decode::take_within;
 use raft_core::Instant;
 use serde::{Deserialize, Serialize};
 use trace::protocol::RunId;

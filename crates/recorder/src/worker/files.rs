@@ -6,7 +6,7 @@ use trace::protocol::{Answer, FromRecorder};
 
 use super::Host;
 use crate::cluster_files;
-use crate::recorder::FileCommand;
+use crate::recording::FileCommand;
 
 impl Host {
     fn site(&self) -> String {
@@ -29,7 +29,7 @@ impl Host {
                 host.send(FromRecorder::Notice(format!("Some clusters were not deleted: {why}.")));
             }
             let others = cluster_files::beside(&host.site()).await;
-            host.with(|recorder| recorder.deleted(Ok(()), others));
+            host.with(|recorder| recorder.recording.deleted(Ok(()), others));
         });
     }
 
@@ -39,13 +39,13 @@ impl Host {
             // If the recorder has no files, the nodes have none either.
             let has_files = cluster_files::are_possible().await;
             let home = home.filter(|_| has_files);
-            host.with(|recorder| recorder.set_directory(home.clone()));
+            host.with(|recorder| recorder.recording.set_directory(home.clone()));
             let Some(home) = home else { return };
             let record = cluster_files::read_epoch_record(&home).await;
             let beside = cluster_files::beside(&host.site()).await;
             let earlier = cluster_files::kept_runs(&home).await;
             host.with(|recorder| {
-                recorder.set_epoch_record(record, beside);
+                recorder.recording.set_epoch_record(record, beside);
                 recorder.restore_earlier_runs(earlier);
             });
             host.frame();
@@ -81,7 +81,7 @@ impl Host {
                 logs,
             } => {
                 let outcome = cluster_files::prepare(&home, record, epoch, &founders, logs).await;
-                self.with(|recorder| recorder.prepared(outcome));
+                self.with(|recorder| recorder.recording.prepared(outcome));
             }
             FileCommand::Commit { home, from, to } => {
                 let outcome = cluster_files::commit(&home, from, to).await;
@@ -94,12 +94,12 @@ impl Host {
                 logs,
             } => {
                 let outcome = cluster_files::begin(&self.site(), &title, record, founders, logs).await;
-                self.with(|recorder| recorder.begun(outcome));
+                self.with(|recorder| recorder.recording.begun(outcome));
             }
             FileCommand::Delete { cluster } => {
                 let outcome = cluster_files::delete(&self.site(), &cluster).await;
                 let beside = cluster_files::beside(&self.site()).await;
-                self.with(|recorder| recorder.deleted(outcome, beside));
+                self.with(|recorder| recorder.recording.deleted(outcome, beside));
             }
             FileCommand::Keep { home, number, bytes } => {
                 let outcome = cluster_files::keep_runs(&home, number, &bytes).await;

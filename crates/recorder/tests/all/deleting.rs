@@ -73,8 +73,8 @@ fn refusal(page: &mut Page) -> Option<String> {
 
 /// Starts branches until there are 32 runs. Returns the last one.
 fn fill(page: &mut Page, branches: u64) -> RunId {
-    let branches = (0..branches).map(|place| {
-        page.look_in(0, 1_000_000 + place);
+    let branches = (0..branches).map(|position| {
+        page.look_in(0, 1_000_000 + position);
         page.act(UserAction::FireTimer(NodeId(1))).run
     });
     branches.last().unwrap()

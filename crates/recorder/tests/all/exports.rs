@@ -33,7 +33,7 @@ fn seen() -> Page {
         (3_990_000, 1, ClientEvent::Invoked(push)),
     ];
     let asked = asked.map(|(at, client, asked)| (Instant(at), client, asked));
-    page.hear(ToRecorder::ClientEvents(asked.to_vec()));
+    page.receive(ToRecorder::ClientEvents(asked.to_vec()));
     page
 }
 

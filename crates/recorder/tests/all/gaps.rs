@@ -30,14 +30,14 @@ fn after_crash(lost: usize, unknown: usize) -> (Page, String) {
         segments.extend(world.take_segments());
     }
     let (mut own, others): (Vec<NodeSegment>, Vec<_>) = segments.into_iter().partition(|it| it.node == node);
-    own.retain(|it| matches!(it.piece, TapeSegment::Began { .. } | TapeSegment::Steps(_)));
+    own.retain(|it| matches!(it.segment, TapeSegment::Began { .. } | TapeSegment::Steps(_)));
     let (boot, segments) = (own[0].boot, (own.len() - unknown) as u32);
     own.truncate(own.len().saturating_sub(lost));
     let mut page = Page::new(3, 4);
     page.post(own.into_iter().chain(others));
-    page.hear(ToRecorder::Posted { node, boot, segments });
-    assert_eq!(page.awaits_segments(node, boot), lost > unknown);
-    page.hear(ToRecorder::Ended { node, boot, at: CRASH });
+    page.receive(ToRecorder::Posted { node, boot, segments });
+    assert_eq!(page.recording.awaits_segments(node, boot), lost > unknown);
+    page.receive(ToRecorder::Ended { node, boot, at: CRASH });
     (0..3).for_each(|_| page.judge());
     page.post([]);
     (page, format!("the recording lacks the last inputs of {node}"))

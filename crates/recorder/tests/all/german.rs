@@ -8,7 +8,7 @@ use translation::{Catalogue, Translator};
 
 use crate::page::{Page, shown};
 
-fn catalogue() -> Catalogue {
+pub(crate) fn catalogue() -> Catalogue {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/texts/de/page.txt");
     Catalogue::parse(&std::fs::read_to_string(path).unwrap()).unwrap()
 }
@@ -59,7 +59,7 @@ fn the_timeline_and_its_search_are_german_and_exports_are_not() {
     assert!(shown(&page.wants(search())).is_none());
     let export = page.make_text(ExportKind::Shiviz);
 
-    page.set_language(catalogue());
+    page.recording.set_language(catalogue());
     assert_eq!(page.make_text(ExportKind::Shiviz), export);
     assert!(shown(&page.wants(search())).is_some());
     let picture = page.make_text(ExportKind::Svg);

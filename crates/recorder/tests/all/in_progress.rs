@@ -1,6 +1,6 @@
 //! Branches continue the calls, changes of the members and transfers that were in progress at their start.
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use ftqueue::{Operation, Write};
 use netem::LinkSettings;
 use raft_core::{Instant, NodeId, Role, Standing};
@@ -10,9 +10,9 @@ use trace::ClientEvent;
 use trace::UserAction::{self, Crash};
 use trace::protocol::{Bookmark, ExportKind, LearnRequest, LessonFile, Request, Shown, ToRecorder};
 
-use crate::going_back::{goes_back, in_files, look};
 use crate::members::{assert_clean, assert_reopens, configuration, make, run, submit, transfer};
 use crate::page::{Page, scenario, shown};
+use crate::rollback::{goes_back, in_files, look};
 
 /// Returns a page that shows the first step of a lesson.
 fn lesson(name: &str) -> Page {
@@ -23,8 +23,8 @@ fn lesson(name: &str) -> Page {
         ..LessonFile::default()
     };
     let mut page = Page::after(1);
-    page.hear(ToRecorder::Learn(LearnRequest::ReduceMotion(true)));
-    page.hear(ToRecorder::Learn(LearnRequest::Open(file, Bookmark::default())));
+    page.receive(ToRecorder::Learn(LearnRequest::ReduceMotion(true)));
+    page.receive(ToRecorder::Learn(LearnRequest::Open(file, Bookmark::default())));
     page.frame();
     page
 }
@@ -96,7 +96,7 @@ fn repair_of_three_groups() -> Page {
     // The action starts the branch, and changes nothing.
     for (from, to) in cut(page.act(UserAction::Start(NodeId(1)))) {
         let settings = LinkSettings::default();
-        page.hear(ToRecorder::Act(UserAction::SetLink { from, to, settings }));
+        page.receive(ToRecorder::Act(UserAction::SetLink { from, to, settings }));
     }
     page.frame();
     page
@@ -163,7 +163,7 @@ fn crash_during_a_live_push() -> (Page, String) {
         ClientEvent::Invoked(call.operation.clone()),
         ClientEvent::Sent(session, sequence),
     ];
-    page.hear(ToRecorder::ClientEvents(
+    page.receive(ToRecorder::ClientEvents(
         events.map(|event| (call.at, call.client, event)).into(),
     ));
     look(&mut page, at.0);
@@ -226,7 +226,7 @@ fn a_request_of_the_live_cluster_continues_until_it_is_cancelled_also_in_a_file(
     let added = Some(request_of(make([4], Standing::Voter)));
     for (us, added, waiting) in [(500_000, added, 1), (700_000, None, 0)] {
         let at = Instant(us);
-        page.hear(ToRecorder::Requests { at, added, waiting });
+        page.receive(ToRecorder::Requests { at, added, waiting });
     }
     let mut other = Page::new(3, 0);
     other.open("run.ftqr", page.make(ExportKind::File));

@@ -1,6 +1,6 @@
 //! Lessons and challenges as the page gets them, and playing the past.
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use lessons::{Lesson, Simulation, Stage};
 use raft_core::{Instant, LogIndex, NodeId, Role};
 use timeline::Svg;
@@ -36,7 +36,7 @@ impl Learner {
     }
 
     fn sends(&mut self, message: ToRecorder) {
-        self.page.hear(message);
+        self.page.receive(message);
         let said = self.page.frame();
         self.takes(said);
     }
@@ -44,7 +44,7 @@ impl Learner {
     /// Lets the page play until it stops. Returns what it shows, every 50 wall milliseconds, and whether it says “solved”.
     fn watches(&mut self) -> Vec<(Shown, bool)> {
         let mut frames = Vec::new();
-        while self.page.is_playing() {
+        while self.page.recording.is_playing() {
             assert!(frames.len() < 400, "it plays for more than 20 s");
             let said = self.page.frame_at(51.0 + 50.0 * frames.len() as f64);
             self.takes(said);
@@ -89,7 +89,7 @@ impl Learner {
                 0
             }
         };
-        self.page.panel().iter().map(count).sum()
+        self.page.recording.panel().iter().map(count).sum()
     }
 
     fn best(&self) -> Option<u32> {
@@ -123,14 +123,14 @@ fn every_step_shows_the_state_in_which_its_conditions_held() {
     for (file, lesson) in files() {
         let mut learner = Learner::open(file, Bookmark::default());
         let is_shown =
-            |place: &usize| lesson.steps[*place].task.is_none() || lesson.about.kind == LessonKind::Challenge;
-        for place in (0..lesson.steps.len()).filter(is_shown) {
+            |position: &usize| lesson.steps[*position].task.is_none() || lesson.about.kind == LessonKind::Challenge;
+        for position in (0..lesson.steps.len()).filter(is_shown) {
             let (mut begun, mut stage) = (lesson.clone(), Simulation::new(&lesson.setup));
-            begun.steps.truncate(place + 1);
+            begun.steps.truncate(position + 1);
             lessons::play(&begun, &mut stage).unwrap();
-            learner.wants(LearnRequest::Go(place as u32));
+            learner.wants(LearnRequest::Go(position as u32));
             learner.wants(LearnRequest::Answer(NO_ANSWER));
-            let step = format!("{}, step {}", lesson.about.title, place + 1);
+            let step = format!("{}, step {}", lesson.about.title, position + 1);
             assert_eq!(learner.shown().at, stage.now(), "{step}");
             assert_eq!(learner.shown().nodes.len(), stage.moment().members.len(), "{step}");
             for (shown, member) in learner.shown().nodes.iter().zip(stage.moment().members) {
@@ -155,7 +155,7 @@ fn every_challenge_is_solved_by_its_solution_and_the_link_opens_that_run() {
             learner.looks_at(together[0].0);
             together
                 .iter()
-                .for_each(|(_, action)| learner.page.hear(ToRecorder::Act(action.clone())));
+                .for_each(|(_, action)| learner.page.receive(ToRecorder::Act(action.clone())));
             learner.wants(LearnRequest::ReduceMotion(true));
         }
         assert_eq!(
@@ -225,7 +225,7 @@ fn a_click_on_a_mark_or_a_bar_chooses_the_instant_if_a_question_asks_for_one() {
     learner.sends(ToRecorder::Timeline(Gesture::Size { width, height, ratio }));
     learner.wants(LearnRequest::Go(3));
     let (first, pointer, whole) = (learner.shown().at, 1, true);
-    learner.page.paint(&mut Svg::new(width, height));
+    learner.page.recording.paint(&mut Svg::new(width, height));
     let mut chosen = Vec::new();
     // These clicks are on the row of Node 1, after the question's instant.
     for (x, y) in (50..90).flat_map(|x| (28..35).map(move |y| (f64::from(x * 8), f64::from(y * 5)))) {
@@ -234,7 +234,7 @@ fn a_click_on_a_mark_or_a_bar_chooses_the_instant_if_a_question_asks_for_one() {
             Gesture::Press { pointer, x, y },
             Gesture::Release { pointer, x, y, whole },
         ] {
-            learner.page.hear(ToRecorder::Timeline(gesture));
+            learner.page.receive(ToRecorder::Timeline(gesture));
         }
         let said = learner.page.frame();
         chosen.extend(said.iter().filter_map(|it| match it {
@@ -281,9 +281,9 @@ fn playing_continues_a_situation_until_a_person_looks_elsewhere() {
     let from = learner.shown().at;
     learner.sends(ToRecorder::Do(Request::Play(Some(1.0))));
     assert_eq!(shown(&learner.page.frame_at(401.0)).unwrap().at.since(from).0, 400_000);
-    assert!(learner.page.is_playing());
+    assert!(learner.page.recording.is_playing());
     learner.looks_at(from);
-    assert!(!learner.page.is_playing());
+    assert!(!learner.page.recording.is_playing());
 }
 
 #[test]
@@ -349,9 +349,9 @@ fn a_challenge_plays_what_an_action_caused_and_returns_to_its_instant() {
 fn the_picture_of_a_challenge_does_not_depend_on_its_solution() {
     let picture = |file: LessonFile| {
         let mut page = Page::after(1);
-        page.hear(ToRecorder::Learn(LearnRequest::Describe(file)));
+        page.receive(ToRecorder::Learn(LearnRequest::Describe(file)));
         while page.work(1) {}
-        let mut said = page.take_out().into_iter().rev();
+        let mut said = page.recording.take_out().into_iter().rev();
         said.find_map(|message| match message {
             FromRecorder::Learn(LearnReport::Card(_, _, picture)) => Some(picture),
             _ => None,

@@ -8,7 +8,7 @@ use sim::{Scenario, World};
 use trace::UserAction;
 use trace::protocol::{ConfirmableAction, ExportKind, FromRecorder, Gesture, LIVE, Question, Request, ToRecorder};
 
-use crate::node_pieces::Teller;
+use crate::node_segments::Teller;
 use crate::page::{Page, busy_scenario, files};
 
 const SECONDS: u32 = 3_600;
@@ -23,7 +23,7 @@ fn after_an_hour(scenario: &Scenario) -> (Page, Duration) {
     for second in 1..=u64::from(SECONDS) {
         world.run_until(Instant(second * 1_000_000), |_| false).unwrap();
         page.post(world.take_segments());
-        page.hear(ToRecorder::ClientEvents(teller.take(world.history())));
+        page.receive(ToRecorder::ClientEvents(teller.take(world.history())));
         let since = Wall::now();
         page.judge();
         longest = longest.max(since.elapsed());
@@ -35,7 +35,7 @@ fn after_an_hour(scenario: &Scenario) -> (Page, Duration) {
 /// Prints how long a message takes, and the size of its results.
 fn took(page: &mut Page, what: &str, message: ToRecorder) {
     let since = Wall::now();
-    page.hear(message);
+    page.receive(message);
     let said = page.frame();
     let took = since.elapsed();
     let mut made = String::new();
@@ -46,7 +46,7 @@ fn took(page: &mut Page, what: &str, message: ToRecorder) {
             _ => {}
         }
     }
-    for (_, file) in files(&page.take_parts()) {
+    for (_, file) in files(&page.files.take_parts()) {
         made += &format!("{} bytes ", file.len());
     }
     println!("{:>9.1} ms  {what}  {made}", took.as_secs_f64() * 1e3);
@@ -109,7 +109,7 @@ fn an_hour() {
     all(&mut page, 1_800_000_000);
     wants(&mut page, Request::Show(LIVE));
     wants(&mut page, Request::LookAt(Some(Instant(1_800_000_000))));
-    page.set_directory(None);
+    page.recording.set_directory(None);
     wants(&mut page, Request::Ask(ConfirmableAction::GoLive));
     wants(&mut page, Request::Confirm(ConfirmableAction::GoLive));
     took(&mut page, "the step", ToRecorder::Stopped { boots: Vec::new() });

@@ -1,22 +1,22 @@
 //! The integration tests of this crate, in one program: each further program would be linked with all dependencies again.
 
-mod asking;
-mod calm;
-mod coming;
 mod deleting;
 mod exports;
-mod futures;
+mod fault_search;
 mod gaps;
 mod german;
-mod going_back;
+mod idle_painting;
 mod in_progress;
 mod learning;
 mod long;
 mod making_exports;
 mod members;
-#[path = "../../../sim/tests/all/node_pieces/mod.rs"]
-mod node_pieces;
+#[path = "../../../sim/tests/all/node_segments/mod.rs"]
+mod node_segments;
+mod pending_instant;
 mod persisted_runs;
+mod questions;
+mod rollback;
 
 mod opening;
 mod page;

@@ -44,14 +44,14 @@ fn a_minute(branches: bool) -> Page {
 
 /// Works until all exports are done. Returns the messages, the parts of files and the percentages of the progress bar.
 fn all(page: &mut Page) -> (Vec<FromRecorder>, Vec<FilePart>, Vec<u32>) {
-    let (mut said, mut parts) = (page.frame(), page.take_parts());
+    let (mut said, mut parts) = (page.frame(), page.files.take_parts());
     let mut percents: Vec<u32> = percent(&said).into_iter().collect();
     while page.is_busy() {
         page.work(1);
         let frame = page.frame();
         percents.extend(percent(&frame));
         said.extend(frame);
-        parts.extend(page.take_parts());
+        parts.extend(page.files.take_parts());
     }
     (said, parts, percents)
 }
@@ -60,10 +60,10 @@ fn all(page: &mut Page) -> (Vec<FromRecorder>, Vec<FilePart>, Vec<u32>) {
 fn exports_in_steps_show_their_progress_and_have_the_same_content() {
     for branches in [false, true] {
         let (mut at_once, mut page) = (a_minute(branches), a_minute(branches));
-        page.work_in_steps();
+        page.recording.work_in_steps();
         for what in long() {
             let expected = at_once.made_by(what.clone());
-            page.hear(what.clone());
+            page.receive(what.clone());
             let (said, parts, percents) = all(&mut page);
             assert!(
                 made(&said, &parts) == Some(expected),
@@ -75,7 +75,11 @@ fn exports_in_steps_show_their_progress_and_have_the_same_content() {
                 percents.is_sorted() && *percents.last().unwrap() <= 100,
                 "{what:?}: {percents:?}"
             );
-            assert_eq!(percent(page.panel()), None, "{what:?}: the progress bar is gone");
+            assert_eq!(
+                percent(page.recording.panel()),
+                None,
+                "{what:?}: the progress bar is gone"
+            );
         }
     }
 }
@@ -87,11 +91,11 @@ fn an_export_ends_where_the_run_was_at_the_request() {
     let (minute, later) = posted.split_at(posted.len() * 6 / 7);
     let mut page = Page::new(3, 70);
     page.post(minute.iter().cloned());
-    page.work_in_steps();
-    page.hear(exports(ExportKind::JsonLines));
+    page.recording.work_in_steps();
+    page.receive(exports(ExportKind::JsonLines));
     let before = page.ask(Question::Timings);
     for posted in later.iter().cloned() {
-        page.piece(posted.node, posted.boot, posted.piece);
+        page.recording.add_segment(posted.node, posted.boot, posted.segment);
     }
     page.work(1 << 20);
     assert!(page.is_busy(), "the export is still in progress");
@@ -109,9 +113,9 @@ fn an_export_ends_where_the_run_was_at_the_request() {
 #[test]
 fn an_export_can_be_cancelled() {
     let mut page = a_minute(false);
-    page.work_in_steps();
+    page.recording.work_in_steps();
     for what in long() {
-        page.hear(what.clone());
+        page.receive(what.clone());
         assert!(page.is_busy(), "{what:?}");
         page.wants(Request::Export(ExportKind::History));
         assert!(page.panel_text().contains("Exporting(Some("));
@@ -122,24 +126,26 @@ fn an_export_can_be_cancelled() {
         // The next export is created, and contains nothing of the cancelled one.
         let (_, parts, _) = all(&mut page);
         let is_cancelled = |part: &FilePart| *part == FilePart::Nothing;
-        let place = parts.iter().position(is_cancelled).map_or(0, |place| place + 1);
+        let position = parts.iter().position(is_cancelled).map_or(0, |position| position + 1);
         assert!(
-            parts[..place].iter().all(|part| !matches!(part, FilePart::End { .. })),
+            parts[..position]
+                .iter()
+                .all(|part| !matches!(part, FilePart::End { .. })),
             "{what:?}"
         );
-        let history = String::from_utf8(made(&[], &parts[place..]).unwrap()).unwrap();
+        let history = String::from_utf8(made(&[], &parts[position..]).unwrap()).unwrap();
         assert!(history.is_empty() || history.starts_with("{:index 0"), "{what:?}");
-        assert_eq!(percent(page.panel()), None, "{what:?}");
+        assert_eq!(percent(page.recording.panel()), None, "{what:?}");
     }
 }
 
 #[test]
 fn the_queue_of_exports_is_limited() {
     let mut page = a_minute(false);
-    page.work_in_steps();
+    page.recording.work_in_steps();
     let refused = (0..20).filter(|_| {
-        page.hear(TRACE);
-        refusal(&page.take_out()).is_some_and(|why| why.contains("exports are already waiting"))
+        page.receive(TRACE);
+        refusal(&page.recording.take_out()).is_some_and(|why| why.contains("exports are already waiting"))
     });
     assert_eq!(refused.count(), 4);
     for _ in 0..16 {

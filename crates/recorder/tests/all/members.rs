@@ -2,8 +2,8 @@
 
 use cluster::Epoch;
 use cluster::clock::{Clock, ClockSetting};
-use cluster::host::{AdminRequest, Status};
 use cluster::node::Node;
+use cluster::protocol::{AdminRequest, Status};
 use lessons::Setup;
 use netem::LinkSettings;
 use raft_core::Standing::{self, Learner, Outside, Voter};
@@ -14,8 +14,8 @@ use trace::UserAction::{self, Admin, Crash, SetFeatures, SetPriority, Start, Wip
 use trace::protocol::{ConfirmableAction, ExportKind, FromRecorder, Request, Shown, ToRecorder, Verdict, ViewRequest};
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape};
 
-use crate::going_back::{commits, goes_back, in_files, last_index, look, opened_elsewhere, undoes};
 use crate::page::{Page, members, notices, shown};
+use crate::rollback::{commits, goes_back, in_files, last_index, look, opened_elsewhere, undoes};
 
 pub(crate) fn make(nodes: impl IntoIterator<Item = u8>, goal: Standing) -> UserAction {
     let goals = nodes.into_iter().map(|id| (NodeId(id), goal)).collect();
@@ -40,8 +40,8 @@ pub(crate) fn run(tenths: u64, acts: &[(u64, UserAction)]) -> Vec<Vec<NodeSegmen
         nodes: 3,
         ..Setup::default()
     };
-    for NodeSegment { node, boot, piece } in setup.empty_disks() {
-        tape.add_segment(node, boot, piece).unwrap();
+    for NodeSegment { node, boot, segment } in setup.empty_disks() {
+        tape.add_segment(node, boot, segment).unwrap();
     }
     let mut world = World::from_tape(&tape, Instant(0), Vec::new(), 1, None);
     world.act(&SetFeatures(Features::default())).unwrap();
@@ -84,7 +84,7 @@ pub(crate) fn configuration(shown: &Shown) -> String {
 pub(crate) fn verdict(page: &mut Page) -> Verdict {
     page.judge();
     page.frame();
-    let verdict = page.panel().iter().find_map(|part| match part {
+    let verdict = page.recording.panel().iter().find_map(|part| match part {
         FromRecorder::Verdict(verdict) => Some(verdict.clone()),
         _ => None,
     });
@@ -177,7 +177,7 @@ fn a_branch_grows_to_fifteen_nodes_with_links_like_the_others() {
     assert_eq!(page.act(make(4..=15, Voter)).nodes.len(), 15);
     page.look(2_500_000);
     page.act(Start(NodeId(3)));
-    page.hear(ToRecorder::Act(make([16], Voter)));
+    page.receive(ToRecorder::Act(make([16], Voter)));
     assert!(notices(&page.frame())[0].contains("at most 15 nodes"));
     let shown = page.look(3_500_000);
     assert_eq!(status(&shown, 3).configuration.voters().count(), 15);
@@ -211,7 +211,7 @@ fn a_run_without_features_changes_its_members_once_a_person_allows_it() {
     let old = shown(&page.frame()).unwrap();
     assert_eq!(old.options.features, Features::NONE);
     let new = old.founders + 1;
-    page.hear(ToRecorder::Act(make([new], Voter)));
+    page.receive(ToRecorder::Act(make([new], Voter)));
     let said = page.frame();
     assert!(notices(&said)[0].contains("switched off"));
     assert_eq!(shown(&said).unwrap().nodes.len(), old.nodes.len());
@@ -247,7 +247,7 @@ fn a_wiped_node_rejoins_and_only_voters_count_for_a_lost_majority() {
     page.look_in(0, 0);
     let nodes = goes_back(&mut page, 1_100_000).nodes;
     assert_eq!(
-        [1, 2].map(|place| nodes[place].options.empty_disk),
+        [1, 2].map(|position| nodes[position].options.empty_disk),
         [EmptyDisk::New, EmptyDisk::Wiped]
     );
 }
@@ -263,7 +263,7 @@ fn a_rollback_and_its_undo_change_the_number_of_nodes() {
     page.wants(Request::Confirm(ConfirmableAction::GoLive));
     let Some(FileCommand::Prepare {
         logs, founders, epoch, ..
-    }) = page.take_file_commands().pop()
+    }) = page.recording.take_file_commands().pop()
     else {
         panic!("logs are written")
     };
@@ -271,7 +271,7 @@ fn a_rollback_and_its_undo_change_the_number_of_nodes() {
     for (id, log) in logs {
         assert_eq!(last_index(id, &log.unwrap(), epoch), LogIndex(4));
     }
-    page.prepared(Ok(Vec::new()));
+    page.recording.prepared(Ok(Vec::new()));
     assert_eq!(commits(&mut page, 3).nodes.len(), 5);
     assert_clean(&mut page);
 }
@@ -283,12 +283,15 @@ fn a_separate_cluster_has_the_founders_of_its_run() {
     let file = page.make(ExportKind::File);
     page.open("grown.ftqr", file);
     page.wants(Request::Confirm(ConfirmableAction::GoLive));
-    let Some(FileCommand::Begin { logs, founders: 3, .. }) = page.take_file_commands().pop() else {
+    let Some(FileCommand::Begin { logs, founders: 3, .. }) = page.recording.take_file_commands().pop() else {
         panic!("it has three founders")
     };
     assert_eq!(last_index(NodeId(5), &logs[4].1, Epoch(1)), LogIndex(4));
-    page.begun(Ok("beside-1-n3".to_owned()));
-    assert!(matches!(page.take_out().pop(), Some(FromRecorder::Open { .. })));
+    page.recording.begun(Ok("beside-1-n3".to_owned()));
+    assert!(matches!(
+        page.recording.take_out().pop(),
+        Some(FromRecorder::Open { .. })
+    ));
 }
 
 #[test]
@@ -318,7 +321,7 @@ fn with_and_without_repeats_requests_and_options() {
     page.wants(Request::WithAndWithout);
     page.post([]);
     page.frame();
-    let twin = page.panel().iter().find_map(|part| match part {
+    let twin = page.recording.panel().iter().find_map(|part| match part {
         FromRecorder::Comparison(Some(comparison)) => Some(comparison.run),
         _ => None,
     });
@@ -448,7 +451,7 @@ fn the_next_visit_has_a_branch_that_grew() {
     let branch = page.look(3_000_000);
     page.judge();
     page.post([]);
-    let Some(FileCommand::Keep { bytes, .. }) = page.take_file_commands().pop() else {
+    let Some(FileCommand::Keep { bytes, .. }) = page.recording.take_file_commands().pop() else {
         panic!("the visit is saved")
     };
     let mut next = Page::after(1);

@@ -21,7 +21,7 @@ fn kept() -> (Vec<u8>, Shown) {
 /// Returns a page after so many seconds that opens files in small steps.
 fn patient(seconds: u32) -> Page {
     let mut page = Page::after(seconds);
-    page.work_in_steps();
+    page.recording.work_in_steps();
     page
 }
 
@@ -57,7 +57,7 @@ fn files_opened_in_steps_show_their_progress_and_the_same_run() {
             (expected.run, expected.at, expected.hash),
             "{name}"
         );
-        assert_eq!(percent(page.panel()), None, "the progress bar is gone");
+        assert_eq!(percent(page.recording.panel()), None, "the progress bar is gone");
         if name == "run.ftqr" {
             assert_eq!((now.at, now.hash), (there.at, there.hash));
         }

@@ -90,9 +90,9 @@ impl Page {
     }
 
     /// Records and replays segments.
-    pub(crate) fn post(&mut self, pieces: impl IntoIterator<Item = NodeSegment>) {
-        for NodeSegment { node, boot, piece } in pieces {
-            self.piece(node, boot, piece);
+    pub(crate) fn post(&mut self, segments: impl IntoIterator<Item = NodeSegment>) {
+        for NodeSegment { node, boot, segment } in segments {
+            self.recording.add_segment(node, boot, segment);
         }
         while self.work(1 << 16) {}
     }
@@ -105,12 +105,12 @@ impl Page {
     /// Returns the messages of the next frame, which comes at this wall time in milliseconds.
     pub(crate) fn frame_at(&mut self, wall_ms: f64) -> Vec<FromRecorder> {
         self.0.frame(wall_ms);
-        self.take_out()
+        self.recording.take_out()
     }
 
     /// Sends a person's request. Returns the messages of the next frame.
     pub(crate) fn wants(&mut self, request: Request) -> Vec<FromRecorder> {
-        self.hear(ToRecorder::Do(request));
+        self.receive(ToRecorder::Do(request));
         self.frame()
     }
 
@@ -122,19 +122,19 @@ impl Page {
 
     /// Shows an instant of any run, in microseconds.
     pub(crate) fn look_in(&mut self, run: u32, us: u64) -> Shown {
-        self.hear(ToRecorder::Do(Request::Show(RunId(run))));
+        self.receive(ToRecorder::Do(Request::Show(RunId(run))));
         self.look(us)
     }
 
     /// Acts at the shown instant, which must be past. Returns what is shown then.
     pub(crate) fn act(&mut self, act: UserAction) -> Shown {
-        self.hear(ToRecorder::Act(act));
+        self.receive(ToRecorder::Act(act));
         shown(&self.frame()).expect("an instant is shown")
     }
 
     pub(crate) fn open(&mut self, name: &str, bytes: Vec<u8>) {
         let name = name.to_owned();
-        self.hear(ToRecorder::OpenFile { name, bytes });
+        self.receive(ToRecorder::OpenFile { name, bytes });
     }
 
     /// Returns the answer to a script's question, which must come at once.
@@ -154,15 +154,15 @@ impl Page {
 
     /// Sends a message and returns the file, link or answer that it produces.
     pub(crate) fn made_by(&mut self, message: ToRecorder) -> Vec<u8> {
-        drop((self.take_out(), self.take_parts()));
-        self.hear(message.clone());
-        let (said, parts) = (self.take_out(), self.take_parts());
+        drop((self.recording.take_out(), self.files.take_parts()));
+        self.receive(message.clone());
+        let (said, parts) = (self.recording.take_out(), self.files.take_parts());
         made(&said, &parts).unwrap_or_else(|| panic!("{message:?} produces nothing: {said:?}"))
     }
 
     /// Returns everything that the page displays around the shown instant, as text.
     pub(crate) fn panel_text(&self) -> String {
-        format!("{:?}", self.panel())
+        format!("{:?}", self.recording.panel())
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use cluster::host::Status;
+use cluster::protocol::Status;
 use raft_core::{Duration, Features, NodeId, Role};
 use sim::{Scenario, ScenarioOptions};
 use timeline::Svg;
@@ -19,7 +19,7 @@ fn names(file: &str) -> Vec<&str> {
 }
 
 fn send(page: &mut Page, request: PaperRequest) -> Vec<FromRecorder> {
-    page.hear(ToRecorder::Do(Request::Paper(request)));
+    page.receive(ToRecorder::Do(Request::Paper(request)));
     page.post([]);
     page.frame()
 }
@@ -185,12 +185,12 @@ fn visits_go_round_through_a_branch_and_its_past_and_through_its_file() {
     other.open("run.ftqr", page.make(ExportKind::File));
     assert_eq!(counts(&view(&mut other)), counts(&view(&mut page)));
     for page in [&mut page, &mut other] {
-        for (later, place) in [(true, 1), (true, 2), (true, 1), (false, 2), (false, 1)] {
+        for (later, position) in [(true, 1), (true, 2), (true, 1), (false, 2), (false, 1)] {
             let shown = visit(page, "candidate-win", later);
             let won = line(page, "candidate-win");
             assert_eq!(
-                (won.place, won.count, won.nodes),
-                (Some(place), 2, with_role(&shown, Role::Leader))
+                (won.position, won.count, won.nodes),
+                (Some(position), 2, with_role(&shown, Role::Leader))
             );
         }
         let at = visit(page, "candidate-win", true).at;
@@ -205,8 +205,8 @@ fn visits_go_round_through_a_branch_and_its_past_and_through_its_file() {
 fn following_a_run_counts_as_reading_it_afterwards_and_a_closed_tab_reads_nothing() {
     let mut page = Page::new(3, 0);
     let mut last = view(&mut page);
-    for (pieces, turn) in posted(3, 20).chunks(10).chain([&[][..]; 2]).zip(1..) {
-        page.post(pieces.to_vec());
+    for (segments, turn) in posted(3, 20).chunks(10).chain([&[][..]; 2]).zip(1..) {
+        page.post(segments.to_vec());
         last = view_in(page.frame_at(f64::from(turn) * 310.0)).unwrap_or(last);
         let is_lit = |name| {
             last.lines
@@ -277,7 +277,7 @@ fn no_lane_says_crashed_before_the_recording_starts() {
     let mut page = Page::new(3, 1);
     page.frame();
     let mut picture = Svg::new(800.0, 300.0);
-    page.paint(&mut picture);
+    page.recording.paint(&mut picture);
     let picture = picture.finish();
     assert!(picture.contains("heartbeats") && !picture.contains("crashed"));
 }

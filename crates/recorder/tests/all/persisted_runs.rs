@@ -11,8 +11,8 @@ use crate::page::{Page, notices, shown};
 /// Returns a page of three nodes that has files, with these files from an earlier visit.
 fn visit(seconds: u32, earlier: Vec<Vec<u8>>) -> Page {
     let mut page = Page::after(seconds);
-    page.set_directory(Some("ftqueue/cluster-1".to_owned()));
-    page.set_epoch_record(Ok(EpochRecord::default()), Vec::new());
+    page.recording.set_directory(Some("ftqueue/cluster-1".to_owned()));
+    page.recording.set_epoch_record(Ok(EpochRecord::default()), Vec::new());
     page.restore_earlier_runs(earlier);
     finish(&mut page);
     page
@@ -26,7 +26,7 @@ fn finish(page: &mut Page) {
 fn written(page: &mut Page) -> Option<Vec<u8>> {
     page.judge();
     finish(page);
-    let commands = page.take_file_commands().into_iter();
+    let commands = page.recording.take_file_commands().into_iter();
     let mut bytes = commands.filter_map(|command| match command {
         FileCommand::Keep { bytes, .. } => Some(bytes),
         _ => None,
@@ -38,7 +38,7 @@ fn written(page: &mut Page) -> Option<Vec<u8>> {
 
 fn runs(page: &mut Page) -> Vec<RunSummary> {
     page.frame();
-    let runs = page.panel().iter().find_map(|part| match part {
+    let runs = page.recording.panel().iter().find_map(|part| match part {
         FromRecorder::Runs(runs) => Some(runs.clone()),
         _ => None,
     });
@@ -114,8 +114,8 @@ fn a_link_in_the_address_opens_once() {
     for _ in 0..3 {
         let mut page = Page::after(2);
         page.open_link(&link);
-        page.set_directory(Some("ftqueue/cluster-1".to_owned()));
-        page.set_epoch_record(Ok(EpochRecord::default()), Vec::new());
+        page.recording.set_directory(Some("ftqueue/cluster-1".to_owned()));
+        page.recording.set_epoch_record(Ok(EpochRecord::default()), Vec::new());
         page.restore_earlier_runs(files.clone());
         finish(&mut page);
         assert_eq!(names(&mut page), ["Live", "Opened run", "Branch 1"]);
@@ -145,15 +145,15 @@ fn a_forged_file_disturbs_nothing() {
     page.look(2_000_000);
     page.act(UserAction::Crash(NodeId(1)));
     let file = written(&mut page).unwrap();
-    for place in (HEAD_BYTES..file.len()).step_by((file.len() / 97).max(1)) {
+    for position in (HEAD_BYTES..file.len()).step_by((file.len() / 97).max(1)) {
         let mut lie = file.clone();
-        lie[place] = lie[place].wrapping_add(129);
+        lie[position] = lie[position].wrapping_add(129);
         let checksum = crc32fast::hash(&lie[HEAD_BYTES..]).to_le_bytes();
         lie[HEAD_BYTES - 4..HEAD_BYTES].copy_from_slice(&checksum);
         let mut next = visit(1, vec![lie]);
-        assert_eq!(names(&mut next)[0], "Live", "byte {place}");
+        assert_eq!(names(&mut next)[0], "Live", "byte {position}");
         let now = next.look(500_000);
-        assert_eq!(now.nodes.len(), 3, "byte {place}");
+        assert_eq!(now.nodes.len(), 3, "byte {position}");
     }
 }
 
@@ -165,8 +165,8 @@ fn a_branch_created_during_the_restore_is_saved() {
     page.act(UserAction::Crash(NodeId(1)));
     let file = written(&mut page).unwrap();
     let mut next = Page::after(4);
-    next.set_directory(Some("ftqueue/cluster-1".to_owned()));
-    next.set_epoch_record(Ok(EpochRecord::default()), Vec::new());
+    next.recording.set_directory(Some("ftqueue/cluster-1".to_owned()));
+    next.recording.set_epoch_record(Ok(EpochRecord::default()), Vec::new());
     next.restore_earlier_runs(vec![file]);
     next.look(2_000_000);
     next.act(UserAction::Crash(NodeId(2)));

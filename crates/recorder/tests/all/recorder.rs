@@ -1,6 +1,6 @@
 //! Branches, scenarios, and what the page shows of them.
 
-use cluster::host::{MessageAction, MessageId};
+use cluster::protocol::{MessageAction, MessageId};
 use raft_core::{Duration, Instant, LogIndex, NodeId, Rule};
 use recorder::ReplayedRun;
 use sim::{Fault, FaultSpec, ablations, file};
@@ -277,7 +277,7 @@ fn at_the_end_of_a_branch() -> Page {
     page.act(UserAction::Crash(NodeId(1)));
     // The instant is far enough from the end that the timeline has to scroll.
     page.look(500_000);
-    page.hear(ToRecorder::Timeline(Gesture::Key("end".to_owned())));
+    page.receive(ToRecorder::Timeline(Gesture::Key("end".to_owned())));
     assert_eq!(shown(&page.frame()).unwrap().run, RunId(1));
     page
 }
@@ -290,7 +290,7 @@ fn the_timeline_of_a_branch_stays_at_its_end() {
     let mut painted_at = |wall_ms| {
         page.frame_at(wall_ms);
         let mut picture = Svg::new(800.0, 300.0);
-        page.paint(&mut picture);
+        page.recording.paint(&mut picture);
         let picture = picture.finish();
         let [_, moving] = picture.split("<g clip-path").collect::<Vec<_>>()[..] else {
             panic!("one part of it moves: {picture}");
@@ -304,7 +304,7 @@ fn the_timeline_of_a_branch_stays_at_its_end() {
 #[test]
 fn looking_at_no_instant_shows_the_present_of_the_live_run() {
     let mut page = at_the_end_of_a_branch();
-    page.hear(ToRecorder::Ask {
+    page.receive(ToRecorder::Ask {
         number: 0,
         question: Question::Look(None),
     });

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use cluster::host::QueueSummary;
+use cluster::protocol::QueueSummary;
 use ftqueue::{Command, Label, QueueId, Sequence, SessionId, Write};
 use raft_core::{Entry, NodeId, Payload, Term};
 use recorder::ReplayedRun;

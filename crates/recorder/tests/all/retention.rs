@@ -7,7 +7,7 @@ use sim::World;
 use trace::UserAction;
 use trace::protocol::{ExportKind, FromRecorder, LIVE, Question, Request, RunId, Shown, ToRecorder};
 
-use crate::node_pieces::Teller;
+use crate::node_segments::Teller;
 use crate::page::{Page, busy_scenario, files, members, notices, refusal, shown};
 
 const BYTES_MAX: usize = 5_000_000;
@@ -27,11 +27,11 @@ impl Watched<'_> {
         while self.world.now() < Instant(second * 1_000_000) {
             let tenth = Instant(self.world.now().0 / 100_000 * 100_000 + 100_000);
             self.world.run_until(tenth, |_| false).unwrap();
-            let pieces = self.world.take_segments();
+            let segments = self.world.take_segments();
             let events = self.clients.take(self.world.history());
             for page in [&mut self.page, &mut self.whole] {
-                page.hear(ToRecorder::ClientEvents(events.clone()));
-                page.post(pieces.clone());
+                page.receive(ToRecorder::ClientEvents(events.clone()));
+                page.post(segments.clone());
             }
         }
         self.page.judge();
@@ -40,8 +40,8 @@ impl Watched<'_> {
 
 /// Selects an instant as a script does. Returns what is shown, and the refusal if there is one.
 fn look(page: &mut Page, us: u64) -> (Option<Shown>, Option<String>) {
-    page.take_out();
-    page.hear(ToRecorder::Ask {
+    page.recording.take_out();
+    page.receive(ToRecorder::Ask {
         number: 0,
         question: Question::Look(Some(Instant(us))),
     });
@@ -52,7 +52,7 @@ fn look(page: &mut Page, us: u64) -> (Option<Shown>, Option<String>) {
 /// Returns the text about the available part of the run.
 fn retained(page: &mut Page) -> String {
     page.frame();
-    let retained = page.panel().iter().find_map(|part| match part {
+    let retained = page.recording.panel().iter().find_map(|part| match part {
         FromRecorder::Retained(retained) => Some(retained.to_string()),
         _ => None,
     });
@@ -147,7 +147,7 @@ fn a_run_stays_within_its_memory_limit_and_the_page_says_what_was_dropped() {
         "{said:?}"
     );
     let name = format!("ftqueue-live-from-{}s.jsonl", first.div_ceil(1_000_000));
-    assert_eq!(files(&watched.page.take_parts())[0].0, name);
+    assert_eq!(files(&watched.page.files.take_parts())[0].0, name);
     assert_eq!(watched.page.ask(Question::Trace)["kept_from_us"], first);
 
     // The branch is still complete, although the part of the run where it starts was dropped. It can be shown and extended; only its parent's part is

@@ -20,6 +20,7 @@ const OUTCOME: &str = "the upper run violates Recovered Whole; the lower run kee
 macro_rules! part {
     ($page:expr, $variant:ident) => {
         $page
+            .recording
             .panel()
             .iter()
             .find_map(|part| match part {
@@ -82,14 +83,14 @@ fn disks(rules: Rules) -> Vec<NodeSegment> {
                 .collect(),
         };
         let (node, _) = Node::boot(config, [&[], &[]], Instant(0), &mut NodeOutbox::default()).unwrap();
-        let piece = TapeSegment::Down {
+        let segment = TapeSegment::Down {
             at: Instant(0),
             starts_as: Some(node.save()),
         };
         NodeSegment {
             node: id,
             boot: 0,
-            piece,
+            segment,
         }
     };
     members(3).into_iter().map(disk).collect()
@@ -98,8 +99,8 @@ fn disks(rules: Rules) -> Vec<NodeSegment> {
 /// Returns a page whose live cluster has run for so many seconds, with actions at these milliseconds. Node 1 wins the first election.
 fn live(seconds: u32, acts: &[(u64, UserAction)]) -> Page {
     let mut tape = Tape::new(&members(3), TAPE_BYTES_MAX);
-    for NodeSegment { node, boot, piece } in disks(Rules::default()) {
-        tape.add_segment(node, boot, piece).unwrap();
+    for NodeSegment { node, boot, segment } in disks(Rules::default()) {
+        tape.add_segment(node, boot, segment).unwrap();
     }
     let mut world = World::from_tape(&tape, Instant(0), Vec::new(), 1, None);
     let starts = members(3).into_iter().map(|id| (0, UserAction::Start(id)));
@@ -183,7 +184,7 @@ fn the_label_goes_wherever_the_run_goes() {
         ExportKind::File,
     ] {
         page.wants(Request::Export(kind));
-        let (name, _) = files(&page.take_parts()).remove(0);
+        let (name, _) = files(&page.files.take_parts()).remove(0);
         assert!(name.starts_with("ftqueue-branch-2-ablated."), "{name}");
     }
     let mut other = Page::after(1);
@@ -332,14 +333,14 @@ fn a_scenario_is_labelled_and_repeated() {
 #[test]
 fn a_rollback_and_its_undo_restore_rules_and_label() {
     let mut page = live(1, &[(500, UserAction::SetRules(forgetful()))]);
-    page.set_directory(None);
+    page.recording.set_directory(None);
     page.look(400_000);
     for (deed, rules) in [
         (ConfirmableAction::GoLive, Rules::default()),
         (ConfirmableAction::UndoGoingBack, forgetful()),
     ] {
         page.wants(Request::Confirm(deed));
-        page.hear(ToRecorder::Stopped { boots: Vec::new() });
+        page.receive(ToRecorder::Stopped { boots: Vec::new() });
         let resumed = page.frame().into_iter().find_map(|message| match message {
             FromRecorder::Resume { nodes, .. } => Some(nodes[0].rules),
             _ => None,

@@ -25,7 +25,7 @@ fn a_run_of_any_number_of_nodes_is_shown_whole_on_any_page() {
         said.extend(page.wants(Request::Compare(Some(LIVE))));
         assert_eq!(shown(&said).unwrap().nodes.len(), usize::from(run));
         assert_eq!(notices(&said), Vec::<&str>::new());
-        let lanes = page.panel().iter().find_map(|part| match part {
+        let lanes = page.recording.panel().iter().find_map(|part| match part {
             FromRecorder::TimelineView(view) => Some(view.members.len()),
             _ => None,
         });
@@ -71,8 +71,8 @@ fn falsified(file: &[u8], build: &str) -> Vec<u8> {
     let hash = ReplayedRun::of(file).unwrap().kept_hash();
     let [is, other] = [hash, hash ^ 1].map(|hash| postcard::to_allocvec(&hash).unwrap());
     let mut body = recorder::body_of(file).unwrap();
-    let place = body.windows(is.len()).position(|some| some == is).unwrap();
-    body[place..place + is.len()].copy_from_slice(&other);
+    let position = body.windows(is.len()).position(|some| some == is).unwrap();
+    body[position..position + is.len()].copy_from_slice(&other);
     let file = recorder::with_head(&body);
     let packed = &file[6 + BUILD.len()..];
     [&file[..5], &[build.len() as u8], build.as_bytes(), packed].concat()
@@ -141,8 +141,8 @@ fn pictures_of_the_present_the_past_and_a_branch_have_a_background() {
     let mut page = page_of(3);
     let mut colours = vec!["#123456".to_owned(); COLOURS.len()];
     colours[0] = "#0d1117".to_owned();
-    page.hear(ToRecorder::Timeline(Gesture::Colours(colours)));
-    let (width, height, _) = page.picture_size();
+    page.receive(ToRecorder::Timeline(Gesture::Colours(colours)));
+    let (width, height, _) = page.recording.picture_size();
     let background = format!(
         "<rect x=\"0.0\" y=\"0.0\" width=\"{width:.1}\" height=\"{height:.1}\" fill=\"#0d1117\" fill-opacity=\"1\"/>"
     );
@@ -155,8 +155,8 @@ fn pictures_of_the_present_the_past_and_a_branch_have_a_background() {
             "the background comes first"
         );
         // The host paints a PNG with the same function. It gets each request once.
-        page.hear(ToRecorder::Do(Request::Export(ExportKind::Png)));
-        assert!(page.take_wanted_png().is_some() && page.take_wanted_png().is_none());
+        page.receive(ToRecorder::Do(Request::Export(ExportKind::Png)));
+        assert!(page.files.take_wanted_png().is_some() && page.files.take_wanted_png().is_none());
         svg
     };
     let present = picture(&mut page);
@@ -179,7 +179,7 @@ fn pictures_of_the_present_the_past_and_a_branch_have_a_background() {
 #[test]
 fn the_receiver_of_a_link_sees_what_its_sender_saw() {
     let mut page = page_of(3);
-    page.hear(ToRecorder::Fault {
+    page.receive(ToRecorder::Fault {
         at: Instant(500_000),
         key: "crash 9".to_owned(),
         text: Some("Node 9 crashed".to_owned()),

@@ -13,14 +13,14 @@ use crate::page::busy_scenario;
 fn record(run: &mut ServerRun, segments: Vec<NodeSegment>) {
     for segment in segments
         .iter()
-        .filter(|segment| matches!(segment.piece, TapeSegment::Began { .. }))
+        .filter(|segment| matches!(segment.segment, TapeSegment::Began { .. }))
     {
         run.starts(segment.node, segment.boot);
     }
-    for NodeSegment { node, boot, piece } in segments {
-        match piece {
+    for NodeSegment { node, boot, segment } in segments {
+        match segment {
             TapeSegment::Ended { .. } => run.ended(node, boot),
-            piece => run.add(node, boot, &codec::encode(&piece)),
+            segment => run.add(node, boot, &codec::encode(&segment)),
         }
     }
     run.replay();
@@ -91,7 +91,7 @@ fn a_node_that_joins_is_recorded_or_ends_the_recording() {
     for is_recorded in [true, false] {
         let mut run = ServerRun::new((1..=3).map(NodeId).collect(), 1_024);
         for mut segments in members::run(80, &acts) {
-            segments.retain(|segment| !matches!(segment.piece, TapeSegment::Down { .. }));
+            segments.retain(|segment| !matches!(segment.segment, TapeSegment::Down { .. }));
             segments.retain(|segment| is_recorded || segment.node != NodeId(4));
             record(&mut run, segments);
             let file = ReplayedRun::of(&run.file().unwrap().concat()).unwrap();

@@ -1,6 +1,6 @@
 //! Writes lessons over recorded runs, and opens them on other pages.
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use raft_core::{Change, Feature, Features, Instant, LogIndex, NodeId, Standing};
 use trace::UserAction;
 use trace::protocol::{
@@ -22,7 +22,7 @@ fn report(page: &mut Page) -> TeachReport {
 }
 
 fn teach(page: &mut Page, request: TeachRequest) -> TeachReport {
-    page.hear(ToRecorder::Teach(request));
+    page.receive(ToRecorder::Teach(request));
     report(page)
 }
 
@@ -65,7 +65,7 @@ fn link(draft: &Draft) -> String {
 }
 
 fn learn(page: &mut Page, request: LearnRequest) -> LessonView {
-    page.hear(ToRecorder::Learn(request));
+    page.receive(ToRecorder::Learn(request));
     while page.work(1 << 16) {}
     let said = page.frame();
     assert_eq!(notices(&said), [""; 0]);
@@ -87,8 +87,8 @@ fn open_read(page: &mut Page) -> LessonView {
 
 fn learner(draft: &Draft) -> (Page, LessonView) {
     let mut page = Page::new(5, 0);
-    page.work_in_steps();
-    page.hear(ToRecorder::Teach(TeachRequest::ReadLink(link(draft))));
+    page.recording.work_in_steps();
+    page.receive(ToRecorder::Teach(TeachRequest::ReadLink(link(draft))));
     let view = open_read(&mut page);
     (page, view)
 }
@@ -209,10 +209,10 @@ fn a_draft_brings_its_run_to_the_next_visit_and_refuses_another_one() {
     assert!(matches!(teach(&mut page, anchors), TeachReport::Findings(_)));
     let (more, _) = step_at(&mut page, 2_700_000);
     let draft = checked(&mut page, [draft.steps, vec![more]].concat());
-    page.hear(ToRecorder::Teach(TeachRequest::Preview(draft)));
+    page.receive(ToRecorder::Teach(TeachRequest::Preview(draft)));
     page.frame();
     assert_eq!(runs(&page), 5);
-    page.hear(ToRecorder::Learn(LearnRequest::Close));
+    page.receive(ToRecorder::Learn(LearnRequest::Close));
     let after = shown(&page.frame()).unwrap();
     assert_eq!(
         (after.run == LIVE, after.at, runs(&page)),
@@ -240,7 +240,7 @@ fn a_script_waits_on_a_recorded_run_and_a_mistake_names_its_line() {
         let TeachReport::Read(file, _) = report(&mut page) else {
             panic!("{line}")
         };
-        page.hear(ToRecorder::Learn(LearnRequest::Open(file, Bookmark::default())));
+        page.receive(ToRecorder::Learn(LearnRequest::Open(file, Bookmark::default())));
         assert!(notices(&page.frame())[0].starts_with("The lesson T cannot be opened: line 4"));
     }
 }
@@ -253,15 +253,15 @@ fn a_link_survives_a_chat_and_any_damage_is_noticed() {
     let TeachReport::Read(_, Some(letters)) = &read else {
         panic!("no link")
     };
-    for place in 0..letters.len() - 2 {
-        let (start, rest) = letters.split_at(place);
+    for position in 0..letters.len() - 2 {
+        let (start, rest) = letters.split_at(position);
         assert_eq!(
             teach(&mut page, TeachRequest::ReadLink(format!("{start}%0A{rest})."))),
             read
         );
         let other = if rest.starts_with('A') { 'B' } else { 'A' };
         for damaged in [start.to_owned(), format!("{start}{other}{}", &rest[1..])] {
-            page.hear(ToRecorder::Teach(TeachRequest::ReadLink(damaged)));
+            page.receive(ToRecorder::Teach(TeachRequest::ReadLink(damaged)));
             assert!(notices(&page.frame())[0].starts_with("The link to the lesson"));
         }
     }

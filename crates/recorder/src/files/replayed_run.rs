@@ -1,0 +1,83 @@
+//! Opens a saved run without a page, for tests and commands.
+
+use cluster::clock::Clock;
+use raft_core::{Instant, NodeId};
+use trace::protocol::Verdict;
+
+use super::opening::open_saved;
+use crate::recording::{KEPT_BYTES_MAX, Recording};
+use crate::run_file::{self, Head, RunFileError};
+
+/// A saved run that was rebuilt, for tests of it.
+///
+/// Create one with [`ReplayedRun::of`] and compare [`ReplayedRun::hash`] with [`ReplayedRun::kept_hash`]: they are equal if this build
+/// rebuilds the saved state.
+pub struct ReplayedRun {
+    recording: Recording,
+    head: Head,
+    build: String,
+}
+
+impl ReplayedRun {
+    /// Rebuilds the run of a file.
+    ///
+    /// # Errors
+    /// The file is not a run, or this build cannot rebuild it.
+    pub fn of(bytes: &[u8]) -> Result<ReplayedRun, RunFileError> {
+        let opened = run_file::read(bytes)?;
+        let clock = Clock::new(cluster::clock::ClockSetting::starting_at(0.0));
+        let members = (1..=opened.head.members).map(NodeId).collect();
+        let mut recording = Recording::new(members, clock, KEPT_BYTES_MAX);
+        open_saved(&mut recording, "The file", &opened)?;
+        Ok(ReplayedRun {
+            recording,
+            build: opened.build,
+            head: opened.head,
+        })
+    }
+
+    /// Returns a hash of all nodes at an instant, in virtual microseconds, of the run that the file shows.
+    pub fn hash_at(&self, at_us: u64) -> u64 {
+        self.recording.hash_at(self.recording.run_shown(), Instant(at_us))
+    }
+
+    /// Returns the hash of all nodes at the instant that the file shows.
+    pub fn hash(&self) -> u64 {
+        self.hash_at(self.head.at.0)
+    }
+
+    /// Returns the hash that the file contains: of the same nodes, as the build that saved the file rebuilt them.
+    pub fn kept_hash(&self) -> u64 {
+        self.head.hash
+    }
+
+    /// Returns the instant that the file shows, in virtual microseconds.
+    pub fn at_us(&self) -> u64 {
+        self.head.at.0
+    }
+
+    /// Returns the name of the build that saved the file, or `unknown` if a native program did.
+    pub fn build(&self) -> &str {
+        &self.build
+    }
+
+    /// Returns how much memory the tapes take, in bytes.
+    pub fn bytes(&self) -> usize {
+        self.recording
+            .runs
+            .values()
+            .map(|run| run.checked_run.tape.bytes())
+            .sum()
+    }
+
+    /// Returns the verdict that the page shows.
+    pub fn verdict(&self) -> Verdict {
+        self.recording.verdict()
+    }
+
+    /// Returns the violated guarantee, if there is one.
+    pub fn violations(&self) -> Vec<String> {
+        let verdict = self.recording.verdict();
+        verdict.violation.into_iter().map(|(_, text)| text).collect()
+    }
+}

@@ -1,0 +1,163 @@
+//! Reports which rules of Raft are switched off in a run, and shows the instant at which such a run violates a guarantee.
+
+use cluster::node::Node;
+use raft_core::{Instant, Rule, Rules};
+use trace::protocol::{Ablation, LIVE, RunId};
+use trace::rules::{self, title, titles};
+use trace::tape::ClusterAt;
+
+use super::Recording;
+use super::branches::ActionFilter;
+use crate::run::Run;
+
+/// How long the shown instant stays after an action, in wall milliseconds. One click can send several actions, such as the cuts of a
+/// partition, and all of them are meant for the same instant.
+const QUIET_MS: f64 = 300.0;
+
+/// Watches for the first violation of an ablated run.
+#[derive(Default)]
+pub(super) struct ViolationWatch {
+    /// The violation of the live run that is already known.
+    live: Option<Instant>,
+    /// The run and the instant that were shown after the latest action, while it may have caused a first violation.
+    acted: Option<(RunId, Option<Instant>)>,
+    /// The wall time of the first frame after that action, in milliseconds.
+    since_ms: Option<f64>,
+}
+
+impl Run {
+    /// Returns the rules without which a node has run up to an instant, here or in the runs before this one.
+    pub(crate) fn rules_off(&self, until: Instant) -> Vec<Rule> {
+        let off = self.checked_run.tape.ablations.until(until);
+        off.into_iter().map(|(rule, _)| rule).collect()
+    }
+
+    /// Returns the label that names those rules; `None` if the run is not ablated.
+    pub(crate) fn ablation_label(&self) -> Option<String> {
+        rules::label(&self.rules_off(Instant::NEVER))
+    }
+
+    /// Reports whether a node has run without a rule.
+    pub(crate) fn is_ablated(&self) -> bool {
+        !self.rules_off(Instant::NEVER).is_empty()
+    }
+
+    /// Returns the name of a file about this run, without an extension. It ends with `-ablated` if the run is.
+    pub(crate) fn labelled(&self, name: &str) -> String {
+        const LABEL: &str = "-ablated";
+        if self.is_ablated() && !name.ends_with(LABEL) {
+            [name, LABEL].concat()
+        } else {
+            name.to_owned()
+        }
+    }
+
+    /// Returns the instant of the first violation, and the name of the guarantee.
+    pub(crate) fn first_violation(&self) -> Option<(Instant, String)> {
+        if let Some(judged) = &self.judged_elsewhere {
+            let (at, text) = judged.violation.as_ref()?;
+            return Some((*at, text.split(" violated").next()?.to_owned()));
+        }
+        let violation = self.checked_run.report().violations.into_iter().next()?;
+        Some((violation.at, violation.property.name().to_owned()))
+    }
+
+    /// Returns the instant of the first violation, if a rule was off before it.
+    pub(crate) fn ablated_violation(&self) -> Option<Instant> {
+        let (at, _) = self.is_ablated().then(|| self.first_violation())??;
+        (!self.rules_off(at).is_empty()).then_some(at)
+    }
+
+    /// Returns a sentence about the rules whose absence led to the violation at this instant.
+    fn finding(&self, at: Instant) -> String {
+        let off = self.rules_off(at);
+        if self.checked_run.report().cause.is_some() {
+            return format!(
+                "Lost data explains this violation. The nodes also ran without {}.",
+                titles(&off)
+            );
+        }
+        match (off.as_slice(), self.preventing.as_deref()) {
+            ([rule], _) | (_, Some([rule])) => format!(
+                "The rule “{}” ({}) would have prevented this violation.",
+                title(*rule),
+                rules::source(rule.paper())
+            ),
+            (_, None) => format!(
+                "The nodes ran without {}. The run is being repeated to find the rule that matters.",
+                titles(&off)
+            ),
+            (_, Some([])) => format!(
+                "Together, the rules {} would have prevented this violation. Repeating the run did not single out one of them.",
+                titles(&off)
+            ),
+            (_, Some(rules)) => format!(
+                "Each of the rules {} would have prevented this violation.",
+                titles(rules)
+            ),
+        }
+    }
+}
+
+impl Recording {
+    /// Returns the rules in force at an instant of a run: those of a running node, or else those with which one would start.
+    pub(crate) fn rules_at(&self, run: &Run, moment: &ClusterAt) -> Rules {
+        self.setting_at(run, moment, Node::rules).unwrap_or_default()
+    }
+
+    /// Marks on the timeline that the live cluster follows other rules from this instant on.
+    pub(crate) fn mark_rules(&mut self, at: Instant, rules: Rules) {
+        self.live_mut()
+            .fault(at, rules::FAULT.to_owned(), rules::label(&rules.ablated()));
+    }
+
+    /// Describes the rules of the shown run for the page.
+    pub(super) fn ablation(&self) -> Ablation {
+        let run = self.run_shown();
+        Ablation {
+            rules: self.view.rules,
+            label: run.ablation_label(),
+            finding: run.ablated_violation().map(|at| run.finding(at)),
+        }
+    }
+
+    /// Shows a new violation of the ablated live run, if a person watches its present.
+    pub(super) fn show_live_violation(&mut self) {
+        let live = self.live();
+        // After a rollback, the live run inherits the violations before it.
+        let violated = live.ablated_violation().filter(|at| *at > live.left());
+        let is_new = std::mem::replace(&mut self.violation_watch.live, violated) != violated;
+        if is_new && self.view.run == LIVE && self.view.at.is_none() {
+            self.look(violated);
+        }
+    }
+
+    /// Changes the shown branch for a person. If that causes the first violation of an ablated history, a later frame shows it.
+    pub(crate) fn watch_for_violation(
+        &mut self,
+        filter: &mut dyn ActionFilter,
+        change: impl FnOnce(&mut Recording, &mut dyn ActionFilter),
+    ) {
+        let is_clean = |(run, _): (&Run, Instant)| run.ablated_violation().is_none();
+        let is_first =
+            self.violation_watch.acted.is_some() || self.lineage(self.run_shown(), Instant::NEVER).all(is_clean);
+        change(self, filter);
+        // In a challenge, the next action is often meant for the same instant.
+        let moves = is_first && !filter.protects(self.view.run);
+        self.violation_watch.acted = moves.then_some((self.view.run, self.view.at));
+        self.violation_watch.since_ms = None;
+    }
+
+    /// Shows the violation that the latest actions caused, unless the person has gone elsewhere since.
+    pub(super) fn show_caused_violation(&mut self, wall_ms: f64) {
+        let watch = &mut self.violation_watch;
+        if watch.acted.is_none() || wall_ms - *watch.since_ms.get_or_insert(wall_ms) < QUIET_MS {
+            return;
+        }
+        if watch.acted.take() == Some((self.view.run, self.view.at))
+            && let Some(at) = self.run_shown().ablated_violation()
+        {
+            self.look(Some(at));
+        }
+    }
+}
