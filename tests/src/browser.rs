@@ -218,6 +218,8 @@ fn capabilities(engine: Engine, manners: Manners) -> Capabilities {
                 "prefs": {
                     "network.dns.localDomains": UNTRUSTED_HOST,
                     "network.cookie.cookieBehavior": if blocks { BLOCKED } else { FIREFOX_ALLOWED },
+                    // The driver lifts the finger in a second step. On a busy machine, half a second would make it a long press.
+                    "ui.click_hold_context_menus.delay": 60_000,
                 },
             },
         }),

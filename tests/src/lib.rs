@@ -7,7 +7,6 @@ mod browser;
 mod browsers;
 mod layout;
 mod page;
-mod server;
 mod site;
 mod slow_line;
 

@@ -52,7 +52,7 @@ pub struct Status {
 #[derive(Clone, Debug, Deserialize)]
 #[expect(
     missing_docs,
-    reason = "each is named as in the Raft paper, or as in `cluster::host::Status`"
+    reason = "each is named as in the Raft paper, or as in `cluster::protocol::Status`"
 )]
 pub struct Node {
     pub id: u8,
@@ -72,7 +72,7 @@ pub struct Node {
 
 /// A queue as a node has applied it.
 #[derive(Clone, Debug, Deserialize, PartialEq)]
-#[expect(missing_docs, reason = "each is named as in `cluster::host::QueueSummary`")]
+#[expect(missing_docs, reason = "each is named as in `cluster::protocol::QueueSummary`")]
 pub struct Queue {
     pub label: i64,
     pub qid: u64,
@@ -83,7 +83,7 @@ pub struct Queue {
 
 /// The result of `ftqueue.submit()`.
 #[derive(Clone, Debug, Deserialize)]
-#[expect(missing_docs, reason = "docs/scripting.md describes each field")]
+#[expect(missing_docs, reason = "docs/reference/scripting.md describes each field")]
 pub struct Outcome {
     pub ok: bool,
     pub text: String,

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use site_release::weight;
+use xtask::server::{Hosted, SiteServer};
 
-use crate::server::{Server, serve_for_good, serve_under};
 use crate::slow_line::{self, Pace};
 
 /// A name for this machine that browsers trust as little as any other host. They learn it when they start.
@@ -23,7 +23,7 @@ pub struct Site {
     folder: PathBuf,
     host: &'static str,
     path: &'static str,
-    server: std::cell::RefCell<Option<Server>>,
+    server: std::cell::RefCell<Option<SiteServer>>,
     port: std::cell::Cell<u16>,
     is_copy: bool,
 }
@@ -103,7 +103,12 @@ impl Site {
 
     /// Serves the same files at a new address, through a slow connection.
     pub fn far_away(&self, pace: Pace) -> Site {
-        let (port, server) = serve_for_good(&self.folder).expect("a port is free");
+        let server = SiteServer::start(0).expect("a port is free");
+        server.serve(Hosted {
+            is_immutable: true,
+            ..Hosted::at_root(self.folder.clone())
+        });
+        let port = server.port();
         Site {
             folder: self.folder.clone(),
             host: self.host,
@@ -184,11 +189,16 @@ impl Site {
 
     fn serve(folder: PathBuf, path: &'static str, is_copy: bool) -> Site {
         let (port, server) = loop {
-            let (port, server) = serve_under(&folder, path).expect("a port is free");
+            let server = SiteServer::start(0).expect("a port is free");
+            let port = server.port();
             if PORTS.lock().unwrap_or_else(PoisonError::into_inner).insert(port) {
                 break (port, server);
             }
         };
+        server.serve(Hosted {
+            path: path.to_owned(),
+            ..Hosted::at_root(folder.clone())
+        });
         Site {
             folder,
             host: "127.0.0.1",

@@ -25,10 +25,10 @@ pub struct Axis {
 impl Axis {
     /// Creates the axis for a view of a run. The right end of the view keeps its place while it follows the present,
     /// otherwise the left end.
-    pub fn new(mode: AxisMode, viewport: Viewport, record: &EventIndex, now: Instant) -> Axis {
+    pub fn new(mode: AxisMode, viewport: Viewport, event_index: &EventIndex, now: Instant) -> Axis {
         let knots = match mode {
             AxisMode::Real => Vec::new(),
-            AxisMode::Warped | AxisMode::Order => knots(mode, &viewport, record, now),
+            AxisMode::Warped | AxisMode::Order => knots(mode, &viewport, event_index, now),
         };
         Axis { viewport, knots }
     }
@@ -39,10 +39,10 @@ impl Axis {
             return self.viewport.x(at);
         };
         let per_us = 1.0 / self.viewport.us_per_px();
-        let place = self.knots.partition_point(|(knot, _)| *knot <= at);
+        let position = self.knots.partition_point(|(knot, _)| *knot <= at);
         match (
-            place.checked_sub(1).map(|before| self.knots[before]),
-            self.knots.get(place),
+            position.checked_sub(1).map(|before| self.knots[before]),
+            self.knots.get(position),
         ) {
             (Some((before, x)), Some((after, next))) => {
                 let part = at.since(before).0 as f64 / after.since(before).0.max(1) as f64;
@@ -59,10 +59,10 @@ impl Axis {
             return self.viewport.at(x);
         };
         let us_per_px = self.viewport.us_per_px();
-        let place = self.knots.partition_point(|(_, knot)| *knot <= x);
+        let position = self.knots.partition_point(|(_, knot)| *knot <= x);
         let us = match (
-            place.checked_sub(1).map(|before| self.knots[before]),
-            self.knots.get(place),
+            position.checked_sub(1).map(|before| self.knots[before]),
+            self.knots.get(position),
         ) {
             (Some((before, from)), Some((after, to))) => {
                 before.0 as f64 + after.since(before).0 as f64 * (x - from) / (to - from).max(1e-9)
@@ -103,7 +103,7 @@ impl Axis {
 }
 
 /// Returns the instants of all events except routine ones, with their positions. It starts at the end of the view that keeps its place.
-fn knots(mode: AxisMode, viewport: &Viewport, record: &EventIndex, now: Instant) -> Vec<(Instant, f64)> {
+fn knots(mode: AxisMode, viewport: &Viewport, event_index: &EventIndex, now: Instant) -> Vec<(Instant, f64)> {
     let width = viewport.width_px();
     let step = |us: u64| match mode {
         AxisMode::Order => STEP_PX,
@@ -113,7 +113,7 @@ fn knots(mode: AxisMode, viewport: &Viewport, record: &EventIndex, now: Instant)
     if viewport.follows() {
         let end = viewport.x(now).min(width);
         let mut knots = vec![(now, end)];
-        for at in instants_before(record, now, most) {
+        for at in instants_before(event_index, now, most) {
             let (after, x) = knots[knots.len() - 1];
             if x < 0.0 {
                 break;
@@ -124,7 +124,7 @@ fn knots(mode: AxisMode, viewport: &Viewport, record: &EventIndex, now: Instant)
         return knots;
     }
     let mut knots = vec![(viewport.start(), 0.0)];
-    for at in instants_after(record, viewport.start(), most) {
+    for at in instants_after(event_index, viewport.start(), most) {
         let (before, x) = knots[knots.len() - 1];
         if x > width {
             break;
@@ -137,16 +137,16 @@ fn knots(mode: AxisMode, viewport: &Viewport, record: &EventIndex, now: Instant)
 }
 
 /// Returns the next instants after `at`, rising and without duplicates; about `most` of each kind.
-fn instants_after(record: &EventIndex, at: Instant, most: usize) -> Vec<Instant> {
-    let window = record.window(&record.informative, at, Instant::NEVER);
+fn instants_after(event_index: &EventIndex, at: Instant, most: usize) -> Vec<Instant> {
+    let window = event_index.window(&event_index.informative, at, Instant::NEVER);
     let both = |flight: Flight| [flight.sent, flight.ends];
-    let mut all: Vec<Instant> = record
+    let mut all: Vec<Instant> = event_index
         .informative
         .from(window.start)
         .take(most * 2)
         .flat_map(both)
         .collect();
-    for marks in [&record.rare, &record.commits] {
+    for marks in [&event_index.rare, &event_index.commits] {
         all.extend(marks.from(marks.before(at)).take(most).map(|mark| mark.at));
     }
     all.retain(|known| *known > at);
@@ -156,10 +156,16 @@ fn instants_after(record: &EventIndex, at: Instant, most: usize) -> Vec<Instant>
 }
 
 /// Returns the last instants before `at`, falling and without duplicates; about `most` of each kind.
-fn instants_before(record: &EventIndex, at: Instant, most: usize) -> Vec<Instant> {
+fn instants_before(event_index: &EventIndex, at: Instant, most: usize) -> Vec<Instant> {
     let both = |flight: Flight| [flight.sent, flight.ends];
-    let mut all: Vec<Instant> = record.informative.iter().rev().take(most * 2).flat_map(both).collect();
-    for marks in [&record.rare, &record.commits] {
+    let mut all: Vec<Instant> = event_index
+        .informative
+        .iter()
+        .rev()
+        .take(most * 2)
+        .flat_map(both)
+        .collect();
+    for marks in [&event_index.rare, &event_index.commits] {
         all.extend(marks.iter().rev().take(most).map(|mark| mark.at));
     }
     all.retain(|known| *known < at);

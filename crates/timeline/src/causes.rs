@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use raft_core::{Instant, LogIndex, NodeId, Role};
 use trace::NonVoter;
 
@@ -23,18 +23,18 @@ pub struct Cone {
 impl Cone {
     /// Returns the cone of an event on `node` at `past`. For a message, the past ends with its sending, and the future
     /// begins with its arrival at `to`.
-    pub fn of(record: &EventIndex, (node, past): (NodeId, Instant), (to, future): (NodeId, Instant)) -> Cone {
+    pub fn of(event_index: &EventIndex, (node, past): (NodeId, Instant), (to, future): (NodeId, Instant)) -> Cone {
         let mut cone = Cone::default();
         cone.past.insert(node, past);
         cone.future.insert(to, future);
-        let lists = [&record.informative, &record.routine];
+        let lists = [&event_index.informative, &event_index.routine];
         // A node that receives a message from inside the future belongs to it from then on. One pass in the order of sending is enough.
         let mut after: Vec<Flight> = Vec::new();
         let mut before: Vec<Flight> = Vec::new();
         for list in lists {
-            let window = record.window(list, future, Instant(future.0 + REACH_US));
+            let window = event_index.window(list, future, Instant(future.0 + REACH_US));
             after.extend(list.range(window).take(LOOKED_AT_MAX));
-            let window = record.window(list, Instant(past.0.saturating_sub(REACH_US)), past);
+            let window = event_index.window(list, Instant(past.0.saturating_sub(REACH_US)), past);
             before.extend(list.range(window).rev().take(LOOKED_AT_MAX));
         }
         let arrives = |flight: &&Flight| flight.end == FlightEnd::Arrives;
@@ -86,33 +86,35 @@ impl Cone {
 }
 
 /// Returns the voters that a leader counted for a commit. The commit itself can put another configuration in force.
-fn voters_of<'a>(record: &'a EventIndex, commit: &Mark) -> &'a [NodeId] {
-    record.voters(commit.node, Instant(commit.at.0.saturating_sub(1)))
+fn voters_of<'a>(event_index: &'a EventIndex, commit: &Mark) -> &'a [NodeId] {
+    event_index.voters(commit.node, Instant(commit.at.0.saturating_sub(1)))
 }
 
 /// Returns the acknowledgements that let a leader commit: for each other voter, the first one that covers the entry and arrived in time.
-pub fn quorum(record: &EventIndex, commit: &Mark) -> Vec<Flight> {
+pub fn quorum(event_index: &EventIndex, commit: &Mark) -> Vec<Flight> {
     let MarkKind::Committed { to } = commit.kind else {
         return Vec::new();
     };
     // The leader may step down at the instant of the commit.
-    let mut spans = record.spans(commit.node, commit.at, commit.at);
+    let mut spans = event_index.spans(commit.node, commit.at, commit.at);
     let Some(reign) = spans.find(|span| span.role == Role::Leader) else {
         return Vec::new();
     };
     // A commit can wait for its last acknowledgement for any time. If the first one was lost, a routine one counts.
-    let latest_first = [&record.informative, &record.routine].into_iter().flat_map(|list| {
-        let sent = list.before(reign.from.min(commit.at))..list.until(commit.at);
-        list.range(sent).rev().take(LOOKED_AT_MAX)
-    });
-    let voters = voters_of(record, commit);
+    let latest_first = [&event_index.informative, &event_index.routine]
+        .into_iter()
+        .flat_map(|list| {
+            let sent = list.before(reign.from.min(commit.at))..list.until(commit.at);
+            list.range(sent).rev().take(LOOKED_AT_MAX)
+        });
+    let voters = voters_of(event_index, commit);
     let mut first: BTreeMap<NodeId, Flight> = BTreeMap::new();
     for flight in latest_first {
         let covers = flight.summary.term() == reign.term
             && matches!(flight.summary, MessageSummary::Matched { match_index, .. } if match_index >= to);
         let counted = flight.to == commit.node && flight.end == FlightEnd::Arrives && flight.ends <= commit.at;
         let was_rejoining = || {
-            record
+            event_index
                 .span_at(flight.id.from, flight.sent)
                 .is_some_and(|span| span.non_voter == Some(NonVoter::Rejoining))
         };
@@ -127,16 +129,16 @@ pub fn quorum(record: &EventIndex, commit: &Mark) -> Vec<Flight> {
 }
 
 /// Returns the events of an entry on each node, by time: appended, flushed, committed, learned to be committed, removed.
-pub fn life(record: &EventIndex, index: LogIndex) -> Vec<Mark> {
+pub fn life(event_index: &EventIndex, index: LogIndex) -> Vec<Mark> {
     let mut life = Vec::new();
-    for &node in record.members() {
+    for &node in event_index.members() {
         let mut unsynced = false;
         let mut is_known = false;
-        let all = record
+        let all = event_index
             .fine
             .iter()
-            .chain(record.commits.iter())
-            .chain(record.rare.iter());
+            .chain(event_index.commits.iter())
+            .chain(event_index.rare.iter());
         let mut marks: Vec<Mark> = all.filter(|mark| mark.node == node).collect();
         marks.sort_by_key(|mark| mark.at);
         for mark in marks {

@@ -1,6 +1,6 @@
 //! Sorts the events of a run by time: messages, marks, stretches of role and term, faults, client operations.
 //!
-//! [`EventIndex::happen`] adds an event. The memory is limited: at the limit, the oldest events are dropped, and
+//! [`EventIndex::add_event`] adds an event. The memory is limited: at the limit, the oldest events are dropped, and
 //! [`EventIndex::kept_from`] moves forward.
 
 mod compact_list;
@@ -12,13 +12,13 @@ mod packed;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use cluster::host::{DropReason, Fact, MessageAction, MessageId, MessageSummary};
+use cluster::protocol::{DropReason, Fact, MessageAction, MessageId, MessageSummary};
 use netem::Fate;
 use raft_core::{Event, Instant, NodeId, Role, Term};
 use trace::{CallNumber, RunEvent, RunEventKind};
 
 pub(crate) use compact_list::CompactList;
-pub use events::{ChangeStep, ClientOperation, Fault, Flight, FlightEnd, Mark, MarkKind, Outcome, Span};
+pub use events::{CallOutcome, ChangeStep, ClientOperation, Fault, Flight, FlightEnd, Mark, MarkKind, Span};
 use events::{mark_of, role_of};
 use lanes::Lanes;
 pub use leaders::Leaderless;
@@ -102,7 +102,7 @@ impl EventIndex {
     }
 
     /// Adds an event. Events come roughly in the order of time; a late one is inserted where it belongs.
-    pub fn happen(&mut self, event: &RunEvent) {
+    pub fn add_event(&mut self, event: &RunEvent) {
         let at = event.at;
         self.reach(at);
         match &event.what {
@@ -146,15 +146,17 @@ impl EventIndex {
                     invoked: at,
                     returned: None,
                     operation: operation.clone(),
-                    outcome: Outcome::Waits,
+                    outcome: CallOutcome::Waits,
                 };
                 self.waiting.insert(*call, operation);
             }
-            RunEventKind::Returned { call, result, .. } => self.end_operation(at, *call, Outcome::Answered(*result)),
-            RunEventKind::GaveUp { call, .. } => self.end_operation(at, *call, Outcome::GivenUp),
+            RunEventKind::Returned { call, result, .. } => {
+                self.end_operation(at, *call, CallOutcome::Answered(*result))
+            }
+            RunEventKind::GaveUp { call, .. } => self.end_operation(at, *call, CallOutcome::GivenUp),
             RunEventKind::Violated { text } => {
-                let place = self.violations.partition_point(|(known, _)| *known <= at);
-                self.violations.insert(place, (at, text.clone()));
+                let position = self.violations.partition_point(|(known, _)| *known <= at);
+                self.violations.insert(position, (at, text.clone()));
             }
         }
         self.enforce_limit();
@@ -250,7 +252,7 @@ impl EventIndex {
             // The calls get numbers that no other call has, because their answers do not belong to this run.
             let unanswered = ClientOperation {
                 returned: None,
-                outcome: Outcome::Unknown,
+                outcome: CallOutcome::Unknown,
                 ..operation
             };
             index.waiting.insert(CallNumber(u64::MAX - number), unanswered);
@@ -267,7 +269,7 @@ impl EventIndex {
             .max_by_key(|(_, operation)| operation.invoked)
             .map(|(number, _)| *number);
         if let Some(mut operation) = latest.and_then(|number| self.waiting.remove(&number)) {
-            operation.outcome = Outcome::Waits;
+            operation.outcome = CallOutcome::Waits;
             self.waiting.insert(call, operation);
         }
     }
@@ -424,7 +426,7 @@ impl EventIndex {
                 };
                 self.end_message(*message, at, end);
             }
-            Fact::Altered { message, surgery } => match surgery {
+            Fact::Altered { message, action } => match action {
                 MessageAction::Hold => self.end_message(*message, at, FlightEnd::Held),
                 MessageAction::Release | MessageAction::Deliver => self.end_message(*message, at, FlightEnd::Arrives),
                 MessageAction::Drop | MessageAction::Duplicate => {}
@@ -550,7 +552,7 @@ impl EventIndex {
         }
     }
 
-    fn end_operation(&mut self, at: Instant, call: CallNumber, outcome: Outcome) {
+    fn end_operation(&mut self, at: Instant, call: CallNumber, outcome: CallOutcome) {
         if let Some(operation) = self.waiting.remove(&call) {
             self.operations.insert(ClientOperation {
                 returned: Some(at),

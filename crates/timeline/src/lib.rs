@@ -27,7 +27,7 @@ mod viewport;
 pub use axis::Axis;
 pub use causes::{Cone, life, quorum};
 pub use event_index::{
-    ChangeStep, ClientOperation, EventIndex, Fault, Flight, FlightEnd, Leaderless, Mark, MarkKind, Outcome, Span,
+    CallOutcome, ChangeStep, ClientOperation, EventIndex, Fault, Flight, FlightEnd, Leaderless, Mark, MarkKind, Span,
 };
 pub use layout::{LEFT, Layout, OVERVIEW, RIGHT};
 pub use paint::{RunLine, paint, paint_beside, paint_runs};

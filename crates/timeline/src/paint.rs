@@ -37,22 +37,22 @@ const BIN_PX: f64 = 3.0;
 pub fn paint(
     surface: &mut impl Surface,
     palette: &Palette,
-    record: &EventIndex,
+    event_index: &EventIndex,
     scene: &mut Scene,
     width: f64,
     now: Instant,
 ) {
     scene.left_px = left_in(width);
     scene.viewport.set_width(width - scene.left_px - RIGHT);
-    let axis = Axis::new(scene.mode, scene.viewport, record, now);
+    let axis = Axis::new(scene.mode, scene.viewport, event_index, now);
     let mut shapes = std::mem::take(&mut scene.shapes);
     shapes.clear();
-    let layout = scene.layout(record.members());
-    let cone = scene.cone(record);
+    let layout = scene.layout(event_index.members());
+    let cone = scene.cone(event_index);
     let mut painter = Painter {
         cone,
         shapes,
-        ..Painter::new(surface, palette, record, scene, layout, &axis, (width, now))
+        ..Painter::new(surface, palette, event_index, scene, layout, &axis, (width, now))
     };
     let brush = painter.overview();
     painter.axis_lines();
@@ -101,7 +101,7 @@ pub fn paint(
     scene.shapes = shapes;
     scene.brush = brush;
     scene.bottom = height;
-    scene.overview = Some(scene.tree.span(record));
+    scene.overview = Some(scene.tree.span(event_index));
     scene.axis = Some(axis);
 }
 
@@ -110,15 +110,15 @@ pub fn paint(
 pub fn paint_beside(
     surface: &mut impl Surface,
     palette: &Palette,
-    record: &EventIndex,
+    event_index: &EventIndex,
     scene: &mut Scene,
     (width, now): (f64, Instant),
     title: &str,
 ) {
     let Some(axis) = scene.axis.take() else { return };
     let top = scene.bottom;
-    let layout = Layout::beside(record.members(), top);
-    let mut painter = Painter::new(surface, palette, record, scene, layout, &axis, (width, now));
+    let layout = Layout::beside(event_index.members(), top);
+    let mut painter = Painter::new(surface, palette, event_index, scene, layout, &axis, (width, now));
     let height = painter.layout.height;
     painter
         .surface
@@ -150,7 +150,7 @@ pub fn paint_beside(
 struct Painter<'a, S> {
     surface: &'a mut S,
     palette: &'a Palette,
-    record: &'a EventIndex,
+    event_index: &'a EventIndex,
     scene: &'a Scene,
     layout: Layout,
     axis: &'a Axis,
@@ -173,7 +173,7 @@ impl<'a, S: Surface> Painter<'a, S> {
     fn new(
         surface: &'a mut S,
         palette: &'a Palette,
-        record: &'a EventIndex,
+        event_index: &'a EventIndex,
         scene: &'a Scene,
         layout: Layout,
         axis: &'a Axis,
@@ -183,7 +183,7 @@ impl<'a, S: Surface> Painter<'a, S> {
         Painter {
             surface,
             palette,
-            record,
+            event_index,
             scene,
             layout,
             axis,
@@ -228,7 +228,7 @@ impl<'a, S: Surface> Painter<'a, S> {
     /// rows beside it. Returns the ends of the frame that marks the view.
     fn overview(&mut self) -> [f64; 2] {
         let tree = &self.scene.tree;
-        let (first, last) = tree.span(self.record);
+        let (first, last) = tree.span(self.event_index);
         // The parent's row shows what happened before the branch.
         let begins = tree.begins.max(first);
         let all = last.since(first).0.max(1) as f64;
@@ -242,12 +242,12 @@ impl<'a, S: Surface> Painter<'a, S> {
         let bins = (room / BIN_PX).ceil() as usize;
         let counts = densities(bins, |bin| {
             let at = Instant(first.0 + (all * (bin as f64 / bins as f64)) as u64).max(begins);
-            self.record.informative.before(at) + self.record.commits.before(at)
+            self.event_index.informative.before(at) + self.event_index.commits.before(at)
         });
         let bottom = top + height - 4.0;
         self.bars(&counts, bottom, height - 8.0, Pen::new(&palette.accent).faded(0.45));
         let mut seldom = f64::MIN;
-        for mark in self.record.rare.from(self.record.rare.before(begins)) {
+        for mark in self.event_index.rare.from(self.event_index.rare.before(begins)) {
             let at = x(mark.at);
             if at - seldom < 1.0 {
                 continue;
@@ -260,7 +260,7 @@ impl<'a, S: Surface> Painter<'a, S> {
             self.surface
                 .rectangle(Pen::new(colour).faded(0.7), [at, bottom, 1.0, 3.0]);
         }
-        for (at, _) in &self.record.violations {
+        for (at, _) in &self.event_index.violations {
             self.surface
                 .rectangle(Pen::new(&palette.bad), [x(*at) - 1.0, top + 1.0, 2.5, height - 3.0]);
         }
@@ -317,20 +317,22 @@ impl<'a, S: Surface> Painter<'a, S> {
         let mut reigns: Vec<(NodeId, Span)> = Vec::new();
         for &node in self.layout.members() {
             let led = self
-                .record
+                .event_index
                 .spans(node, self.from, self.until)
                 .filter(|span| span.role == Role::Leader);
             reigns.extend(led.map(|span| (node, span)));
         }
         reigns.sort_by_key(|(_, span)| span.from);
-        let mut free_from = self.record.first().max(self.from);
+        let mut free_from = self.event_index.first().max(self.from);
         let mut drawn_to = f64::MIN;
-        for (place, (node, span)) in reigns.iter().enumerate() {
+        for (position, (node, span)) in reigns.iter().enumerate() {
             let until = span.until.unwrap_or(self.now);
             self.gap(free_from, span.from);
             free_from = free_from.max(until);
             // A leader that does not know of its newer successor is drawn below it.
-            let newer = reigns.get(place + 1).map_or(until, |(_, newer)| newer.from.min(until));
+            let newer = reigns
+                .get(position + 1)
+                .map_or(until, |(_, newer)| newer.from.min(until));
             let (a, b) = (self.x(span.from), self.x(newer));
             if b > drawn_to + 0.5 {
                 drawn_to = b;
@@ -363,7 +365,7 @@ impl<'a, S: Surface> Painter<'a, S> {
         let (a, b) = (self.x(from).max(self.left), self.x(until));
         if b - a > 60.0
             && until > from
-            && let Some(gap) = self.record.leaderless(from, self.now)
+            && let Some(gap) = self.event_index.leaderless(from, self.now)
         {
             let pen = Pen::new(&self.palette.dim);
             self.text_within(pen, &gap.to_string(), a + 6.0, self.layout.term + 11.0, b - a - 10.0);
@@ -374,7 +376,7 @@ impl<'a, S: Surface> Painter<'a, S> {
     fn lanes(&mut self) {
         for &node in self.layout.clone().members() {
             let y = self.layout.lane(node);
-            let spans: Vec<Span> = self.record.spans(node, self.from, self.until).collect();
+            let spans: Vec<Span> = self.event_index.spans(node, self.from, self.until).collect();
             self.down(node, y, &spans);
             let alpha_of = |scene: &Scene| if scene.shows_node(node) { 1.0 } else { 0.35 };
             let visible = alpha_of(self.scene);
@@ -439,16 +441,16 @@ impl<'a, S: Surface> Painter<'a, S> {
                 .any(|span| span.from <= at && span.until.is_none_or(|until| until > at))
         };
         let mut lines: Vec<Line> = Vec::new();
-        let mut free_from = self.from.max(self.record.first_of(node));
+        let mut free_from = self.from.max(self.event_index.first_of(node));
         for span in spans {
-            if span.from > free_from && !up(free_from) && !self.record.is_outside(node, free_from) {
+            if span.from > free_from && !up(free_from) && !self.event_index.is_outside(node, free_from) {
                 lines.push([self.x(free_from), y, self.x(span.from), y]);
             }
             free_from = free_from.max(span.until.unwrap_or(self.now));
         }
         let end = self.now.min(self.until);
         let lasts = spans.last().is_some_and(|span| span.until.is_none());
-        if !lasts && free_from < end && !self.record.is_outside(node, free_from) {
+        if !lasts && free_from < end && !self.event_index.is_outside(node, free_from) {
             lines.push([self.x(free_from), y, self.x(end), y]);
         }
         let pen = Pen::new(&self.palette.faint).wide(1.0).dashed();
@@ -457,7 +459,7 @@ impl<'a, S: Surface> Painter<'a, S> {
 
     /// Covers the time from which old events were dropped, so that it does not look as if nothing had happened.
     fn dropped_part(&mut self) {
-        let kept_from = self.record.kept_from();
+        let kept_from = self.event_index.kept_from();
         let until = self.x(kept_from);
         if kept_from == Instant(0) || until <= self.left {
             return;
@@ -489,7 +491,7 @@ impl<'a, S: Surface> Painter<'a, S> {
             Subject::Mark(mark) => {
                 self.ring(mark);
                 if let MarkKind::Committed { .. } = mark.kind {
-                    let acknowledged = causes::quorum(self.record, mark);
+                    let acknowledged = causes::quorum(self.event_index, mark);
                     let lines: Vec<Line> = acknowledged
                         .iter()
                         .map(|flight| self.ends(flight, flight.ends))
@@ -513,7 +515,7 @@ impl<'a, S: Surface> Painter<'a, S> {
 
     /// Highlights the way of a log entry: its marks on each node, and lines between them.
     fn life(&mut self, index: LogIndex) {
-        let life = causes::life(self.record, index);
+        let life = causes::life(self.event_index, index);
         let mut lines: Vec<Line> = Vec::new();
         for &node in self.layout.clone().members() {
             let of_node: Vec<&Mark> = life.iter().filter(|mark| mark.node == node).collect();

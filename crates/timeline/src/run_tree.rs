@@ -34,11 +34,11 @@ impl RunTree {
     }
 
     /// Returns the first and the last instant of the axis. If the shown run is the only one, they are its own.
-    pub(crate) fn span(&self, record: &EventIndex) -> (Instant, Instant) {
+    pub(crate) fn span(&self, event_index: &EventIndex) -> (Instant, Instant) {
         if self.has_others() {
             self.ends
         } else {
-            (record.first(), record.last())
+            (event_index.first(), event_index.last())
         }
     }
 
@@ -55,10 +55,10 @@ impl RunTree {
     }
 
     /// Returns the middle of a run's row.
-    pub(crate) fn middle(&self, place: usize) -> f64 {
+    pub(crate) fn middle(&self, position: usize) -> f64 {
         let [top, height] = self.row_shown();
-        match place.checked_sub(self.shown) {
-            None => MARGIN + (place as f64 + 0.5) * self.row_px(),
+        match position.checked_sub(self.shown) {
+            None => MARGIN + (position as f64 + 0.5) * self.row_px(),
             Some(0) => top + height / 2.0,
             Some(below) => top + height + (below as f64 - 0.5) * self.row_px(),
         }
@@ -66,8 +66,8 @@ impl RunTree {
 
     /// Returns the run whose row is at this height, unless it is the shown one.
     pub(crate) fn other_at(&self, y: f64) -> Option<RunId> {
-        let near = |place: &usize| (self.middle(*place) - y).abs() <= self.row_px() / 2.0;
-        let others = (0..self.runs.len()).filter(|place| *place != self.shown);
-        others.into_iter().find(near).map(|place| self.runs[place])
+        let near = |position: &usize| (self.middle(*position) - y).abs() <= self.row_px() / 2.0;
+        let others = (0..self.runs.len()).filter(|position| *position != self.shown);
+        others.into_iter().find(near).map(|position| self.runs[position])
     }
 }

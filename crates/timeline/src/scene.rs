@@ -1,6 +1,6 @@
 //! The view of a run, and the places of things in the last picture.
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use trace::protocol::{AxisMode, Kinds, RunId};
@@ -204,8 +204,8 @@ impl Scene {
     }
 
     /// Returns the thing at a position.
-    pub fn hit(&self, record: &EventIndex, x: f64, y: f64) -> Hit {
-        let layout = self.layout(record.members());
+    pub fn hit(&self, event_index: &EventIndex, x: f64, y: f64) -> Hit {
+        let layout = self.layout(event_index.members());
         if y < OVERVIEW && x >= self.left_px {
             if let Some(run) = self.tree.other_at(y) {
                 return Hit::Run(run);
@@ -217,7 +217,7 @@ impl Scene {
             if (x - end).abs() <= HANDLE_PX && (end - start) > 3.0 * HANDLE_PX {
                 return Hit::BrushEnd;
             }
-            return Hit::Overview(self.overview_at(record, x));
+            return Hit::Overview(self.overview_at(event_index, x));
         }
         if x < self.left_px
             && let Some(node) = layout.node_at(y)
@@ -245,21 +245,21 @@ impl Scene {
     }
 
     /// Returns the instant at a position of the overview.
-    pub fn overview_at(&self, record: &EventIndex, x: f64) -> Instant {
+    pub fn overview_at(&self, event_index: &EventIndex, x: f64) -> Instant {
         let part = ((x - self.left_px) / self.viewport.width_px()).clamp(0.0, 1.0);
-        let (first, last) = self.overview.unwrap_or_else(|| self.tree.span(record));
+        let (first, last) = self.overview.unwrap_or_else(|| self.tree.span(event_index));
         Instant(first.0 + (last.since(first).0 as f64 * part) as u64)
     }
 
     /// Returns the causes and effects of the thing under the pointer, or of the selection.
-    pub fn cone(&self, record: &EventIndex) -> Option<Cone> {
+    pub fn cone(&self, event_index: &EventIndex) -> Option<Cone> {
         match self.hovered.as_ref().or(self.chosen.as_ref())? {
             Subject::Flight(flight) => Some(Cone::of(
-                record,
+                event_index,
                 (flight.id.from, flight.sent),
                 (flight.to, flight.ends),
             )),
-            Subject::Mark(mark) => Some(Cone::of(record, (mark.node, mark.at), (mark.node, mark.at))),
+            Subject::Mark(mark) => Some(Cone::of(event_index, (mark.node, mark.at), (mark.node, mark.at))),
             _ => None,
         }
     }
@@ -287,9 +287,9 @@ impl Scene {
     }
 
     /// Returns the next or previous visible event of a kind.
-    pub fn jump(&self, record: &EventIndex, jump: Jump, from: Instant, later: bool) -> Option<Subject> {
+    pub fn jump(&self, event_index: &EventIndex, jump: Jump, from: Instant, later: bool) -> Option<Subject> {
         if jump == Jump::Violation {
-            let all = record.violations.iter();
+            let all = event_index.violations.iter();
             let found = if later {
                 all.clone().find(|(at, _)| *at > from)
             } else {
@@ -298,7 +298,7 @@ impl Scene {
             return found.map(|(at, text)| Subject::Violation(*at, text.clone()));
         }
         if let Jump::Message | Jump::Snapshot = jump {
-            let list = &record.informative;
+            let list = &event_index.informative;
             let is_whole = |flight: &Flight| matches!(flight.summary, MessageSummary::Snapshot { done: true, .. });
             let fits =
                 |flight: &Flight| jump == Jump::Message || (is_whole(flight) && flight.end == FlightEnd::Arrives);
@@ -320,9 +320,9 @@ impl Scene {
             fits && self.shows(mark)
         };
         let list = if jump == Jump::Commit {
-            &record.commits
+            &event_index.commits
         } else {
-            &record.rare
+            &event_index.rare
         };
         let found = if later {
             list.from(list.until(from)).find(wanted)
@@ -334,7 +334,7 @@ impl Scene {
 
     /// Returns the first thing after `from` whose description contains `text`. After the last one, the search starts
     /// again from the beginning.
-    pub fn search(&self, record: &EventIndex, text: &str, from: Instant) -> Option<Subject> {
+    pub fn search(&self, event_index: &EventIndex, text: &str, from: Instant) -> Option<Subject> {
         let text = text.trim().to_lowercase();
         if text.is_empty() {
             return None;
@@ -342,19 +342,22 @@ impl Scene {
         let has = |subject: &Subject| self.translator.text(&subject.title()).to_lowercase().contains(&text);
         let first_of = |after: Option<Instant>| {
             let follows = |at: Instant| after.is_none_or(|after| at > after);
-            let marks = [&record.rare, &record.commits, &record.fine];
+            let marks = [&event_index.rare, &event_index.commits, &event_index.fine];
             let marks = marks.into_iter().filter_map(|list| {
                 let first = after.map_or(0, |after| list.until(after));
                 list.from(first).map(Subject::Mark).find(has)
             });
-            let first = after.map_or(0, |after| record.informative.until(after));
-            let flight = record.informative.from(first).map(Subject::Flight).find(has);
-            let all = record.operations.iter().chain(record.waiting.values().cloned());
+            let first = after.map_or(0, |after| event_index.informative.until(after));
+            let flight = event_index.informative.from(first).map(Subject::Flight).find(has);
+            let all = event_index
+                .operations
+                .iter()
+                .chain(event_index.waiting.values().cloned());
             let operations = all.filter(|operation| follows(operation.invoked));
             let operation = operations.map(Subject::Operation).find(has);
-            let faults = record.faults.iter().filter(|fault| follows(fault.from));
+            let faults = event_index.faults.iter().filter(|fault| follows(fault.from));
             let fault = faults.map(|fault| Subject::Fault(fault.clone())).find(has);
-            let violations = record.violations.iter().filter(|(at, _)| follows(*at));
+            let violations = event_index.violations.iter().filter(|(at, _)| follows(*at));
             let violation = violations
                 .map(|(at, text)| Subject::Violation(*at, text.clone()))
                 .find(has);
@@ -369,13 +372,13 @@ impl Scene {
     }
 
     /// Returns the picture in words, for screen readers.
-    pub fn spoken(&self, record: &EventIndex, now: Instant) -> String {
+    pub fn spoken(&self, event_index: &EventIndex, now: Instant) -> String {
         if let Some(chosen) = &self.chosen {
             return format!("{}: {}, {}", seconds(chosen.at()), chosen.title(), chosen.when());
         }
         let at = self.playhead.unwrap_or(now);
-        let place = if self.playhead.is_none() { ", now" } else { "" };
-        let leader = match record.leader(at) {
+        let when = if self.playhead.is_none() { ", now" } else { "" };
+        let leader = match event_index.leader(at) {
             Some((term, node)) => format!("{node} leads {term}"),
             None => "no leader".to_owned(),
         };
@@ -387,10 +390,13 @@ impl Scene {
             let inside = list.range(list.before(from)..list.until(until));
             inside.filter(|mark| wanted(&mark.kind)).count()
         };
-        let commits = record.commits.until(until).saturating_sub(record.commits.before(from));
-        let elections = count(&record.rare, |kind| matches!(kind, MarkKind::Elected { .. }));
-        let crashes = count(&record.rare, |kind| matches!(kind, MarkKind::Crashed));
-        let violations = record
+        let commits = event_index
+            .commits
+            .until(until)
+            .saturating_sub(event_index.commits.before(from));
+        let elections = count(&event_index.rare, |kind| matches!(kind, MarkKind::Elected { .. }));
+        let crashes = count(&event_index.rare, |kind| matches!(kind, MarkKind::Crashed));
+        let violations = event_index
             .violations
             .iter()
             .filter(|(at, _)| (from..=until).contains(at))
@@ -401,7 +407,7 @@ impl Scene {
             String::new()
         };
         format!(
-            "{}{place}: {leader}; in view: {commits} commits, {elections} elections, {crashes} crashes{violated}",
+            "{}{when}: {leader}; in view: {commits} commits, {elections} elections, {crashes} crashes{violated}",
             seconds(at)
         )
     }

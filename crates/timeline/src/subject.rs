@@ -1,6 +1,6 @@
 //! The things on the timeline, and their descriptions for a person.
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use raft_core::{Instant, LogIndex, NodeId, Role};
 use trace::rules::source;
 use trace::{NonVoter, seconds};
@@ -112,7 +112,7 @@ impl Subject {
     }
 
     /// Returns the node and the instant at which its effects show.
-    pub fn place(&self) -> Option<(NodeId, Instant)> {
+    pub fn node_and_instant(&self) -> Option<(NodeId, Instant)> {
         match self {
             Subject::Flight(flight) if flight.end == FlightEnd::Arrives => Some((flight.to, flight.ends)),
             Subject::Mark(mark) => Some((mark.node, mark.at)),

@@ -36,8 +36,8 @@ impl Palette {
     /// Creates a palette from colours in the order of [`trace::protocol::COLOURS`]. Missing ones are those of the light theme.
     pub fn of(colours: &[String]) -> Palette {
         let light = Palette::default();
-        let colour = |place: usize, otherwise: &String| {
-            let given = colours.get(place).filter(|colour| !colour.is_empty());
+        let colour = |position: usize, otherwise: &String| {
+            let given = colours.get(position).filter(|colour| !colour.is_empty());
             given.unwrap_or(otherwise).clone()
         };
         Palette {
@@ -50,7 +50,7 @@ impl Palette {
             ok: colour(6, &light.ok),
             warn: colour(7, &light.warn),
             bad: colour(8, &light.bad),
-            terms: [10, 11, 12, 13, 14].map(|place| colour(place, &light.terms[place - 10])),
+            terms: [10, 11, 12, 13, 14].map(|position| colour(position, &light.terms[position - 10])),
         }
     }
 }

@@ -72,8 +72,8 @@ impl Surface for Svg {
     fn polygons(&mut self, pen: Pen<'_>, polygons: &[&[(f64, f64)]]) {
         let mut path = String::new();
         for polygon in polygons {
-            for (place, (x, y)) in polygon.iter().enumerate() {
-                let _ = write!(path, "{}{x:.1} {y:.1}", if place == 0 { 'M' } else { 'L' });
+            for (position, (x, y)) in polygon.iter().enumerate() {
+                let _ = write!(path, "{}{x:.1} {y:.1}", if position == 0 { 'M' } else { 'L' });
             }
             path.push('Z');
         }

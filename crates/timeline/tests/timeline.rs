@@ -2,7 +2,7 @@
 
 use std::time::Instant as WallInstant;
 
-use cluster::host::{Fact, MessageId, MessageSummary, Recovery};
+use cluster::protocol::{Fact, MessageId, MessageSummary, Recovery};
 use ftqueue::Answer;
 use netem::Fate;
 use proptest::prelude::*;
@@ -86,7 +86,7 @@ fn started(at: Instant, node: NodeId) -> RunEvent {
 /// A run of three nodes. The first one leads from 100 ms on and replicates an entry to the others at 200 ms. The third
 /// one crashes at 400 ms.
 fn run() -> EventIndex {
-    let mut record = EventIndex::new(vec![ONE, TWO, THREE]);
+    let mut event_index = EventIndex::new(vec![ONE, TWO, THREE]);
     let raft = |at: u64, node: NodeId, event: Event| fact_event(ms(at), node, Fact::Raft(event));
     for event in [
         started(ms(1), ONE),
@@ -143,16 +143,16 @@ fn run() -> EventIndex {
             },
         },
     ] {
-        record.happen(&event);
+        event_index.add_event(&event);
     }
-    record.reach(ms(500));
-    record
+    event_index.reach(ms(500));
+    event_index
 }
 
-fn scene(record: &EventIndex) -> Scene {
+fn scene(event_index: &EventIndex) -> Scene {
     let mut scene = Scene::new();
     scene.viewport.set_width(WIDTH - 100.0);
-    scene.viewport.span(Instant(0), ms(500), record.last());
+    scene.viewport.span(Instant(0), ms(500), event_index.last());
     scene
 }
 
@@ -170,7 +170,7 @@ impl Surface for Sheet {
         self.colours.push(pen.colour.to_owned());
     }
     fn lines(&mut self, pen: Pen<'_>, lines: &[Line]) {
-        assert!(lines.iter().flatten().all(|place| place.is_finite()));
+        assert!(lines.iter().flatten().all(|coordinate| coordinate.is_finite()));
         self.lines += lines.len();
         self.dashed += if pen.dashed { lines.len() } else { 0 };
     }
@@ -184,29 +184,36 @@ impl Surface for Sheet {
     fn clip(&mut self, _: Option<[f64; 4]>) {}
 }
 
-fn drawn(record: &EventIndex, scene: &mut Scene) -> Sheet {
+fn drawn(event_index: &EventIndex, scene: &mut Scene) -> Sheet {
     let mut sheet = Sheet::default();
-    paint(&mut sheet, &Palette::default(), record, scene, WIDTH, record.last());
+    paint(
+        &mut sheet,
+        &Palette::default(),
+        event_index,
+        scene,
+        WIDTH,
+        event_index.last(),
+    );
     sheet
 }
 
 #[test]
 fn every_event_is_described() {
-    let record = run();
-    let mut close = scene(&record);
-    close.viewport.span(ms(190), ms(230), record.last());
-    let sheet = drawn(&record, &mut close);
+    let event_index = run();
+    let mut close = scene(&event_index);
+    close.viewport.span(ms(190), ms(230), event_index.last());
+    let sheet = drawn(&event_index, &mut close);
     for text in ["2", "follower", "term 1 · Node 1", "append 1", "has 1", "push 1 42"] {
         let has = sheet.texts.iter().any(|drawn| drawn == text || drawn.starts_with(text));
         assert!(has, "{text} is not among {:?}", sheet.texts);
     }
-    let mut scene = scene(&record);
-    let sheet = drawn(&record, &mut scene);
+    let mut scene = scene(&event_index);
+    let sheet = drawn(&event_index, &mut scene);
     assert!(
         sheet.colours.contains(&Palette::default().bad),
         "the violated guarantee"
     );
-    let spoken = scene.spoken(&record, ms(500));
+    let spoken = scene.spoken(&event_index, ms(500));
     assert_eq!(
         spoken,
         "0.500 s, now: Node 1 leads term 1; in view: 1 commits, 1 elections, 1 crashes, 1 violated guarantees"
@@ -215,37 +222,37 @@ fn every_event_is_described() {
 
 #[test]
 fn only_violated_guarantees_are_red() {
-    let record = run().until(ms(405));
-    let sheet = drawn(&record, &mut scene(&record));
+    let event_index = run().until(ms(405));
+    let sheet = drawn(&event_index, &mut scene(&event_index));
     assert!(!sheet.colours.contains(&Palette::default().bad));
 }
 
 #[test]
 fn the_time_after_a_violation_is_not_green() {
-    let record = run();
-    let mut scene = scene(&record);
-    scene.viewport.span(ms(450), ms(490), record.last());
-    let sheet = drawn(&record, &mut scene);
+    let event_index = run();
+    let mut scene = scene(&event_index);
+    scene.viewport.span(ms(450), ms(490), event_index.last());
+    let sheet = drawn(&event_index, &mut scene);
     assert!(!sheet.colours.contains(&Palette::default().ok));
     assert!(sheet.texts.iter().any(|text| text.starts_with("‹ Election Safety")));
 }
 
 #[test]
 fn an_instant_outside_the_view_has_an_arrow() {
-    let record = run();
+    let event_index = run();
     for (at, before, after) in [(50, "← shown: ", ""), (213, "", ""), (450, "shown: ", " →")] {
-        let mut scene = scene(&record);
-        scene.viewport.span(ms(190), ms(230), record.last());
+        let mut scene = scene(&event_index);
+        scene.viewport.span(ms(190), ms(230), event_index.last());
         scene.playhead = Some(ms(at));
         let label = format!("{before}{}{after}", timeline::seconds(ms(at)));
-        assert!(drawn(&record, &mut scene).texts.contains(&label), "{label}");
+        assert!(drawn(&event_index, &mut scene).texts.contains(&label), "{label}");
     }
 }
 
 #[test]
 fn messages_end_as_reported() {
-    let record = run();
-    let end = |number: u64, at: u64| record.flight(id(ONE, number), ms(at)).unwrap().end;
+    let event_index = run();
+    let end = |number: u64, at: u64| event_index.flight(id(ONE, number), ms(at)).unwrap().end;
     assert_eq!(end(1, 200), FlightEnd::Arrives);
     assert_eq!(end(2, 200), FlightEnd::Lost);
     assert_eq!(end(3, 395), FlightEnd::Down, "its receiver crashed before it arrived");
@@ -254,17 +261,17 @@ fn messages_end_as_reported() {
 /// The compared run is drawn below the shown one, and is not covered by it.
 #[test]
 fn a_smaller_run_is_drawn_below_a_larger_one() {
-    let (record, other) = (run(), EventIndex::new(vec![ONE]));
-    let mut scene = scene(&record);
+    let (event_index, other) = (run(), EventIndex::new(vec![ONE]));
+    let mut scene = scene(&event_index);
     scene.beside_px = timeline::Layout::beside_px(other.members());
     let (mut svg, palette) = (timeline::Svg::new(WIDTH, 600.0), Palette::default());
-    paint(&mut svg, &palette, &record, &mut scene, WIDTH, record.last());
+    paint(&mut svg, &palette, &event_index, &mut scene, WIDTH, event_index.last());
     timeline::paint_beside(
         &mut svg,
         &palette,
         &other,
         &mut scene,
-        (WIDTH, record.last()),
+        (WIDTH, event_index.last()),
         "beside it",
     );
     let svg = svg.finish();
@@ -278,47 +285,55 @@ fn a_smaller_run_is_drawn_below_a_larger_one() {
         .unwrap()
         .parse()
         .unwrap();
-    assert!(y > timeline::Layout::compared(record.members()).height, "{title}");
+    assert!(y > timeline::Layout::compared(event_index.members()).height, "{title}");
 }
 
 /// The pointer finds things where they were painted.
 #[test]
 fn the_pointer_finds_what_is_painted() {
-    let record = run();
-    let mut scene = scene(&record);
-    drawn(&record, &mut scene);
-    let layout = timeline::Layout::new(record.members());
-    let flight = record.flight(id(ONE, 1), ms(200)).unwrap();
+    let event_index = run();
+    let mut scene = scene(&event_index);
+    drawn(&event_index, &mut scene);
+    let layout = timeline::Layout::new(event_index.members());
+    let flight = event_index.flight(id(ONE, 1), ms(200)).unwrap();
     let x = (scene.x(flight.sent) + scene.x(flight.ends)) / 2.0;
     let y = (layout.lane(ONE) + layout.lane(TWO)) / 2.0;
-    assert_eq!(scene.hit(&record, x, y), Hit::Subject(Subject::Flight(flight)));
-    assert_eq!(scene.hit(&record, 20.0, layout.lane(TWO)), Hit::Node(TWO));
-    let empty = scene.hit(&record, scene.x(ms(300)), layout.clients + 50.0);
+    assert_eq!(scene.hit(&event_index, x, y), Hit::Subject(Subject::Flight(flight)));
+    assert_eq!(scene.hit(&event_index, 20.0, layout.lane(TWO)), Hit::Node(TWO));
+    let empty = scene.hit(&event_index, scene.x(ms(300)), layout.clients + 50.0);
     let Hit::Time(at) = empty else { panic!("{empty:?}") };
     assert!(at.since(ms(300)).0 < 1_000 && ms(300).since(at).0 < 1_000);
-    assert!(matches!(scene.hit(&record, LEFT + 500.0, 5.0), Hit::Overview(_)));
+    assert!(matches!(scene.hit(&event_index, LEFT + 500.0, 5.0), Hit::Overview(_)));
 }
 
 #[test]
 fn a_mark_wins_over_the_arrow_that_begins_on_it() {
-    let mut record = run();
-    record.happen(&fact_event(
+    let mut event_index = run();
+    event_index.add_event(&fact_event(
         ms(450),
         TWO,
         Fact::Raft(Event::BecameCandidate { term: Term(2) }),
     ));
-    record.happen(&sent(ms(450), id(TWO, 9), ONE, append(2), arrives(ms(460))));
-    let mut scene = scene(&record);
-    drawn(&record, &mut scene);
-    let hit = scene.hit(&record, scene.x(ms(450)), scene.layout(record.members()).lane(TWO));
+    event_index.add_event(&sent(ms(450), id(TWO, 9), ONE, append(2), arrives(ms(460))));
+    let mut scene = scene(&event_index);
+    drawn(&event_index, &mut scene);
+    let hit = scene.hit(
+        &event_index,
+        scene.x(ms(450)),
+        scene.layout(event_index.members()).lane(TWO),
+    );
     assert!(matches!(hit, Hit::Subject(Subject::Mark(_))), "{hit:?}");
 }
 
 #[test]
 fn jumps_go_to_the_next_of_a_kind() {
-    let record = run();
-    let scene = scene(&record);
-    let at = |jump, from: u64, later| scene.jump(&record, jump, ms(from), later).map(|subject| subject.at());
+    let event_index = run();
+    let scene = scene(&event_index);
+    let at = |jump, from: u64, later| {
+        scene
+            .jump(&event_index, jump, ms(from), later)
+            .map(|subject| subject.at())
+    };
     assert_eq!(at(Jump::Election, 0, true), Some(ms(90)));
     assert_eq!(at(Jump::Election, 500, false), Some(ms(100)));
     assert_eq!(at(Jump::Commit, 0, true), Some(ms(222)));
@@ -329,9 +344,9 @@ fn jumps_go_to_the_next_of_a_kind() {
 
 #[test]
 fn a_search_continues_from_the_beginning() {
-    let record = run();
-    let scene = scene(&record);
-    let find = |text: &str, from: Instant| scene.search(&record, text, from).map(|subject| subject.at());
+    let event_index = run();
+    let scene = scene(&event_index);
+    let find = |text: &str, from: Instant| scene.search(&event_index, text, from).map(|subject| subject.at());
     assert_eq!(find("APPEND", Instant(0)), Some(ms(200)));
     assert_eq!(find("append", ms(200)), Some(ms(395)));
     assert_eq!(find("append", ms(395)), Some(ms(200)), "and from the beginning again");
@@ -341,36 +356,39 @@ fn a_search_continues_from_the_beginning() {
 
 #[test]
 fn a_commit_shows_its_quorum() {
-    let record = run();
-    let Some(Subject::Mark(mark)) = scene(&record).jump(&record, Jump::Commit, Instant(0), true) else {
+    let event_index = run();
+    let Some(Subject::Mark(mark)) = scene(&event_index).jump(&event_index, Jump::Commit, Instant(0), true) else {
         panic!("there is a commit");
     };
-    let copies: Vec<MessageId> = quorum(&record, &mark).into_iter().map(|flight| flight.id).collect();
+    let copies: Vec<MessageId> = quorum(&event_index, &mark)
+        .into_iter()
+        .map(|flight| flight.id)
+        .collect();
     assert_eq!(copies, [id(TWO, 1)]);
-    let life = timeline::life(&record, LogIndex(1));
+    let life = timeline::life(&event_index, LogIndex(1));
     assert!(life.iter().any(|mark| matches!(mark.kind, MarkKind::Committed { .. })));
 }
 
 #[test]
 fn causes_come_before_and_consequences_after() {
-    let record = run();
+    let event_index = run();
     // The append led to the second node's answer, and the commit followed from it. The message to the third node is unrelated.
-    let answer = record.flight(id(TWO, 1), ms(212)).unwrap();
-    let cone = Cone::of(&record, (TWO, answer.sent), (ONE, answer.ends));
-    assert!(cone.has_flight(&record.flight(id(ONE, 1), ms(200)).unwrap()));
-    assert!(!cone.has_flight(&record.flight(id(ONE, 2), ms(200)).unwrap()));
-    assert!(cone.has_flight(&record.flight(id(ONE, 3), ms(395)).unwrap()));
+    let answer = event_index.flight(id(TWO, 1), ms(212)).unwrap();
+    let cone = Cone::of(&event_index, (TWO, answer.sent), (ONE, answer.ends));
+    assert!(cone.has_flight(&event_index.flight(id(ONE, 1), ms(200)).unwrap()));
+    assert!(!cone.has_flight(&event_index.flight(id(ONE, 2), ms(200)).unwrap()));
+    assert!(cone.has_flight(&event_index.flight(id(ONE, 3), ms(395)).unwrap()));
     assert!(cone.has(ONE, ms(222)) && cone.has(ONE, ms(199)) && !cone.has(ONE, ms(205)));
 }
 
 /// A branch begins with the run so far. Messages in flight stay in flight, faults that last still last, and later events are unknown.
 #[test]
 fn a_run_is_cut_at_an_instant() {
-    let record = run().until(ms(205));
-    assert_eq!(record.last(), ms(205));
-    assert!(record.flight(id(ONE, 1), ms(200)).is_some());
-    assert!(record.flight(id(ONE, 3), ms(395)).is_none());
-    assert_eq!(record.leader(ms(205)), Some((Term(1), ONE)));
+    let event_index = run().until(ms(205));
+    assert_eq!(event_index.last(), ms(205));
+    assert!(event_index.flight(id(ONE, 1), ms(200)).is_some());
+    assert!(event_index.flight(id(ONE, 3), ms(395)).is_none());
+    assert_eq!(event_index.leader(ms(205)), Some((Term(1), ONE)));
     let later = run().until(ms(398));
     assert_eq!(
         later.flight(id(ONE, 3), ms(395)).unwrap().end,
@@ -383,11 +401,11 @@ fn a_run_is_cut_at_an_instant() {
 
 #[test]
 fn dropped_events_are_marked_as_dropped() {
-    let mut record = run();
-    record.forget_before(ms(215));
-    assert_eq!(record.kept_from(), ms(215));
-    assert!(record.flight(id(ONE, 1), ms(200)).is_none());
-    let sheet = drawn(&record, &mut scene(&record));
+    let mut event_index = run();
+    event_index.forget_before(ms(215));
+    assert_eq!(event_index.kept_from(), ms(215));
+    assert!(event_index.flight(id(ONE, 1), ms(200)).is_none());
+    let sheet = drawn(&event_index, &mut scene(&event_index));
     assert!(
         sheet.texts.iter().any(|text| text.contains("older data was dropped")),
         "{:?}",
@@ -397,11 +415,18 @@ fn dropped_events_are_marked_as_dropped() {
 
 #[test]
 fn the_picture_is_a_well_formed_svg() {
-    let record = run();
-    let mut scene = scene(&record);
-    scene.viewport.span(ms(390), ms(500), record.last());
+    let event_index = run();
+    let mut scene = scene(&event_index);
+    scene.viewport.span(ms(390), ms(500), event_index.last());
     let mut svg = Svg::new(WIDTH, 400.0);
-    paint(&mut svg, &Palette::default(), &record, &mut scene, WIDTH, record.last());
+    paint(
+        &mut svg,
+        &Palette::default(),
+        &event_index,
+        &mut scene,
+        WIDTH,
+        event_index.last(),
+    );
     let text = svg.finish();
     assert!(text.contains("&lt;twice&gt;") && !text.contains("<twice>"));
     // Every element is closed, in the right order.
@@ -420,35 +445,35 @@ fn the_picture_is_a_well_formed_svg() {
 
 #[test]
 fn hidden_events_are_not_drawn() {
-    let record = run();
-    let mut all = scene(&record);
-    let before = drawn(&record, &mut all);
-    let mut fewer = scene(&record);
+    let event_index = run();
+    let mut all = scene(&event_index);
+    let before = drawn(&event_index, &mut all);
+    let mut fewer = scene(&event_index);
     fewer.hidden.messages = true;
-    let after = drawn(&record, &mut fewer);
+    let after = drawn(&event_index, &mut fewer);
     assert!(after.lines < before.lines);
     assert!(!after.texts.iter().any(|text| text == "append 1"));
     // A link restores the same view.
     let look = fewer.look();
-    let mut again = scene(&record);
-    again.set_look(look.clone(), record.last());
+    let mut again = scene(&event_index);
+    again.set_look(look.clone(), event_index.last());
     assert_eq!(again.look(), look);
 }
 
 /// A long run: an append to each of four followers and its answer, again and again, with heartbeats in between.
 fn long(events: usize) -> EventIndex {
     let members: Vec<NodeId> = (1..=5).map(NodeId).collect();
-    let mut record = EventIndex::new(members.clone());
+    let mut event_index = EventIndex::new(members.clone());
     for &node in &members {
-        record.happen(&started(Instant(0), node));
+        event_index.add_event(&started(Instant(0), node));
     }
     let leads = Event::BecameLeader {
         term: Term(1),
         votes: members.clone(),
     };
-    record.happen(&fact_event(ms(1), ONE, Fact::Raft(leads)));
+    event_index.add_event(&fact_event(ms(1), ONE, Fact::Raft(leads)));
     let mut number = 0;
-    while record.len() < events {
+    while event_index.len() < events {
         number += 1;
         let at = Instant(number * 700);
         let to = members[1 + number as usize % 4];
@@ -461,8 +486,8 @@ fn long(events: usize) -> EventIndex {
         } else {
             append(number)
         };
-        record.happen(&sent(at, id(ONE, number), to, summary, arrives(Instant(at.0 + 9_000))));
-        record.happen(&sent(
+        event_index.add_event(&sent(at, id(ONE, number), to, summary, arrives(Instant(at.0 + 9_000))));
+        event_index.add_event(&sent(
             Instant(at.0 + 9_100),
             id(to, number),
             ONE,
@@ -475,21 +500,21 @@ fn long(events: usize) -> EventIndex {
                 to: LogIndex(number),
                 copies: vec![ONE, TWO, THREE],
             };
-            record.happen(&fact_event(Instant(at.0 + 18_000), ONE, Fact::Raft(commit)));
+            event_index.add_event(&fact_event(Instant(at.0 + 18_000), ONE, Fact::Raft(commit)));
         }
     }
-    record
+    event_index
 }
 
 /// However much is in view, no more is drawn than a person can distinguish, and the number of examined events does not grow with the run.
 #[test]
 fn a_million_events_are_no_more_to_draw_than_a_few_thousand() {
     let events = if cfg!(debug_assertions) { 100_000 } else { 1_000_000 };
-    let record = long(events);
+    let event_index = long(events);
     let mut scene = Scene::new();
     scene.viewport.set_width(WIDTH - 100.0);
-    scene.viewport.fit(record.first(), record.last());
-    let sheet = drawn(&record, &mut scene);
+    scene.viewport.fit(event_index.first(), event_index.last());
+    let sheet = drawn(&event_index, &mut scene);
     assert!(sheet.lines < 12_000, "{} lines", sheet.lines);
     assert!(
         sheet.texts.iter().any(|text| text.ends_with("more arrows")),
@@ -498,7 +523,7 @@ fn a_million_events_are_no_more_to_draw_than_a_few_thousand() {
     let started = WallInstant::now();
     const TIMES: u32 = 20;
     for _ in 0..TIMES {
-        drawn(&record, &mut scene);
+        drawn(&event_index, &mut scene);
     }
     println!(
         "{events} events in view: {:?} a picture, on no canvas",
@@ -510,15 +535,15 @@ proptest! {
     /// In every arrangement of time, later instants are further to the right, and each position belongs to its instant.
     #[test]
     fn later_stands_further_right(start in 0_u64..400_000, span in 5_000_u64..600_000, follows: bool) {
-        let record = run();
+        let event_index = run();
         for mode in [AxisMode::Real, AxisMode::Warped, AxisMode::Order] {
             let mut viewport = Viewport::new();
             viewport.set_width(1_000.0);
-            viewport.span(Instant(start), Instant(start + span), record.last());
+            viewport.span(Instant(start), Instant(start + span), event_index.last());
             if follows {
-                viewport.follow(record.last());
+                viewport.follow(event_index.last());
             }
-            let axis = Axis::new(mode, viewport, &record, record.last());
+            let axis = Axis::new(mode, viewport, &event_index, event_index.last());
             let mut before = f64::MIN;
             for us in (0..600_000).step_by(1_777) {
                 let x = axis.x(Instant(us));
@@ -541,12 +566,12 @@ proptest! {
 /// In warped time, instants have a least distance.
 #[test]
 fn warped_time_keeps_instants_apart() {
-    let record = run();
+    let event_index = run();
     let mut viewport = Viewport::new();
     viewport.set_width(1_000.0);
-    viewport.span(ms(195), ms(2_000), record.last());
-    let axis = Axis::new(AxisMode::Warped, viewport, &record, record.last());
-    let real = Axis::new(AxisMode::Real, viewport, &record, record.last());
+    viewport.span(ms(195), ms(2_000), event_index.last());
+    let axis = Axis::new(AxisMode::Warped, viewport, &event_index, event_index.last());
+    let real = Axis::new(AxisMode::Real, viewport, &event_index, event_index.last());
     let apart = |axis: &Axis| axis.x(ms(212)) - axis.x(ms(210));
     assert!(apart(&real) < 2.0);
     assert!(apart(&axis) >= 19.9, "{}", apart(&axis));
@@ -554,25 +579,25 @@ fn warped_time_keeps_instants_apart() {
 
 #[test]
 fn a_lane_begins_with_its_node_and_only_voters_form_a_quorum() {
-    let (mut record, four) = (run(), NodeId(4));
-    record.happen(&started(ms(600), four));
-    record.happen(&sent(ms(200), id(four, 1), ONE, matched(1), arrives(ms(210))));
+    let (mut event_index, four) = (run(), NodeId(4));
+    event_index.add_event(&started(ms(600), four));
+    event_index.add_event(&sent(ms(200), id(four, 1), ONE, matched(1), arrives(ms(210))));
     let adopted = MembershipEvent::ConfigurationAdopted {
         index: LogIndex(2),
         configuration: Box::new(Configuration::of_voters(&[ONE, four])),
         went_back: false,
     };
-    record.happen(&fact_event(ms(700), four, Fact::Raft(Event::Membership(adopted))));
-    assert_eq!((record.members().len(), record.first_of(four)), (4, ms(600)));
-    assert_eq!(record.until(ms(599)).members(), [ONE, TWO, THREE]);
+    event_index.add_event(&fact_event(ms(700), four, Fact::Raft(Event::Membership(adopted))));
+    assert_eq!((event_index.members().len(), event_index.first_of(four)), (4, ms(600)));
+    assert_eq!(event_index.until(ms(599)).members(), [ONE, TWO, THREE]);
     assert_eq!(
-        [650, 750].map(|at| record.span_at(four, ms(at)).unwrap().word()),
+        [650, 750].map(|at| event_index.span_at(four, ms(at)).unwrap().word()),
         ["outside", "follower"]
     );
-    let Some(Subject::Mark(commit)) = scene(&record).jump(&record, Jump::Commit, Instant(0), true) else {
+    let Some(Subject::Mark(commit)) = scene(&event_index).jump(&event_index, Jump::Commit, Instant(0), true) else {
         panic!("an entry is committed")
     };
-    assert_eq!(quorum(&record, &commit).len(), 1);
+    assert_eq!(quorum(&event_index, &commit).len(), 1);
 }
 
 #[test]
@@ -607,28 +632,35 @@ fn crashed(at: Instant, node: NodeId) -> RunEvent {
 
 #[test]
 fn a_time_without_a_leader_has_its_whole_length_in_every_view() {
-    let mut record = run();
-    record.happen(&crashed(ms(500), ONE));
-    record.happen(&elected(ms(726), TWO, 2));
-    record.reach(ms(1_000));
+    let mut event_index = run();
+    event_index.add_event(&crashed(ms(500), ONE));
+    event_index.add_event(&elected(ms(726), TWO, 2));
+    event_index.reach(ms(1_000));
     for (from, until) in [(450, 800), (660, 800), (450, 600), (550, 650)] {
-        let mut scene = scene(&record);
+        let mut scene = scene(&event_index);
         scene.viewport.span(ms(from), ms(until), Instant::NEVER);
         let mut picture = Svg::new(WIDTH, 400.0);
-        paint(&mut picture, &Palette::default(), &record, &mut scene, WIDTH, ms(1_000));
+        paint(
+            &mut picture,
+            &Palette::default(),
+            &event_index,
+            &mut scene,
+            WIDTH,
+            ms(1_000),
+        );
         assert!(
             picture.finish().contains("no leader for 226 ms"),
             "from {from} to {until} ms"
         );
     }
-    record.forget_before(ms(600));
-    let rest = record.leaderless(ms(650), ms(1_000)).unwrap();
+    event_index.forget_before(ms(600));
+    let rest = event_index.leaderless(ms(650), ms(1_000)).unwrap();
     assert_eq!(rest.to_string(), "no leader for at least 126 ms");
 }
 
 #[test]
 fn a_quorum_has_acknowledgements_of_any_age_and_those_that_a_person_delivered_early() {
-    let mut record = EventIndex::new(vec![ONE, TWO, THREE]);
+    let mut event_index = EventIndex::new(vec![ONE, TWO, THREE]);
     let (late, to) = (id(THREE, 1), LogIndex(1));
     let (from, copies) = (LogIndex(0), vec![ONE, TWO, THREE]);
     for event in [
@@ -639,13 +671,16 @@ fn a_quorum_has_acknowledgements_of_any_age_and_those_that_a_person_delivered_ea
         fact_event(ms(5_002), ONE, Fact::Received { message: late }),
         fact_event(ms(5_002), ONE, Fact::Raft(Event::CommitAdvanced { from, to, copies })),
     ] {
-        record.happen(&event);
+        event_index.add_event(&event);
     }
     let commit = timeline::Mark {
         at: ms(5_002),
         node: ONE,
         kind: MarkKind::Committed { to },
     };
-    let copies: Vec<MessageId> = quorum(&record, &commit).into_iter().map(|flight| flight.id).collect();
+    let copies: Vec<MessageId> = quorum(&event_index, &commit)
+        .into_iter()
+        .map(|flight| flight.id)
+        .collect();
     assert_eq!(copies, [id(TWO, 1), late]);
 }

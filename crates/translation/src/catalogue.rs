@@ -1,4 +1,4 @@
-//! Reads the file with the translations of one language. `docs/translating.md` describes its format.
+//! Reads the file with the translations of one language. `docs/internals/translating.md` describes its format.
 
 use std::fmt;
 
@@ -74,7 +74,7 @@ fn entry(first: &str, second: &str) -> Result<Entry, &'static str> {
     if ours
         .iter()
         .enumerate()
-        .any(|(place, name)| ours[..place].contains(name))
+        .any(|(position, name)| ours[..position].contains(name))
     {
         return Err("each placeholder needs a name of its own");
     }

@@ -26,8 +26,10 @@ impl Template {
     /// Reports whether a placeholder stands alone between quotation marks.
     pub(crate) fn quotes(&self, name: &str) -> bool {
         const MARKS: [char; 5] = ['“', '”', '„', '«', '»'];
-        let place = self.names.iter().position(|known| known == name);
-        place.is_some_and(|place| self.literals[place].ends_with(MARKS) && self.literals[place + 1].starts_with(MARKS))
+        let position = self.names.iter().position(|known| known == name);
+        position.is_some_and(|position| {
+            self.literals[position].ends_with(MARKS) && self.literals[position + 1].starts_with(MARKS)
+        })
     }
 
     /// Returns the text with `{}` for each placeholder. Templates with the same pattern match the same texts.

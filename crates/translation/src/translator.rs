@@ -76,8 +76,8 @@ impl Language {
         let (translated, is_complete) = self.look_up(masked);
         let mut text = String::with_capacity(translated.len());
         for sign in translated.chars() {
-            let place = (sign as usize).checked_sub(*STAND_INS.start() as usize);
-            match place.and_then(|place| numbers.get(place)) {
+            let position = (sign as usize).checked_sub(*STAND_INS.start() as usize);
+            match position.and_then(|position| numbers.get(position)) {
                 Some(number) => text.push_str(number),
                 None => text.push(sign),
             }

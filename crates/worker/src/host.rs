@@ -12,10 +12,10 @@ use std::rc::{Rc, Weak};
 use cluster::batch::{Batch, ClockOffset};
 use cluster::codec;
 use cluster::disk::DiskError;
-use cluster::host::{Boot, FromNode, Recovery, Remedy, Storage, ToNode};
 use cluster::pending_flush::RETRY_PAUSE_MS;
-use cluster::pump::{self, Arrival, NextTurn, Pump};
+use cluster::protocol::{Boot, FromNode, Recovery, Remedy, Storage, ToNode};
 use cluster::record::Durability;
+use cluster::run_loop::{self, Arrival, NextTurn, RunLoop};
 use raft_core::{Instant, NodeId};
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
@@ -47,7 +47,7 @@ enum Stage {
     /// The log files are being opened. Messages wait.
     Opening,
     /// The node takes part in the cluster.
-    Running(Box<Pump<WorkerPlatform>>),
+    Running(Box<RunLoop<WorkerPlatform>>),
     /// The node was refused or has failed, and the host sends nothing more. It keeps the closed ports, because the code
     /// that runs now may be one of their receivers.
     Ended(Option<Ports>),
@@ -100,8 +100,8 @@ impl Host {
             match message {
                 ToNode::Boot(boot) => self.boot(*boot, port.take()),
                 // This comes before the clock is read. A busy Worker would otherwise run ahead at the old speed.
-                ToNode::SetClock(setting) if let Stage::Running(pump) = &mut *self.stage.borrow_mut() => {
-                    pump.clock.set(setting)
+                ToNode::SetClock(setting) if let Stage::Running(run_loop) = &mut *self.stage.borrow_mut() => {
+                    run_loop.clock.set(setting)
                 }
                 ToNode::Describe { .. } if whole_state::get().is_none() => self.enqueue_after_fetch(message),
                 message => arrivals.push(Arrival::Message(Box::new(message), port.take())),
@@ -140,7 +140,7 @@ impl Host {
                 // If the host was dropped meanwhile, the node is not needed any more.
                 let Some(host) = this.upgrade() else { return };
                 match recovered {
-                    Ok(recovered) if recovered.pump.pending_flush.due().is_none() => return host.run(recovered),
+                    Ok(recovered) if recovered.run_loop.pending_flush.due().is_none() => return host.run(recovered),
                     Ok(_) => {}
                     Err(StartError::Refused(why, remedy)) => return host.refuse(why, remedy),
                     Err(StartError::NoFiles(why)) => return host.refuse_without_files(why),
@@ -155,12 +155,12 @@ impl Host {
 
     fn run(&self, recovered: Recovered) {
         let Recovered {
-            mut pump,
+            mut run_loop,
             storage,
             recovery,
         } = recovered;
-        pump.messages.push(FromNode::Booted { storage, recovery });
-        *self.stage.borrow_mut() = Stage::Running(pump);
+        run_loop.messages.push(FromNode::Booted { storage, recovery });
+        *self.stage.borrow_mut() = Stage::Running(run_loop);
         self.run_turn();
     }
 
@@ -176,7 +176,7 @@ impl Host {
         }
         drop(waiting);
         let is_due = match &mut *self.stage.borrow_mut() {
-            Stage::Running(pump) => pump.is_due(),
+            Stage::Running(run_loop) => run_loop.is_due(),
             _ => return,
         };
         // Much can have arrived during a flush. It is taken together, so that it needs only one more flush.
@@ -190,19 +190,19 @@ impl Host {
 
     fn is_timer_due(&self) -> bool {
         match &mut *self.stage.borrow_mut() {
-            Stage::Running(pump) => pump.is_timer_due(),
+            Stage::Running(run_loop) => run_loop.is_timer_due(),
             _ => false,
         }
     }
 
     fn run_turn(&self) {
         let next = match &mut *self.stage.borrow_mut() {
-            Stage::Running(pump) => {
+            Stage::Running(run_loop) => {
                 let mut arrivals = self.arrivals.take();
-                let next = pump.turn(arrivals.drain(..), &self.send);
+                let next = run_loop.turn(arrivals.drain(..), &self.send);
                 // Nothing can arrive during a turn, so the buffer can be reused.
                 self.arrivals.replace(arrivals);
-                let has_reported = matches!(next, Ok(NextTurn::At { .. })) && !pump.node.has_urgent_news();
+                let has_reported = matches!(next, Ok(NextTurn::At { .. })) && !run_loop.node.has_urgent_news();
                 if has_reported && let Some(sent_at) = self.roll_call.take() {
                     let messages = Vec::new();
                     (self.send)(Batch { sent_at, messages });
@@ -251,8 +251,8 @@ impl Host {
     fn end(&self) {
         let mut stage = self.stage.borrow_mut();
         let ports = match mem::replace(&mut *stage, Stage::Ended(None)) {
-            Stage::Running(pump) => {
-                let mut ports = pump.platform.ports;
+            Stage::Running(run_loop) => {
+                let mut ports = run_loop.platform.ports;
                 ports.close();
                 Some(ports)
             }
@@ -279,7 +279,7 @@ enum StartError {
 
 /// A node that is started from its disk.
 struct Recovered {
-    pump: Box<Pump<WorkerPlatform>>,
+    run_loop: Box<RunLoop<WorkerPlatform>>,
     storage: Storage,
     recovery: Recovery,
 }
@@ -292,7 +292,7 @@ impl Recovered {
                 (host.send)(batch);
             }
         };
-        self.pump.carry_out(&send).map_err(start_error)?;
+        self.run_loop.carry_out(&send).map_err(start_error)?;
         Ok(self)
     }
 }
@@ -353,13 +353,14 @@ async fn recover(boot: &Boot, host: Weak<Host>, tape: Option<MessagePort>) -> Re
         ports: Ports::new(receive),
         tape,
     };
-    let (pump, mut recovery) = pump::start(boot, disk, durability, platform).map_err(|unable| match unable {
-        cluster::storage::StorageReadError::Disk(error) => start_error(error),
-        cluster::storage::StorageReadError::Refused(why, remedy) => StartError::Refused(why, remedy),
-    })?;
+    let (run_loop, mut recovery) =
+        run_loop::start(boot, disk, durability, platform).map_err(|unable| match unable {
+            cluster::storage::StorageReadError::Disk(error) => start_error(error),
+            cluster::storage::StorageReadError::Refused(why, remedy) => StartError::Refused(why, remedy),
+        })?;
     recovery.wall_ms = scope::wall_ms() - started;
     let recovered = Recovered {
-        pump: Box::new(pump),
+        run_loop: Box::new(run_loop),
         storage,
         recovery,
     };

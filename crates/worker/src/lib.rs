@@ -1,7 +1,7 @@
 //! One FTQueue node in one dedicated Web Worker.
 //!
 //! [`start_node`] creates a [`host::Host`], which receives the page's messages and runs the node. The run loop is
-//! [`cluster::pump`], as in server processes. [`platform`] gives it a clock, ports and the recorder; [`storage`] its
+//! [`cluster::run_loop`], as in server processes. [`platform`] gives it a clock, ports and the recorder; [`storage`] its
 //! log files; [`port`] the ports to the other nodes; [`scheduler`] decides when it runs.
 //!
 //! *Architecture Invariant:* the Worker decides nothing. It moves bytes between ports, log files and
@@ -23,7 +23,7 @@ use std::panic;
 use std::rc::Rc;
 
 use cluster::batch::Batch;
-use cluster::host::FromNode;
+use cluster::protocol::FromNode;
 use raft_core::Instant;
 use wasm_bindgen::prelude::*;
 use web_sys::MessageEvent;
@@ -37,7 +37,7 @@ pub const BUILD: &str = match option_env!("FTQUEUE_BUILD") {
     None => "development",
 };
 
-/// Makes this Worker a node that waits for [`cluster::host::ToNode::Boot`]. `worker.js` calls it once.
+/// Makes this Worker a node that waits for [`cluster::protocol::ToNode::Boot`]. `worker.js` calls it once.
 #[wasm_bindgen]
 pub fn start_node() {
     panic::set_hook(Box::new(|panic| {

@@ -2,14 +2,14 @@
 
 use std::cell::Cell;
 
-use cluster::pump::{Platform, WholeState};
 use cluster::record::TapeSegment;
+use cluster::run_loop::{Platform, WholeState};
 use raft_core::NodeId;
 use web_sys::MessagePort;
 
 use crate::port::{self, Ports};
 use crate::scope;
-use crate::storage::Disk;
+use crate::storage::WorkerDisk;
 use crate::whole_state;
 
 thread_local! {
@@ -31,7 +31,7 @@ pub struct WorkerPlatform {
 
 impl Platform for WorkerPlatform {
     type Port = MessagePort;
-    type Storage = Disk;
+    type Storage = WorkerDisk;
 
     fn wall_ms(&self) -> f64 {
         scope::wall_ms()
@@ -49,9 +49,9 @@ impl Platform for WorkerPlatform {
         self.tape.is_some()
     }
 
-    fn record(&mut self, piece: &TapeSegment) {
+    fn record(&mut self, segment: &TapeSegment) {
         if let Some(tape) = &self.tape {
-            port::post(tape, piece);
+            port::post(tape, segment);
             SEGMENTS_POSTED.set(segments_posted().saturating_add(1));
         }
     }

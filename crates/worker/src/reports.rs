@@ -5,7 +5,7 @@
 
 use cluster::batch::Batch;
 use cluster::clock::LEAP_MS_MAX;
-use cluster::host::{Fact, FromNode, MessageSummary, Report, Status};
+use cluster::protocol::{Fact, FromNode, MessageSummary, Report, Status};
 
 /// A report waits until the first one after this time, in wall milliseconds. A hidden page reads its clock only when a
 /// message arrives, and would take a much longer silence for a jump.
@@ -84,8 +84,8 @@ fn joined(mut waiting: Batch<FromNode>, mut later: Batch<FromNode>) -> Batch<Fro
 
 #[cfg(test)]
 mod tests {
-    use cluster::host::MessageId;
     use cluster::node::{Node, NodeConfig, NodeOutbox};
+    use cluster::protocol::MessageId;
     use raft_core::{Config, Instant, LogIndex, NodeId, Options, Rules, Term, Timing};
 
     use super::*;

@@ -10,7 +10,7 @@
 use std::fmt;
 
 use cluster::disk::{DiskError, MemoryLog, RawFile, Refusal};
-use cluster::host::Storage;
+use cluster::protocol::Storage;
 use js_sys::{Function, Promise, Reflect};
 use raft_core::NodeId;
 use wasm_bindgen::{JsCast, JsValue};
@@ -61,7 +61,7 @@ impl From<DiskError> for StorageError {
 }
 
 /// A node's disk, with files in the browser or in memory.
-pub type Disk = cluster::disk::Disk<Box<dyn RawFile>>;
+pub type WorkerDisk = cluster::disk::Disk<Box<dyn RawFile>>;
 
 /// Opens the disk of a node: two files in `directory`, which are created if they are missing. If `directory` is an
 /// error, the disk is in memory, and the error is the reason.
@@ -73,7 +73,7 @@ pub async fn open(directory: Result<&str, &str>, id: NodeId) -> Result<Opened, S
     let first = open_file(directory, &first).await?;
     let second = open_file(directory, &second).await?;
     Ok(Opened {
-        disk: Disk::new([first.log, second.log])?,
+        disk: WorkerDisk::new([first.log, second.log])?,
         storage: first.storage,
         files_were_missing: first.was_missing && second.was_missing,
     })
@@ -82,7 +82,7 @@ pub async fn open(directory: Result<&str, &str>, id: NodeId) -> Result<Opened, S
 /// An open disk.
 pub struct Opened {
     /// The disk.
-    pub disk: Disk,
+    pub disk: WorkerDisk,
     /// Where the disk stores its data.
     pub storage: Storage,
     /// Whether both files were missing.

@@ -3,7 +3,7 @@
 
 use std::cell::Cell;
 
-use cluster::pump::WholeState;
+use cluster::run_loop::WholeState;
 
 thread_local! {
     static FETCHED: Cell<Option<WholeState>> = const {

@@ -24,9 +24,18 @@ fn is_checked(page: &Page) {
     });
 }
 
-fn wipe_and_start(page: &Page, id: u8) {
-    page.choose(id, "Wipe disk…");
+/// Wipes the disk of a node in either layout, and waits until it is empty.
+fn wipe(page: &Page, id: u8) {
+    page.right_click(&format!("[aria-label^='Node {id},']"));
+    page.click_text(&format!("#menu-{id} [role=menuitem]"), "Wipe disk…");
     page.click_text("dialog[open] button", "Wipe disk");
+    eventually(20.0, "the disk is empty", || {
+        (page.status().node(id).term == 0).then_some(())
+    });
+}
+
+fn wipe_and_start(page: &Page, id: u8) {
+    wipe(page, id);
     eventually(20.0, "the wiped node starts", || {
         page.try_eval(&format!("await ftqueue.restart({id})")).ok()
     });
@@ -86,30 +95,118 @@ fn a_cluster_with_two_wiped_disks_of_three_waits_until_a_person_recovers_it() {
     drive("?view=simple&nodes=3", |page| {
         push_to_first_node(page);
         page.crash(3);
-        for id in [2, 3] {
-            page.right_click(&format!("[aria-label^='Node {id},']"));
-            page.click_text(&format!("#menu-{id} [role=menuitem]"), "Wipe disk…");
-            page.click_text("dialog[open] button", "Wipe disk");
-            eventually(20.0, "a start", || {
-                page.try_eval(&format!("await ftqueue.restart({id})")).ok()
-            });
-        }
+        (2..=3).for_each(|id| wipe_and_start(page, id));
         let shows = |text: &str| eventually(30.0, text, || page.text(".offers").contains(text).then_some(()));
         shows("Voters without their data: 2 of 3");
         eventually(20.0, "Node 1 asks for votes in vain", || {
             (page.status().node(1).role == "pre-candidate").then_some(())
         });
         says(page, ".headline", "too few nodes have their data");
+        says(page, ".story-log", "The cluster waits for a recovery.");
         page.eval("await ftqueue.timings()");
         page.click("[data-do=recover]");
         shows("All nodes will start again with the log of Node 1");
+        is_whole(page, ".offer.question");
+        page.become_phone();
+        is_whole(page, ".offer.question");
         page.click("[data-do='recover now']");
         eventually(30.0, "the notice", || {
             page.text(".notices").contains("a new history").then_some(())
         });
         page.leader_within(20.0);
+        says(page, ".story-log", "The cluster was recovered");
         page.reload();
         page.leader_within(20.0);
+        assert_eq!(page.pop_all(1), [99]);
+    });
+}
+
+/// Wipes two disks of three, and waits for the offer of a recovery.
+fn lose_majority(page: &Page) {
+    push_to_first_node(page);
+    page.crash(3);
+    (2..=3).for_each(|id| wipe_and_start(page, id));
+    says(page, ".offers", "Voters without their data: 2 of 3");
+}
+
+#[test]
+fn after_a_reload_the_headline_and_the_story_say_why_the_cluster_waits() {
+    drive("?view=simple&nodes=3", |page| {
+        lose_majority(page);
+        page.reload();
+        says(page, ".headline", "too few nodes have their data");
+        says(page, ".story-log", "Data is lost on 2 of 3 nodes");
+        says(page, ".ring-foot", "has lost its disk. No leader can be elected.");
+    });
+}
+
+#[test]
+fn after_a_reload_a_cluster_that_waits_is_not_called_safe() {
+    drive("?nodes=3", |page| {
+        lose_majority(page);
+        page.reload();
+        says(page, ".verdicts", "not judged: most voters have lost their disks");
+    });
+}
+
+#[test]
+fn a_reload_does_not_hide_that_all_disks_were_wiped() {
+    drive("?nodes=3", |page| {
+        push_to_first_node(page);
+        (1..=3).for_each(|id| wipe(page, id));
+        page.reload();
+        says(page, ".notices", "No log was left");
+        page.leader_within(20.0);
+        says(page, ".verdicts", "not judged: the cluster was recovered");
+    });
+}
+
+#[test]
+fn escape_closes_the_question_before_a_recovery() {
+    drive("?nodes=3", |page| {
+        lose_majority(page);
+        page.click("[data-do=recover]");
+        says(page, ".offers", "Members afterwards: Nodes 1, 2, 3.");
+        page.press("\u{e00c}"); // Escape
+        says(page, ".offers", "Voters without their data: 2 of 3");
+    });
+}
+
+#[test]
+fn the_buttons_of_the_top_line_share_one_row_on_a_phone_while_the_cluster_waits() {
+    drive("?nodes=3", |page| {
+        lose_majority(page);
+        says(page, ".verdicts", "not judged");
+        page.become_phone();
+        let top = |selector: &str| page.eval(&format!("return document.querySelector('{selector}').offsetTop"));
+        assert_eq!(top(".layout-button"), top(".gear"));
+    });
+}
+
+#[test]
+fn a_removed_node_shows_its_log_after_a_recovery_from_it() {
+    drive("?nodes=3", |page| {
+        push_to_first_node(page);
+        let has_ended = || page.eval("return (await ftqueue.status()).nodes[0].up") == false;
+        page.eval("await ftqueue.removeNode(1)");
+        eventually(20.0, "the Worker of Node 1 ends", || has_ended().then_some(()));
+        let last = page.status().node(1).last_index;
+        page.crash(2);
+        page.crash(3);
+        (2..=3).for_each(|id| wipe_and_start(page, id));
+        says(page, ".offers", "Voters without their data");
+        page.click("[data-do=recover]");
+        says(
+            page,
+            ".offers",
+            "with the log of Node 1. Members afterwards: Nodes 2, 3.",
+        );
+        page.click("[data-do='recover now']");
+        says(page, ".notices", "a new history");
+        page.leader_within(20.0);
+        eventually(20.0, "Node 1 is out again, with its log", || {
+            (has_ended() && page.status().node(1).last_index >= last).then_some(())
+        });
         assert_eq!(page.pop_all(1), [99]);
     });
 }

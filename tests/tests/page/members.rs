@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 use tests::{Page, drive, eventually};
 
-use crate::back::{asks_to_go_back, epoch, goes_back, instant};
 use crate::fitting::is_whole;
 use crate::lifecycle::{answers_go_on, begin_clients, end_clients};
 use crate::opening::recorder_is_there;
+use crate::rollback::{asks_to_go_back, epoch, goes_back, instant};
 use crate::time::{is_judged_safe, look, makes_link, past, presses, shows_instant_of};
 
 const ADD: &str = "[data-do=add-node]";

@@ -26,16 +26,16 @@ fn made(nodes: u8, product: ExportKind) -> Vec<u8> {
         Clock::new(ClockSetting::starting_at(0.0)),
     );
     for told in world.take_segments() {
-        recorder.piece(told.node, told.boot, told.piece);
+        recorder.recording.add_segment(told.node, told.boot, told.segment);
     }
     while recorder.work(1 << 16) {}
-    recorder.hear(ToRecorder::Do(Request::LookAt(Some(Instant(2_500_000)))));
-    recorder.hear(ToRecorder::Do(Request::Export(product)));
-    let link = recorder.take_out().into_iter().find_map(|said| match said {
+    recorder.receive(ToRecorder::Do(Request::LookAt(Some(Instant(2_500_000)))));
+    recorder.receive(ToRecorder::Do(Request::Export(product)));
+    let link = recorder.recording.take_out().into_iter().find_map(|said| match said {
         FromRecorder::Link(letters) => Some(letters.into_bytes()),
         _ => None,
     });
-    let file = recorder.take_parts().into_iter().find_map(|part| match part {
+    let file = recorder.files.take_parts().into_iter().find_map(|part| match part {
         FilePart::Bytes(bytes) => Some(bytes),
         _ => None,
     });

@@ -23,6 +23,10 @@ fn lines_of_the_paper_light_up_and_lead_to_their_instants() {
         page.click("[aria-controls=paper]");
         says("[data-line=leader-heartbeat][data-lit=now] b", "Node");
 
+        // The budget of the first screen leaves the code out.
+        let has_code =
+            "return performance.getEntriesByType('resource').some(({ name }) => name.endsWith('paper-code.txt'))";
+        assert_eq!(page.eval(has_code), false);
         page.click("[data-line=candidate-win]");
         says(".paper-stepper b", "1 of ");
         let shown = past(page);
@@ -39,7 +43,15 @@ fn lines_of_the_paper_light_up_and_lead_to_their_instants() {
         says(".paper-stepper b", "1 of ");
         assert_eq!(past(page)["at_us"], shown["at_us"]);
 
+        says("[data-do=show-code]", "count_vote");
+        assert_eq!(page.eval(has_code), true);
+        page.click("[data-do=show-code]");
+        says("#code-dialog[open] h2", "With the votes of a majority");
+        says("#code-dialog .marked:not(.comment)", "if tally.is_enough()");
+        page.click("#code-dialog .dialog-buttons button");
+
         page.click("[data-line=snapshot-save]");
+        says("[data-do=show-code]", "install");
         says(".paper-stepper", "Not used in this run. Try this:Crash a follower");
         page.type_into("[aria-controls=paper]", LEFT);
         says("[role=tab][aria-selected=true]", "Inspector");

@@ -8,7 +8,7 @@ use serde_json::json;
 use tests::{Page, drive, eventually, figure};
 
 use crate::opening::recorder_is_there;
-use crate::processes::{memory_mb, processor_seconds};
+use crate::processes::memory_mb;
 use crate::servers::{Servers, attached};
 use crate::time::{back_to_now, is_judged_safe, look, now_us};
 
@@ -51,8 +51,7 @@ fn more_queues_than_the_first_limit_are_shown_and_judged() {
 
 /// Measures the page as it is now, and records the figures of this case and size:
 ///
-/// - the processor time of all processes for one operation, while all panels follow it,
-/// - the time to show an instant since `from_us`, or else one of these operations,
+/// - the time to show an instant since `from_us`, or else of one of 250 further operations,
 /// - the memory of all processes.
 fn measure(page: &Page, case: &str, size: &str, from_us: Option<u64>) {
     const OPERATIONS: u32 = 250;
@@ -66,7 +65,7 @@ fn measure(page: &Page, case: &str, size: &str, from_us: Option<u64>) {
            await new Promise(next => setTimeout(next, 20));
          }}"
     );
-    let operation_ms = processor_seconds(|| drop(page.eval(&operations))) * 1e3 / f64::from(OPERATIONS);
+    page.eval(&operations);
     let step_us = (now_us(page) - from_us) / u64::from(LOOKS);
     let started = Instant::now();
     for turn in (0..LOOKS).rev() {
@@ -74,10 +73,10 @@ fn measure(page: &Page, case: &str, size: &str, from_us: Option<u64>) {
     }
     let (look_ms, memory) = (started.elapsed().as_secs_f64() * 1e3 / f64::from(LOOKS), memory_mb());
     back_to_now(page);
-    for (key, value) in [("operation", operation_ms), ("look", look_ms), ("memory", memory)] {
+    for (key, value) in [("look", look_ms), ("memory", memory)] {
         figure(&format!("{case}_{key}_{size}"), value);
     }
-    println!("{case}, {size}: {operation_ms:.1} ms for an operation, {look_ms:.0} ms for an instant, {memory:.0} MB");
+    println!("{case}, {size}: {look_ms:.0} ms for an instant, {memory:.0} MB");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use cluster::clock::{Clock, ClockSetting};
-use cluster::host::{MessageAction, MessageId, MessageSummary};
+use cluster::protocol::{MessageAction, MessageId, MessageSummary};
 use raft_core::{Instant, NodeId, Role};
 use recorder::Recorder;
 use serde_json::Value;
@@ -194,12 +194,17 @@ struct Decided {
 
 /// Returns what the recorder shows of an instant.
 fn shown_by(recorder: &mut Recorder, at: Instant) -> Shown {
-    recorder.hear(ToRecorder::Do(Request::LookAt(Some(at))));
+    recorder.receive(ToRecorder::Do(Request::LookAt(Some(at))));
     recorder.frame(1.0);
-    let shown = recorder.take_out().into_iter().rev().find_map(|said| match said {
-        FromRecorder::Shown(shown) => shown,
-        _ => None,
-    });
+    let shown = recorder
+        .recording
+        .take_out()
+        .into_iter()
+        .rev()
+        .find_map(|said| match said {
+            FromRecorder::Shown(shown) => shown,
+            _ => None,
+        });
     *shown.expect("an instant is shown")
 }
 
@@ -234,9 +239,9 @@ fn decided_in(scenario: &Scenario) -> Option<Decided> {
         let members = (1..=scenario.settings.nodes).map(NodeId).collect();
         let mut recorder = Recorder::new(members, Clock::new(ClockSetting::starting_at(0.0)));
         let (name, bytes) = ("election.ftq".to_owned(), file.clone());
-        recorder.hear(ToRecorder::OpenFile { name, bytes });
+        recorder.receive(ToRecorder::OpenFile { name, bytes });
         shown_by(&mut recorder, CRASH);
-        recorder.hear(ToRecorder::Act(UserAction::Crash(leader)));
+        recorder.receive(ToRecorder::Act(UserAction::Crash(leader)));
         recorder
     };
     let leader = leads(&shown_by(&mut crashes(NodeId(1)), CRASH))?;
@@ -271,8 +276,8 @@ fn decided_in(scenario: &Scenario) -> Option<Decided> {
             tried.push(message);
             let mut recorder = crashes(leader);
             shown_by(&mut recorder, asked);
-            let surgery = MessageAction::Drop;
-            recorder.hear(ToRecorder::Act(UserAction::AlterMessage { to, message, surgery }));
+            let action = MessageAction::Drop;
+            recorder.receive(ToRecorder::Act(UserAction::AlterMessage { to, message, action }));
             let end = shown_by(&mut recorder, asked).end;
             if leads(&shown_by(&mut recorder, end)).is_some_and(|other| other != winner && other != leader) {
                 return Some(Decided {

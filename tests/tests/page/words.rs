@@ -283,6 +283,21 @@ fn a_double_click_crashes_a_node_once() {
 }
 
 #[test]
+fn a_quick_click_on_another_node_is_no_double_click() {
+    drive("?nodes=3", |page| {
+        page.leader_within(20.0);
+        page.eval(
+            "for (const id of [1, 2]) document.querySelector(`[data-node='${id}']`)
+               .dispatchEvent(new MouseEvent('click', { detail: id, bubbles: true }));",
+        );
+        eventually(20.0, "two crashed nodes", || {
+            let status = page.status();
+            [1, 2].iter().all(|id| status.node(*id).role == "crashed").then_some(())
+        });
+    });
+}
+
+#[test]
 fn dropped_files_open_and_a_folder_gets_advice() {
     drive("?nodes=1", |page| {
         recorder_is_there(page);

@@ -45,8 +45,8 @@ fn announce_next() {
     if sentences.is_empty() {
         return;
     }
-    if let Some(place) = browser::document().get_element_by_id("announcer") {
-        place.set_text_content(Some(&sentences.join(". ")));
+    if let Some(region) = browser::document().get_element_by_id("announcer") {
+        region.set_text_content(Some(&sentences.join(". ")));
     }
     // The empty sentence makes later ones wait, so none is replaced before it was read.
     LINE.with_borrow_mut(|line| line.push(String::new()));

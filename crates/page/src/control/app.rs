@@ -310,7 +310,7 @@ impl App {
 
     /// Returns the shown instant.
     pub(crate) fn shown_at(&self) -> Instant {
-        let past = self.shown().place.as_ref().map(|place| place.at);
+        let past = self.shown().moment.as_ref().map(|moment| moment.at);
         past.unwrap_or_else(|| self.now())
     }
 

@@ -148,8 +148,8 @@ pub(crate) fn cancel(number: u32) {
 /// Removes and returns a timer that has not run yet.
 fn remove_timer(number: u32) -> Option<Timer> {
     let timer = TIMERS.with_borrow_mut(|timers| {
-        let place = timers.iter().position(|timer| timer.number == number)?;
-        Some(timers.swap_remove(place))
+        let position = timers.iter().position(|timer| timer.number == number)?;
+        Some(timers.swap_remove(position))
     })?;
     window().clear_timeout_with_handle(timer.handle);
     Some(timer)

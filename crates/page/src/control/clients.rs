@@ -7,7 +7,7 @@ use std::cell::LazyCell;
 use std::collections::VecDeque;
 
 use cluster::client::{Client, Failure, OperationResult};
-use cluster::host::{Reply, Request, RequestId};
+use cluster::protocol::{Reply, Request, RequestId};
 use ftqueue::Operation;
 use raft_core::{Duration, Instant, NodeId, Term};
 use trace::ClientEvent;
@@ -310,19 +310,19 @@ impl Clients {
             return false;
         };
         let free = self.slots.iter().position(|slot| slot.job.is_none());
-        let place = match free {
-            Some(place) => place,
+        let position = match free {
+            Some(position) => position,
             None if self.slots.len() < usize::from(CLIENTS_MAX) => self.add_client(now),
             None => return false,
         };
         let Some(job) = self.waiting.remove(next) else {
             return false;
         };
-        let slot = &mut self.slots[place];
+        let slot = &mut self.slots[position];
         let taken = slot.client.submit(now, job.operation.clone()).is_ok();
         if taken {
             self.events
-                .push((now, place as u16, ClientEvent::Invoked(job.operation.clone())));
+                .push((now, position as u16, ClientEvent::Invoked(job.operation.clone())));
             slot.job = Some(job);
         } else {
             self.waiting.insert(next, job);

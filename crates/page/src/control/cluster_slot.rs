@@ -13,17 +13,20 @@ use std::rc::Rc;
 
 use cluster::Epoch;
 use cluster::epoch_record::{EpochRecord, STANDING_FILE, directory_of};
-use cluster::host::WORKERS_MAX;
+use cluster::protocol::WORKERS_MAX;
 use js_sys::{Function, Object, Promise, Reflect};
 use raft_core::NodeId;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{FileSystemDirectoryHandle, MessageEvent};
+use web_sys::{FileSystemDirectoryHandle, FileSystemGetFileOptions, MessageEvent};
 use worker::storage::file_names;
 
 use super::browser;
 use super::site_storage::{Store, scoped, site_name};
 
+/// An empty file beside the logs, which says that one of them was wiped. Without it, a cluster whose logs were all wiped
+/// would look new after a reload.
+const WIPED_FILE: &str = "wiped.mark";
 /// The most tabs with a cluster on disk.
 const SLOTS_MAX: u32 = 32;
 /// After this time, the page says what it waits for, in wall milliseconds. After a reload, the previous page gives up
@@ -174,12 +177,13 @@ impl ClusterSlot {
         Some(directory_of(&self.root(nodes)?, self.epoch.get()))
     }
 
-    /// Returns the highest number of a node that has stored anything, or `None` if the cluster is new.
+    /// Returns the highest number of a node that has stored anything: 0 if all logs were wiped, and `None` if the
+    /// cluster is new.
     pub(crate) async fn last_stored_node(&self, founders: usize) -> Option<usize> {
-        let place = directory(&self.directory(founders)?).await.ok()?;
+        let folder = directory(&self.directory(founders)?).await.ok()?;
         for number in (1..=WORKERS_MAX).rev() {
             for name in file_names(NodeId(number as u8)) {
-                let Ok(handle) = JsFuture::from(place.get_file_handle(&name)).await else {
+                let Ok(handle) = JsFuture::from(folder.get_file_handle(&name)).await else {
                     break;
                 };
                 let file = JsFuture::from(handle.unchecked_into::<web_sys::FileSystemFileHandle>().get_file()).await;
@@ -188,7 +192,7 @@ impl ClusterSlot {
                 }
             }
         }
-        None
+        JsFuture::from(folder.get_file_handle(WIPED_FILE)).await.ok().map(|_| 0)
     }
 
     /// Reads the current epoch of the cluster from its epoch record.
@@ -434,12 +438,12 @@ async fn root() -> Result<FileSystemDirectoryHandle, JsValue> {
 
 /// Returns the size of a node's log files in bytes, or `None` if there are none. Files that cannot be read count as
 /// empty.
-pub(crate) async fn log_bytes(place: &str, node: NodeId) -> Option<f64> {
+pub(crate) async fn log_bytes(folder: &str, node: NodeId) -> Option<f64> {
     let [first, second] = file_names(node);
     let mut bytes = None;
     for name in [first, second] {
         let read = async {
-            let file = JsFuture::from(directory(place).await?.get_file_handle(&name)).await?;
+            let file = JsFuture::from(directory(folder).await?.get_file_handle(&name)).await?;
             let file: web_sys::FileSystemFileHandle = file.unchecked_into();
             let file: web_sys::File = JsFuture::from(file.get_file()).await?.unchecked_into();
             Ok::<f64, JsValue>(file.size())
@@ -454,8 +458,8 @@ pub(crate) async fn log_bytes(place: &str, node: NodeId) -> Option<f64> {
 }
 
 /// Returns those of these nodes that have no log file. Files that cannot be opened for another reason count as present.
-pub(crate) async fn without_files(place: &str, nodes: Vec<NodeId>) -> Vec<NodeId> {
-    let directory = match directory(place).await {
+pub(crate) async fn without_files(folder: &str, nodes: Vec<NodeId>) -> Vec<NodeId> {
+    let directory = match directory(folder).await {
         Ok(directory) => directory,
         Err(error) => return if is_missing(&error) { nodes } else { Vec::new() },
     };
@@ -479,6 +483,8 @@ fn is_missing(error: &JsValue) -> bool {
 /// Deletes a node's log files. If a Worker that has just ended still has them open, tries again for a few seconds.
 pub(crate) async fn wipe(directory: &str, node: u8) -> Result<(), String> {
     const TRIES_MAX: u32 = 60;
+    // A full disk must not prevent the wipe.
+    let _ = create(directory, WIPED_FILE).await;
     let mut names = file_names(NodeId(node)).into_iter().peekable();
     let mut last = String::new();
     for _ in 0..TRIES_MAX {
@@ -499,6 +505,12 @@ pub(crate) async fn wipe(directory: &str, node: u8) -> Result<(), String> {
     Err(format!("the files of node {node} could not be removed: {last}"))
 }
 
+async fn create(path: &str, name: &str) -> Result<JsValue, JsValue> {
+    let options = FileSystemGetFileOptions::new();
+    options.set_create(true);
+    JsFuture::from(directory(path).await?.get_file_handle_with_options(name, &options)).await
+}
+
 async fn remove(path: &str, name: &str) -> Result<(), JsValue> {
     JsFuture::from(directory(path).await?.remove_entry(name))
         .await
@@ -507,9 +519,11 @@ async fn remove(path: &str, name: &str) -> Result<(), JsValue> {
 
 /// Opens an existing directory.
 async fn directory(path: &str) -> Result<FileSystemDirectoryHandle, JsValue> {
-    let mut place = root().await?;
+    let mut folder = root().await?;
     for part in path.split('/') {
-        place = JsFuture::from(place.get_directory_handle(part)).await?.unchecked_into();
+        folder = JsFuture::from(folder.get_directory_handle(part))
+            .await?
+            .unchecked_into();
     }
-    Ok(place)
+    Ok(folder)
 }

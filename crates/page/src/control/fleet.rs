@@ -10,7 +10,7 @@ use std::rc::Rc;
 use cluster::batch::Batch;
 use cluster::clock::Clock;
 use cluster::codec;
-use cluster::host::{Boot, FromNode, ToNode};
+use cluster::protocol::{Boot, FromNode, ToNode};
 use js_sys::{Array, Object, Promise, Reflect};
 use netem::LinkSettings;
 use raft_core::{Instant, NodeId, Rules};
@@ -99,9 +99,9 @@ impl Fleet {
     pub(crate) fn set_node_count(&mut self, count: usize, link: LinkSettings) {
         self.links
             .retain(|((from, to), _)| usize::from(from.0.max(to.0)) <= count);
-        for place in self.count..count {
-            let id = NodeId(place as u8 + 1);
-            if place == self.slots.len() {
+        for position in self.count..count {
+            let id = NodeId(position as u8 + 1);
+            if position == self.slots.len() {
                 self.slots.push(NodeSlot::empty(id));
             }
             for peer in (1..id.0).map(NodeId) {

@@ -11,7 +11,7 @@ use wasm_bindgen::JsValue;
 use super::app::app;
 use super::browser::{self, Alarm};
 use super::learning::{self, Topic, learning};
-use crate::state::cluster::Place;
+use crate::state::cluster::RunInstant;
 
 /// How long an instant must be shown before the history stores it, in wall milliseconds. Browsers limit the number of
 /// changes.
@@ -34,11 +34,11 @@ thread_local! {
 
 /// Updates the history from what the page shows. Another topic is a new step, and so are another run and a change
 /// between past and present. Another instant replaces the current step, and so does the next step of a lesson.
-fn note(place: Option<&Place>) {
+fn note(moment: Option<&RunInstant>) {
     if is_between_topics() {
         return;
     }
-    let step = place.map_or((LIVE, None), |place| (place.run, Some(place.at)));
+    let step = moment.map_or((LIVE, None), |moment| (moment.run, Some(moment.at)));
     note_topic(step);
     if SEEN.replace(step) == step {
         return;
@@ -123,7 +123,7 @@ fn is_known() -> bool {
 /// Starts to store what is shown, and to follow the browser's buttons. Also opens links that a person puts into the
 /// address.
 pub(crate) fn follow() {
-    app().on_frame(|| note(app().shown().place.as_ref()));
+    app().on_frame(|| note(app().shown().moment.as_ref()));
     Effect::new(|| {
         let learning = learning();
         learning.shows_gallery.track();
@@ -132,7 +132,7 @@ pub(crate) fn follow() {
         if is_between_topics() {
             return;
         }
-        note(app().shown().place.as_ref());
+        note(app().shown().moment.as_ref());
         // A copied link to a run stays in the address only until the lesson goes on.
         if let named @ Topic::Named(_) = Topic::shown() {
             named.put_in_address();
@@ -186,7 +186,7 @@ fn written((run, at): Step) -> JsValue {
 }
 
 fn read(state: &JsValue) -> Step {
-    let number = |place: &str| browser::get(state, place).as_f64();
+    let number = |key: &str| browser::get(state, key).as_f64();
     match (state.is_object(), number("0"), number("1")) {
         (true, Some(run), Some(at)) => (RunId(run as u32), Some(Instant(at as u64))),
         _ => (LIVE, None),

@@ -83,7 +83,7 @@ pub(crate) struct Numbers {
 
 /// The result of a finished load, with the settings of the links.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Outcome {
+pub(crate) struct LoadResult {
     /// The number of the load.
     pub(crate) number: u64,
     pub(crate) loss_percent: f64,
@@ -138,7 +138,7 @@ pub(crate) struct LoadPanel {
     pub(crate) mix: RwSignal<Mix>,
     pub(crate) numbers: RwSignal<Numbers>,
     /// Finished loads, the last one first.
-    pub(crate) outcomes: RwSignal<Vec<Outcome>>,
+    pub(crate) outcomes: RwSignal<Vec<LoadResult>>,
 }
 
 /// Starts the load, or stops it.
@@ -283,11 +283,11 @@ fn count(number: u64, returned: &SubmitResult) {
 
 impl Run {
     /// Returns the result of the whole load, if anything was answered.
-    fn outcome(&self) -> Option<Outcome> {
+    fn outcome(&self) -> Option<LoadResult> {
         let took = self.took.as_ref().filter(|took| !took.is_empty())?;
         let part = |part| took.value_at_quantile(part) as f64 / 1000.0;
         let settings = app().signals.settings.get_untracked();
-        Some(Outcome {
+        Some(LoadResult {
             number: self.number,
             loss_percent: settings.loss_percent,
             delay_ms: settings.delay_ms,

@@ -215,15 +215,15 @@ impl RecorderLink {
 
     /// Receives an answer, and resolves or rejects its promise.
     pub(crate) fn receive_answer(&mut self, number: u32, answer: Answer) {
-        let Some(place) = self.questions.iter().position(|pending| pending.number == number) else {
+        let Some(position) = self.questions.iter().position(|pending| pending.number == number) else {
             return;
         };
         if let Answer::Part(json) = answer {
             // Long answers arrive in parts, so the page does not freeze while it parses them.
-            self.questions[place].parts.push(&parsed(&json));
+            self.questions[position].parts.push(&parsed(&json));
             return;
         }
-        let PendingQuestion { deferred, parts, .. } = self.questions.remove(place);
+        let PendingQuestion { deferred, parts, .. } = self.questions.remove(position);
         match answer {
             Answer::Refused(why) => deferred.reject(&why),
             Answer::Done | Answer::Part(_) => deferred.resolve(&JsValue::NULL),

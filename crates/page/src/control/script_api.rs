@@ -1,13 +1,13 @@
 //! `window.ftqueue`: controls the cluster from the browser's console, from tests and from scripts.
 //!
-//! Every function returns a promise of plain data. The present and the past have the same form. `docs/scripting.md`
+//! Every function returns a promise of plain data. The present and the past have the same form. `docs/reference/scripting.md`
 //! describes all fields, and scripts rely on their names.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use cluster::host::{AdminRequest, Arriving, QueueSummary, RequestId, Status, Storage, ToNode};
+use cluster::protocol::{AdminRequest, Arriving, QueueSummary, RequestId, Status, Storage, ToNode};
 use js_sys::{Array, Object, Promise, Reflect};
 use leptos::prelude::GetUntracked;
 use raft_core::{Change, Configuration, Duration, Feature, Instant, LogIndex, NodeId, Standing};
@@ -157,8 +157,8 @@ fn past() -> Promise {
 
 /// Returns the cluster at an instant as plain data.
 fn cluster_object(app: &App, cluster: &Cluster) -> JsValue {
-    let place = cluster.place.as_ref();
-    let at = place.map_or_else(|| app.now(), |place| place.at);
+    let moment = cluster.moment.as_ref();
+    let at = moment.map_or_else(|| app.now(), |moment| moment.at);
     let is_in_memory = |node: &Node| matches!(node.storage, Some(Storage::Memory { .. }));
     let storage = if cluster.nodes().any(is_in_memory) {
         "memory"
@@ -167,7 +167,7 @@ fn cluster_object(app: &App, cluster: &Cluster) -> JsValue {
     } else {
         "opfs"
     };
-    let rate = if app.is_time_stopped() || place.is_some() {
+    let rate = if app.is_time_stopped() || moment.is_some() {
         0.0
     } else {
         app.signals.settings.get_untracked().rate
@@ -180,14 +180,14 @@ fn cluster_object(app: &App, cluster: &Cluster) -> JsValue {
     object([
         ("cluster", app.slot.cluster(app.founders()).into()),
         ("epoch", number(app.slot.epoch.get().0)),
-        ("run", place.map_or(LIVE, |place| place.run).0.into()),
-        ("name", place.map_or("Live", |place| &place.name).into()),
+        ("run", moment.map_or(LIVE, |moment| moment.run).0.into()),
+        ("name", moment.map_or("Live", |moment| &moment.name).into()),
         ("at_us", number(at.0)),
         // In milliseconds, for older scripts.
         ("now_ms", (at.0 as f64 / 1000.0).into()),
-        ("end_us", number(place.map_or(at, |place| place.end).0)),
-        ("hash", or_null(place, |place| format!("{:016x}", place.hash).into())),
-        ("note", place.map_or("", |place| &place.note).into()),
+        ("end_us", number(moment.map_or(at, |moment| moment.end).0)),
+        ("hash", or_null(moment, |moment| format!("{:016x}", moment.hash).into())),
+        ("note", moment.map_or("", |moment| &moment.note).into()),
         ("rate", rate.into()),
         ("leader", or_null(leader, |leader| leader.id.0.into())),
         ("term", number(leader.map_or(cluster.term(), Node::term).0)),
@@ -263,7 +263,7 @@ fn node_object(cluster: &Cluster, node: &Node) -> JsValue {
                 node.queues
                     .queues
                     .iter()
-                    .take(cluster::host::QUEUES_SHOWN_MAX)
+                    .take(cluster::protocol::QUEUES_SHOWN_MAX)
                     .map(queue),
             ),
         ),
@@ -300,10 +300,10 @@ fn submit(text: JsValue) -> Promise {
     };
     let app = app();
     // While the past is shown, the operation runs in a branch, and this script gets no answer.
-    let in_branch = app.shown().place.as_ref().map(|place| {
+    let in_branch = app.shown().moment.as_ref().map(|moment| {
         format!(
             "not done in the present: {} is shown at {}, so the operation was sent in a branch. Call ftqueue.look() to show the present",
-            place.name, place.at
+            moment.name, moment.at
         )
     });
     let (promise, deferred) = Deferred::new();
@@ -475,7 +475,7 @@ fn look(at_ms: JsValue) -> Promise {
         Err(why) => return rejected(&why),
     };
     let app = app();
-    let is_live = app.shown().place.as_ref().is_none_or(|place| place.run == LIVE);
+    let is_live = app.shown().moment.as_ref().is_none_or(|moment| moment.run == LIVE);
     let now = app.now();
     if let Some(at) = at.filter(|at| is_live && at.since(now) > AHEAD_MAX) {
         return rejected(&format!("{at} has not come yet: it is {now}"));

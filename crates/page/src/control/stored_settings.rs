@@ -72,7 +72,7 @@ pub(crate) fn address_has(name: &str) -> bool {
 
 /// Returns the fields of an address: names and values.
 fn fields(query: &str) -> Vec<(String, String)> {
-    let text = |field: &Array, place| field.get(place).as_string().unwrap_or_default();
+    let text = |field: &Array, position| field.get(position).as_string().unwrap_or_default();
     let pairs = UrlSearchParams::new_with_str(query).map_or_else(|_| Array::new(), |query| Array::from(&query));
     let pairs = pairs.iter().map(|pair| Array::from(&pair));
     pairs.map(|pair| (text(&pair, 0), text(&pair, 1))).collect()

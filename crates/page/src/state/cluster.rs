@@ -12,7 +12,7 @@ pub use commits::EntryMark;
 #[cfg(test)]
 pub(crate) use tests::example;
 
-use cluster::host::{Arriving, Fact, LogPatch, MessageSummary, QueuesSummary, Recovery, Report, Status, Storage};
+use cluster::protocol::{Arriving, Fact, LogPatch, MessageSummary, QueuesSummary, Recovery, Report, Status, Storage};
 use cluster::slow_disks::{SlowDisks, SlowMajority};
 use ftqueue::Command;
 use raft_core::{
@@ -30,7 +30,7 @@ const SLOW_FOR: Duration = Duration::from_millis(1_000);
 #[derive(Debug, Default)]
 pub struct Cluster {
     /// The run and its instant. `None` for the present of the live run.
-    pub place: Option<Place>,
+    pub moment: Option<RunInstant>,
     /// All nodes that the run has had so far, also removed ones.
     nodes: Vec<Node>,
     /// The members, as the leader or the node with the best log has reported them.
@@ -47,7 +47,7 @@ pub struct Cluster {
 
 /// An instant of a run.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Place {
+pub struct RunInstant {
     /// The run.
     pub run: RunId,
     /// The name of the run.
@@ -131,7 +131,7 @@ impl Cluster {
     pub fn new(members: impl IntoIterator<Item = NodeId>) -> Cluster {
         let members: Vec<NodeId> = members.into_iter().collect();
         Cluster {
-            place: None,
+            moment: None,
             configuration: Configuration::of_voters(&members),
             options: Options::default(),
             nodes: members.into_iter().map(Node::new).collect(),
@@ -166,7 +166,7 @@ impl Cluster {
         cluster.nodes = (shown.nodes.into_iter())
             .map(|node| Node::at(storage(node.id), node))
             .collect();
-        cluster.place = Some(Place {
+        cluster.moment = Some(RunInstant {
             run: shown.run,
             name: shown.name,
             at: shown.at,
@@ -511,8 +511,8 @@ impl Node {
 
     /// Returns the entry at `index`, if the log has it.
     pub fn entry(&self, index: LogIndex) -> Option<&Entry<Command>> {
-        let place = index.0.checked_sub(self.snapshot_index.0 + 1)?;
-        self.log.get(usize::try_from(place).ok()?)
+        let position = index.0.checked_sub(self.snapshot_index.0 + 1)?;
+        self.log.get(usize::try_from(position).ok()?)
     }
 
     /// Returns the last index of its log.

@@ -1,6 +1,6 @@
 //! What the simple layout shows beside each node: the end of its log, and its copy of one queue.
 
-use cluster::host::QueueSummary;
+use cluster::protocol::QueueSummary;
 use ftqueue::{Command, Label, QueueId, Write};
 use raft_core::{LogIndex, Payload, Term};
 
@@ -52,7 +52,7 @@ pub fn log_end(cluster: &Cluster, node: &Node) -> Vec<Slot> {
     let last = cluster.members_only().map(Node::last_index).max().unwrap_or_default();
     // A past instant does not say what a follower knew before its crash.
     let is_committed_on_disk = |index| {
-        cluster.place.is_some() && !node.runs() && cluster.mark(node, index) == Some(EntryMark::CommittedUnawares)
+        cluster.moment.is_some() && !node.runs() && cluster.mark(node, index) == Some(EntryMark::CommittedUnawares)
     };
     let slot = |index: LogIndex| Slot {
         index,
@@ -94,18 +94,18 @@ pub fn shown_queue(cluster: &Cluster, wanted: Option<QueueId>, hidden: Label) ->
 
 /// Returns the items of a queue for so many places, at least three. If not all fit, it keeps both ends, because items
 /// leave and arrive there.
-pub fn items(queue: &QueueSummary, places: usize) -> Vec<Shown> {
+pub fn items(queue: &QueueSummary, boxes: usize) -> Vec<Shown> {
     let known = queue.items.iter().copied().map(Shown::Item);
-    if queue.size <= places as u64 && queue.items.len() as u64 == queue.size {
+    if queue.size <= boxes as u64 && queue.items.len() as u64 == queue.size {
         return known.collect();
     }
     // Nodes report only the beginning of a long queue.
     let at_end = if queue.items.len() as u64 == queue.size {
-        (places - 1) / 2
+        (boxes - 1) / 2
     } else {
         0
     };
-    let at_start = (places - 1 - at_end).min(queue.items.len());
+    let at_start = (boxes - 1 - at_end).min(queue.items.len());
     let more = Shown::More(queue.size - (at_start + at_end) as u64);
     let end = known.clone().skip(queue.items.len() - at_end);
     known.take(at_start).chain([more]).chain(end).collect()
@@ -117,7 +117,7 @@ mod tests {
 
     use super::Shown::{Item, More};
     use super::*;
-    use crate::state::cluster::{Place, RunState, example};
+    use crate::state::cluster::{RunInstant, RunState, example};
 
     fn entry(term: u64) -> Entry<Command> {
         Entry {
@@ -166,7 +166,7 @@ mod tests {
             slots.iter().map(is_filled).collect()
         };
         assert_eq!(filled(&cluster, 3), [false, false], "the present knows better");
-        cluster.place = Some(Place {
+        cluster.moment = Some(RunInstant {
             run: trace::protocol::LIVE,
             name: String::new(),
             at: Instant(1),

@@ -160,11 +160,11 @@ pub fn write_of(entry: &Entry<Command>) -> Option<(SessionId, Sequence)> {
     }
 }
 
-/// Returns the place of an earlier entry with the same write, if there is one.
+/// Returns the index of an earlier entry with the same write, if there is one.
 pub fn repeated(node: &Node, index: LogIndex) -> Option<LogIndex> {
     let write = write_of(node.entry(index)?)?;
     let before = (node.snapshot_index.0 + 1..index.0).map(LogIndex);
-    let mut same = before.filter(|place| node.entry(*place).and_then(write_of) == Some(write));
+    let mut same = before.filter(|earlier| node.entry(*earlier).and_then(write_of) == Some(write));
     same.next()
 }
 

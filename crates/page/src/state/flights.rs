@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 use std::fmt::{self, Display, Formatter};
 
-use cluster::host::{DropReason, Fact, MessageAction, MessageId, MessageSummary};
+use cluster::protocol::{DropReason, Fact, MessageAction, MessageId, MessageSummary};
 use netem::Fate;
 use raft_core::{Duration, Instant, NodeId, Term};
 
@@ -162,7 +162,7 @@ impl Flights {
                     summary: *summary,
                 });
             }
-            Fact::Altered { message, surgery } => match (self.known(*message), surgery) {
+            Fact::Altered { message, action } => match (self.known(*message), action) {
                 (Some(flight), MessageAction::Hold) => {
                     flight.ends = Instant::NEVER;
                     self.longest = Instant::NEVER.since(Instant(0));
@@ -193,7 +193,7 @@ impl Flights {
         self.longest = self.longest.max(flight.ends.since(flight.sent));
         // Reports of different nodes arrive interleaved and only slightly late, so the place is near the end.
         let earlier = self.messages.iter().rposition(|known| known.sent <= flight.sent);
-        self.messages.insert(earlier.map_or(0, |place| place + 1), flight);
+        self.messages.insert(earlier.map_or(0, |position| position + 1), flight);
         if self.messages.len() > MESSAGES_MAX {
             self.messages.pop_front();
         }

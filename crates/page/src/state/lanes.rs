@@ -4,7 +4,7 @@
 
 use std::collections::VecDeque;
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use raft_core::{Instant, NodeId, Role, Term};
 
 use super::cluster::{Cluster, Node};
@@ -43,11 +43,11 @@ impl Lanes {
             Some(_) => Look::Runs(node.term()),
             None => Look::Down,
         };
-        let place = usize::from(node.id.0);
-        if self.changes.len() <= place {
-            self.changes.resize_with(place + 1, VecDeque::new);
+        let position = usize::from(node.id.0);
+        if self.changes.len() <= position {
+            self.changes.resize_with(position + 1, VecDeque::new);
         }
-        let changes = &mut self.changes[place];
+        let changes = &mut self.changes[position];
         let (since, before) = changes.back().copied().unwrap_or((Instant(0), Look::Down));
         if look != before {
             changes.drain(..changes.len().saturating_sub(CHANGES_MAX - 1));

@@ -1,11 +1,11 @@
 //! Decides which places a hand-drawn line goes around.
 
 /// A place as distances to the right and down, in any unit.
-pub type Place = (f64, f64);
+pub type Point = (f64, f64);
 
 /// Reports whether a place lies inside a line whose ends are joined. An area that the line goes around twice counts as
 /// outside.
-pub fn is_around(line: &[Place], (x, y): Place) -> bool {
+pub fn is_around(line: &[Point], (x, y): Point) -> bool {
     let ends = line.iter().copied().zip(line.iter().copied().cycle().skip(1));
     // A ray to the right crosses the line an odd number of times if it starts inside.
     let crossed = ends.filter(|&((from_x, from_y), (to_x, to_y))| {
@@ -19,7 +19,7 @@ mod tests {
     use super::*;
 
     /// A shape with a bay that opens to the right between two arms.
-    const BAY: [Place; 8] = [
+    const BAY: [Point; 8] = [
         (0.0, 0.0),
         (9.0, 0.0),
         (9.0, 3.0),

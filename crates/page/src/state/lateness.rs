@@ -125,12 +125,14 @@ mod tests {
         // Five Workers that stood still together, three times; then many delays that do no harm.
         let together: Vec<(f64, f64)> = [0.0, 2_000.0, 4_000.0]
             .into_iter()
-            .flat_map(|began| (0..5).map(move |place| (began + f64::from(place) * 20.0, 200.0)))
+            .flat_map(|began| (0..5).map(move |position| (began + f64::from(position) * 20.0, 200.0)))
             .collect();
         assert_eq!(after(&together, &settings).1, None);
-        let harmless: Vec<(f64, f64)> = (0..100).map(|place| (f64::from(place) * 600.0, 50.0)).collect();
+        let harmless: Vec<(f64, f64)> = (0..100).map(|position| (f64::from(position) * 600.0, 50.0)).collect();
         assert_eq!(after(&harmless, &settings).1, None);
-        let rare: Vec<(f64, f64)> = (0..100).map(|place| (f64::from(place) * 4_000.0, 500.0)).collect();
+        let rare: Vec<(f64, f64)> = (0..100)
+            .map(|position| (f64::from(position) * 4_000.0, 500.0))
+            .collect();
         assert_eq!(after(&rare, &settings).1, None);
     }
 

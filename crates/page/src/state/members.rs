@@ -4,12 +4,13 @@ mod claims;
 #[cfg(test)]
 mod tests;
 
-use cluster::host::{AdminRequest, WORKERS_MAX};
-use raft_core::{Change, Configuration, NodeId, Payload, Standing};
+use cluster::protocol::{AdminRequest, WORKERS_MAX};
+use raft_core::{Change, Configuration, Duration, NodeId, Payload, Standing};
 
 pub use self::claims::ChangeClaim;
 use super::behind::is_reached;
 use super::cluster::{Cluster, Node};
+use super::recovery::reported_loss;
 
 /// With more nodes than this, the ring has room only for what differs between two memberships.
 const ROOMY_MAX: usize = 9;
@@ -117,7 +118,13 @@ pub fn change_claim<'a>(cluster: &'a Cluster, unanswered: Option<&'a AdminReques
         (None, None) if configuration.is_changing() => ChangeClaim::PlanNeedsLeader(configuration),
         (Some(leader), _) if configuration.is_changing() => catching_up(cluster, leader),
         (Some(_), Some(request)) => ChangeClaim::Unanswered(request),
-        (_, None) => ChangeClaim::Rejoins(cluster.members_only().find(|node| node.is_rejoining())?.id),
+        (_, None) => {
+            let id = cluster.members_only().find(|node| node.is_rejoining())?.id;
+            match reported_loss(cluster) {
+                Some(_) => ChangeClaim::Stranded(id),
+                None => ChangeClaim::Rejoins(id),
+            }
+        }
     })
 }
 
@@ -175,4 +182,14 @@ pub fn tag(cluster: &Cluster, node: &Node) -> &'static str {
 pub fn stretch(node: &Node) -> Option<String> {
     let tenths = node.status.as_ref().filter(|_| node.is_up())?.stretch_tenths;
     (tenths > 10).then(|| format!("×{}.{}", tenths / 10, tenths % 10))
+}
+
+/// Returns the longest election timeout of any node that is up. On a busy machine, nodes stretch the configured one.
+pub fn longest_timeout(cluster: &Cluster, configured: Duration) -> Duration {
+    let statuses = cluster
+        .nodes()
+        .filter(|node| node.is_up())
+        .filter_map(|node| node.status.as_ref());
+    let tenths = statuses.fold(10, |most, status| status.stretch_tenths.max(most));
+    Duration(configured.0 * u64::from(tenths) / 10)
 }

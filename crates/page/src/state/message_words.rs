@@ -3,7 +3,7 @@
 //! A message matters if its receiver learns something from it. So the answer depends on the receiver's state, and holds
 //! until the message arrives.
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use ftqueue::{Command, Write};
 use raft_core::{Instant, LogIndex, Payload};
 

@@ -8,6 +8,7 @@ pub mod commands;
 pub mod copies;
 pub mod election;
 pub mod entry;
+pub mod excerpt;
 pub mod flights;
 pub mod folded_axis;
 pub mod futures;

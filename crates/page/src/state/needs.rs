@@ -32,7 +32,7 @@ pub fn needs(
     let score = lesson.and_then(|view| view.task.as_ref()?.score.as_ref());
     let allowed = || score.iter().flat_map(|score| &score.allowed).map(String::as_str);
     let may = |action: &str| acts && (!is_challenge || allowed().any(|it| it == action));
-    let is_branch = shown.place.as_ref().is_some_and(|place| place.run != LIVE);
+    let is_branch = shown.moment.as_ref().is_some_and(|moment| moment.run != LIVE);
     let mut statuses = shown.nodes().filter_map(|node| node.status.as_ref());
     let has_changed_members = statuses.any(|status| status.configuration_index > LogIndex::ZERO);
     let asks_for_instant = in_lesson(&|view| view.question.as_ref().is_some_and(|it| it.between.is_some()));

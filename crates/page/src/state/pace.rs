@@ -10,6 +10,7 @@ use raft_core::{Duration, Instant};
 
 use super::cluster::{Cluster, Node, RunState};
 use super::flights::Flight;
+use super::members::longest_timeout;
 use super::message_words::{Meaning, meaning};
 use super::settings::Settings;
 
@@ -61,7 +62,7 @@ impl Pace {
 #[derive(Clone, Copy, Debug)]
 pub struct Pacer {
     flight_min_ms: f64,
-    timeout_max_ms: f64,
+    election_max: Duration,
     rate_max: f64,
     began_wall_ms: f64,
     crawls_until_wall_ms: f64,
@@ -83,7 +84,7 @@ impl Pacer {
     pub fn new(settings: &Settings, at: Instant, wall_ms: f64, has_stills: bool) -> Pacer {
         Pacer {
             flight_min_ms: settings.delay_ms.max(1.0),
-            timeout_max_ms: settings.election_ms.1 as f64,
+            election_max: Duration::from_millis(settings.election_ms.1),
             rate_max: settings.rate,
             began_wall_ms: wall_ms,
             crawls_until_wall_ms: wall_ms + FIRST_LOOK_MS,
@@ -149,7 +150,8 @@ impl Pacer {
             (self.rate(self.flight_min_ms, FLIGHT_MS, wall_ms), until)
         } else {
             self.stop = first;
-            (self.rate(self.timeout_max_ms, TIMEOUT_MS, wall_ms), first)
+            let timeout_ms = longest_timeout(cluster, self.election_max).as_millis_f64();
+            (self.rate(timeout_ms, TIMEOUT_MS, wall_ms), first)
         };
         Pace {
             rate,

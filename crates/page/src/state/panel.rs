@@ -1,6 +1,6 @@
 //! What the recorder has reported about the runs. It sends each part again only when that part changes.
 
-use cluster::host::Arriving;
+use cluster::protocol::Arriving;
 use raft_core::Instant;
 use trace::protocol::{
     Ablation, Clusters, Comparison, Confirmation, ElectionAccount, FromRecorder, LIVE, OnTheWay, PaperView, Progress,

@@ -100,8 +100,8 @@ pub fn actors(nodes: &[NodeId]) -> String {
 
 /// Says how often a line was used, and which use is shown.
 pub fn tally(line: &LineUse) -> String {
-    match (line.place, line.count) {
-        (Some(place), count) => format!("{place} of {count}"),
+    match (line.position, line.count) {
+        (Some(position), count) => format!("{position} of {count}"),
         (None, 0) => "not used in this run".to_owned(),
         (None, 1) => "used once".to_owned(),
         (None, count) => format!("used {count} times"),

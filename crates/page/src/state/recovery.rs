@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use cluster::host::Storage;
+use cluster::protocol::Storage;
 use raft_core::{LogIndex, Role};
 
 use super::cluster::{Cluster, Node};
@@ -28,6 +28,15 @@ impl fmt::Display for DataLoss {
 
 /// Returns the claim, if the cluster would have no majority even with all nodes that are down.
 pub fn data_loss(cluster: &Cluster) -> Option<DataLoss> {
+    loss_of(cluster, has_lost_data)
+}
+
+/// Returns the claim, if the nodes that run and say that they have lost their disks suffice for it.
+pub fn reported_loss(cluster: &Cluster) -> Option<DataLoss> {
+    loss_of(cluster, Node::is_rejoining)
+}
+
+fn loss_of(cluster: &Cluster, has_lost_data: fn(&Node) -> bool) -> Option<DataLoss> {
     // A leader can still tell a node that its admission is committed.
     if cluster.nodes().any(|node| node.role() == Some(Role::Leader)) {
         return None;
@@ -55,7 +64,7 @@ pub fn has_nothing_to_decide(cluster: &Cluster) -> bool {
 /// Reports whether the cluster continues without a person, as soon as enough nodes run.
 pub fn recovers_by_itself(cluster: &Cluster) -> bool {
     // The nodes of a branch have simulated disks.
-    cluster.place.is_none()
+    cluster.moment.is_none()
         && (cluster.nodes().any(is_in_memory) || (!cluster.are_processes() && has_nothing_to_decide(cluster)))
 }
 

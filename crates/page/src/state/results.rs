@@ -101,10 +101,10 @@ impl Results {
 
     /// Stores the result of the operation `number`.
     pub fn finish(&mut self, number: u64, outcome: ResultOutcome) {
-        if let Ok(place) = self.lines.binary_search_by_key(&number, |line| line.number) {
+        if let Ok(position) = self.lines.binary_search_by_key(&number, |line| line.number) {
             self.successes += usize::from(outcome.ok);
-            let line = self.lines[place].line.clone();
-            self.lines[place] = Arc::new(ResultLine {
+            let line = self.lines[position].line.clone();
+            self.lines[position] = Arc::new(ResultLine {
                 number,
                 line,
                 outcome: Some(outcome),
@@ -133,8 +133,8 @@ impl Results {
     /// oldest line.
     fn remove_one(&mut self) {
         let success = || self.lines.iter().position(|line| line.is_ok() == Some(true));
-        let place = (self.successes > 0).then(success).flatten().unwrap_or(0);
-        match self.lines.remove(place).and_then(|line| line.is_ok()) {
+        let position = (self.successes > 0).then(success).flatten().unwrap_or(0);
+        match self.lines.remove(position).and_then(|line| line.is_ok()) {
             Some(true) => self.successes -= 1,
             Some(false) => self.errors_removed += 1,
             None => {}

@@ -6,7 +6,7 @@ mod merging;
 use std::fmt::Write;
 
 use cluster::decimal;
-use cluster::host::WORKERS_MAX;
+use cluster::protocol::WORKERS_MAX;
 use netem::LinkSettings;
 use raft_core::{COMPACT_AFTER_ENTRIES, Duration, TIMEOUT_MAX, Timing};
 

@@ -9,8 +9,8 @@ const VERSION: &str = "1:";
 /// A step that is not yet in the draft.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StepForm {
-    /// The place of the step that it replaces.
-    pub place: Option<usize>,
+    /// The position of the step that it replaces.
+    pub position: Option<usize>,
     /// What the teacher has entered.
     pub step: DraftStep,
     /// What is true at its instant.
@@ -47,7 +47,7 @@ impl StepForm {
 
     /// Returns the draft with this step, however unfinished it is. Choices without a text are left out.
     pub fn placed_in(&self, mut draft: Draft) -> Draft {
-        match self.place.and_then(|place| draft.steps.get_mut(place)) {
+        match self.position.and_then(|position| draft.steps.get_mut(position)) {
             Some(old) => *old = self.tidied(),
             None => draft.steps.push(self.tidied()),
         }
@@ -87,7 +87,7 @@ impl StepForm {
 pub fn stored(draft: &Draft, form: Option<&StepForm>) -> String {
     // The run of the step comes last, where earlier releases neither write nor read anything.
     let run = form.and_then(|form| form.run.as_ref());
-    let form = form.map(|form| (form.place, &form.step, &form.findings));
+    let form = form.map(|form| (form.position, &form.step, &form.findings));
     let bytes = postcard::to_allocvec(&(draft, form, run)).unwrap_or_default();
     VERSION.chars().chain(bytes.into_iter().map(char::from)).collect()
 }
@@ -103,8 +103,8 @@ pub fn restored(text: &str) -> Option<(Draft, Option<StepForm>)> {
     let run = postcard::from_bytes(rest).unwrap_or_default();
     Some((
         draft,
-        form.map(|(place, step, findings)| StepForm {
-            place,
+        form.map(|(position, step, findings)| StepForm {
+            position,
             step,
             findings,
             run,
@@ -134,7 +134,7 @@ mod tests {
         );
 
         form.run = None;
-        let earlier = postcard::to_allocvec(&(&draft, Some((form.place, &form.step, &form.findings)))).unwrap();
+        let earlier = postcard::to_allocvec(&(&draft, Some((form.position, &form.step, &form.findings)))).unwrap();
         let earlier: String = VERSION.chars().chain(earlier.into_iter().map(char::from)).collect();
         assert_eq!(restored(&earlier), Some((draft, Some(form))));
     }

@@ -27,7 +27,7 @@ mod survey;
 mod wording;
 
 use cluster::client::Failure;
-use cluster::host::Fact;
+use cluster::protocol::Fact;
 use ftqueue::Answer;
 use raft_core::{Duration, Instant, NodeId, Term, Timing};
 
@@ -181,6 +181,16 @@ impl Story {
         self.has_changed = true;
     }
 
+    /// Begins the episode of a recovery. Call this in place of [`Story::roll_back`], while all nodes are down.
+    pub fn recover(&mut self, at: Instant, cluster: &Cluster) {
+        // Unlike a rollback, a recovery does not undo writes, but loses them. Some can be older than this story.
+        let ledger = std::mem::take(&mut self.ledger);
+        self.roll_back(at);
+        self.ledger = ledger;
+        self.ledger.doubt(at);
+        self.begin(at, Deed::Recover, cluster);
+    }
+
     /// Tells what has come true. With `is_cut_short`, a new deed follows, so the open episode ends in any case.
     fn advance(&mut self, now: Instant, cluster: &Cluster, is_cut_short: bool) {
         self.ledger.note(now, cluster);
@@ -208,7 +218,7 @@ impl Story {
         }
     }
 
-    /// Tells elections and late answers while no episode is open.
+    /// Tells elections, late answers and the need for a recovery while no episode is open.
     fn tell_unprompted(&mut self, now: Instant, cluster: &Cluster, is_cut_short: bool) {
         let wait = if is_cut_short {
             Duration(0)
@@ -233,6 +243,21 @@ impl Story {
         {
             self.add_episode("late answer".to_owned(), now, Some(now));
             self.add_sentence(now, cluster.term(), statement);
+        }
+        self.tell_awaited_recovery(now, cluster);
+    }
+
+    /// Tells why the cluster waits, unless the last episode has. After a reload, no deed has led to this.
+    fn tell_awaited_recovery(&mut self, now: Instant, cluster: &Cluster) {
+        let last = self.episodes.last();
+        let says_why = |told: &Sentence| matches!(told.claim.statement, Statement::LacksData { .. });
+        if !last.is_some_and(|last| last.sentences.iter().any(says_why))
+            && let Some(statement) = survey::awaited_recovery(cluster)
+        {
+            // The clock of a node can be a little ahead of the page's, and episodes do not overlap.
+            let at = last.and_then(|last| last.ended).map_or(now, |ended| ended.max(now));
+            self.add_episode("data is lost".to_owned(), at, Some(at));
+            self.add_sentence(at, cluster.term(), statement);
         }
     }
 

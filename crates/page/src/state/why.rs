@@ -3,7 +3,7 @@
 mod claims;
 
 pub use claims::CommitClaim;
-use cluster::host::Status;
+use cluster::protocol::Status;
 use raft_core::{Instant, LogIndex, NodeId, Progress, Standing, Term};
 
 use super::availability::{Condition, availability};

@@ -21,7 +21,7 @@ pub const DOWN: &str = "down";
 
 /// A part of an entry's box in the logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Part {
+pub enum EntryPart {
     /// The place of the triangle for the next entry.
     BottomLeft,
     /// The place of the triangle for the last matching entry.
@@ -35,14 +35,16 @@ pub enum Part {
 }
 
 /// Returns the keys for a place in the logs: the small mark there, or else the kind of the entry and its state.
-pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: Part) -> Vec<&'static str> {
+pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: EntryPart) -> Vec<&'static str> {
     let leader = cluster.leader().and_then(|leader| leader.status.as_ref());
     let known = leader.and_then(|leader| leader.progress.iter().find(|known| known.id == node.id));
     let status = node.status.as_ref().filter(|_| node.is_up());
     match part {
-        Part::BottomLeft if known.is_some_and(|known| known.next_index == index) => return vec!["next"],
-        Part::BottomRight if known.is_some_and(|known| known.match_index == index) => return vec!["match"],
-        Part::RightEdge if status.is_some_and(|status| status.commit_index == index) => return vec!["commit-index"],
+        EntryPart::BottomLeft if known.is_some_and(|known| known.next_index == index) => return vec!["next"],
+        EntryPart::BottomRight if known.is_some_and(|known| known.match_index == index) => return vec!["match"],
+        EntryPart::RightEdge if status.is_some_and(|status| status.commit_index == index) => {
+            return vec!["commit-index"];
+        }
         _ if index <= node.snapshot_index => return vec!["snapshot"],
         _ => {}
     }
@@ -64,7 +66,7 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: Part) -> Ve
         },
     };
     let state = match cluster.mark(node, index) {
-        Some(EntryMark::Applied) if part == Part::Bottom => "applied",
+        Some(EntryMark::Applied) if part == EntryPart::Bottom => "applied",
         Some(EntryMark::Applied | EntryMark::Committed) => "committed",
         Some(EntryMark::CommittedUnawares) => "disk-only",
         Some(EntryMark::Uncommitted) => "uncommitted",
@@ -101,9 +103,9 @@ pub fn copy(copy: Copy) -> &'static str {
 
 /// Returns the keys for the time that is shown.
 pub fn mode(cluster: &Cluster) -> &'static str {
-    match &cluster.place {
+    match &cluster.moment {
         None => "live",
-        Some(place) if place.run == LIVE => "past",
+        Some(moment) if moment.run == LIVE => "past",
         Some(_) => "run branch",
     }
 }

@@ -37,7 +37,7 @@ fn recovery() -> AnyView {
         <div class="offer recovery" role="status" hidden=is_hidden>
             <span>{text(move |app| loss(app).map(|loss| loss.to_string()).unwrap_or_default())}</span>
             <span hidden=flag(move |app| !are_processes(app))>"Stop all nodes, and run “ftq store recover”."</span>
-            <button data-do="recover" hidden=flag(are_processes) title="Show what each copy has, and what may be lost" on:click=ask>"Recover…"</button>
+            <button data-do="recover" data-next="[data-do=unask]" hidden=flag(are_processes) title="Show what each copy has, and what may be lost" on:click=ask>"Recover…"</button>
         </div>
     }
     .into_any()

@@ -114,26 +114,26 @@ fn draft_button(name: &'static str, label: &'static str, request: fn(Draft) -> T
     view! { <button data-do=name disabled=has_no_step() on:click=send>{label}</button> }.into_any()
 }
 
-fn row((place, step): (usize, &DraftStep)) -> Item {
-    let (at, title, number) = (clock(step.anchor.0), step.title.clone(), place + 1);
+fn row((position, step): (usize, &DraftStep)) -> Item {
+    let (at, title, number) = (clock(step.anchor.0), step.title.clone(), position + 1);
     let show = move |edits: bool| {
         let draft = editor().draft.get_untracked();
-        let step = draft.steps.get(place).filter(|_| edits).cloned();
+        let step = draft.steps.get(position).filter(|_| edits).cloned();
         editor().awaited.set(step.map(|step| StepForm {
-            place: Some(place),
+            position: Some(position),
             step,
             ..StepForm::default()
         }));
-        app().teach(TeachRequest::Show(draft, place as u32));
+        app().teach(TeachRequest::Show(draft, position as u32));
     };
     let delete = move || {
         let mut draft = editor().draft.get_untracked();
-        if place < draft.steps.len() {
-            draft.steps.remove(place);
+        if position < draft.steps.len() {
+            draft.steps.remove(position);
             app().teach(TeachRequest::Check(draft));
         }
     };
-    item(format!("{place} {at} {title}"), move || {
+    item(format!("{position} {at} {title}"), move || {
         view! {
             <li>
                 <button title="Show this instant" on:click=act(move || show(false))>

@@ -5,7 +5,7 @@ use wasm_bindgen::JsValue;
 use web_sys::{Event, MouseEvent, Url};
 
 use super::dialog;
-use super::places::{self, PanelTab};
+use super::panel_tabs::{self, PanelTab};
 use super::widgets::{self, act, text};
 use crate::control::app::{app, copy_link};
 use crate::control::learning::{self, learning};
@@ -30,7 +30,7 @@ pub(crate) fn start() {
         .find(|(word, ..)| stored_settings::address_says("embed", word));
     if let (Some((word, _, tab, _)), Some(page)) = (part, browser::find("#page")) {
         let _ = page.set_attribute("data-embed", word);
-        places::show(tab);
+        panel_tabs::show(tab);
     }
 }
 

@@ -5,7 +5,7 @@ use raft_core::Instant;
 use trace::protocol::{FUTURES_MAX, FoundFuture, FutureFault, FutureOutcome, FutureQuestion, Request};
 use web_sys::{Event, KeyboardEvent};
 
-use super::places::{self, PanelTab};
+use super::panel_tabs::{self, PanelTab};
 use super::widgets::{self, Text, act, clock, item, list, pressed};
 use crate::control::app::app;
 use crate::control::browser;
@@ -195,7 +195,7 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
         let branch = found.branch.clone();
         let open = act(move || {
             app().request(Request::OpenFuture(branch.clone()));
-            places::show(PanelTab::Time);
+            panel_tabs::show(PanelTab::Time);
         });
         view! { <button class="future-main" data-do="open future" on:click=open>"Open as a branch"</button> }
     });

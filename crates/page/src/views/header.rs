@@ -1,7 +1,7 @@
 //! The top line: the leader, whether writes can be committed, the time that is shown, the verdict, and warnings about
 //! this computer or browser.
 
-use cluster::host::Storage;
+use cluster::protocol::Storage;
 use leptos::prelude::*;
 
 use super::gallery::{LearnButton, LearnOffer};

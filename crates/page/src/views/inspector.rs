@@ -1,6 +1,6 @@
 //! The inspector: a node, a log entry or an event in detail. Below it stands the shown instant.
 
-use cluster::host::{Recovery, Status, Storage};
+use cluster::protocol::{Recovery, Status, Storage};
 use leptos::prelude::*;
 use raft_core::{Instant, LogIndex, NodeId, Progress, Role};
 use trace::protocol::Request;
@@ -134,7 +134,7 @@ impl Shown {
             has_no_disk: matches!(
                 node.storage,
                 Some(Storage::Memory { .. } | Storage::Process { in_memory: true, .. })
-            ) && cluster.place.is_none(),
+            ) && cluster.moment.is_none(),
             votes: votes(&cluster, id),
             tally: tally(node),
             winner: leads.map(|_| id),

@@ -1,7 +1,7 @@
 //! The lower part of the inspector: the shown instant, with changes, messages in flight, notes, and the comparison with
 //! another run.
 
-use cluster::host::{Arriving, MessageAction};
+use cluster::protocol::{Arriving, MessageAction};
 use leptos::html::Input;
 use leptos::prelude::*;
 use raft_core::{Instant, NodeId};
@@ -29,9 +29,9 @@ pub(crate) fn InstantPanel() -> impl IntoView {
         app.signals.version.track();
         let cluster = app.shown();
         cluster
-            .place
+            .moment
             .as_ref()
-            .map(|place| place.note.clone())
+            .map(|moment| moment.note.clone())
             .unwrap_or_default()
     });
     view! {
@@ -108,8 +108,8 @@ fn Messages() -> impl IntoView {
             <div class="message-acts" hidden=panel_flag(|panel| grabbed(panel).is_none())>
                 <span>"With the selected message:"</span>
                 {panel_list(|panel| {
-                    held_operations(panel).map(|(surgery, name, label)| item(name.to_owned(), move || view! {
-                        <RequestButton name=name.to_owned() label=label does=Request::AlterMessage(surgery) />
+                    held_operations(panel).map(|(action, name, label)| item(name.to_owned(), move || view! {
+                        <RequestButton name=name.to_owned() label=label does=Request::AlterMessage(action) />
                     })).collect()
                 })}
             </div>
@@ -127,14 +127,12 @@ fn Messages() -> impl IntoView {
 /// Returns the actions that are possible for the selected message.
 pub(super) fn held_operations(panel: &Panel) -> impl Iterator<Item = Operation> {
     let held = grabbed(panel).map(|(_, arriving)| arriving.arrives == Instant::NEVER);
-    OPERATIONS
-        .into_iter()
-        .filter(move |(surgery, ..)| match (surgery, held) {
-            (_, None) => false,
-            (MessageAction::Hold | MessageAction::Duplicate, Some(held)) => !held,
-            (MessageAction::Release, Some(held)) => held,
-            (MessageAction::Drop | MessageAction::Deliver, _) => true,
-        })
+    OPERATIONS.into_iter().filter(move |(action, ..)| match (action, held) {
+        (_, None) => false,
+        (MessageAction::Hold | MessageAction::Duplicate, Some(held)) => !held,
+        (MessageAction::Release, Some(held)) => held,
+        (MessageAction::Drop | MessageAction::Deliver, _) => true,
+    })
 }
 
 /// Returns the selected message and its receiver, if it is still in flight.
@@ -184,7 +182,7 @@ fn Changed() -> impl IntoView {
             <h3>"Changed "<small>"since the instant shown before"</small></h3>
             {panel_list(|panel| {
                 let changes = panel.changed.iter().cloned().enumerate();
-                changes.map(|(place, text)| item(format!("{place} {text}"), move || view! { <span>{text}</span> })).collect()
+                changes.map(|(position, text)| item(format!("{position} {text}"), move || view! { <span>{text}</span> })).collect()
             })}
         </div>
     }

@@ -91,9 +91,9 @@ pub(crate) fn KeyHelp() -> impl IntoView {
             <WordList />
             <h2>"Keys"</h2>
             <div class="key-lists">
-                {KEYS.iter().map(|(place, keys)| view! {
+                {KEYS.iter().map(|(area, keys)| view! {
                     <section>
-                        <h3>{*place}</h3>
+                        <h3>{*area}</h3>
                         <dl>{keys.iter().map(|(key, what)| view! { <dt><kbd>{*key}</kbd></dt><dd>{*what}</dd> }).collect_view()}</dl>
                     </section>
                 }).collect_view()}

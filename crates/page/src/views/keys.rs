@@ -3,11 +3,11 @@
 use std::cell::Cell;
 
 use raft_core::NodeId;
-use trace::protocol::Gesture;
+use trace::protocol::{Gesture, Request};
 use wasm_bindgen::prelude::*;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 
-use super::places::{self, PanelTab};
+use super::panel_tabs::{self, PanelTab};
 use super::{dialog, menu, timeline};
 use crate::control::app::app;
 use crate::control::browser;
@@ -57,6 +57,9 @@ fn handle_key(event: &KeyboardEvent) -> bool {
     let focused = browser::document().active_element();
     let key = event.key();
     if key == "Escape" && !composes(event) && focused.as_ref().is_some_and(close_around) {
+        return true;
+    }
+    if key == "Escape" && !event.repeat() && decline_question(focused.as_ref()) {
         return true;
     }
     let settings = leptos::prelude::GetUntracked::get_untracked(&app().signals.settings);
@@ -147,6 +150,17 @@ fn close_around(element: &Element) -> bool {
     true
 }
 
+/// Closes the question before an action, unless Escape belongs to a text field or an open menu. Returns whether it did.
+fn decline_question(focused: Option<&Element>) -> bool {
+    let declines = app().panel.borrow().confirmation.is_some()
+        && focused.is_none_or(|element| focus_on(element) != Focus::Text)
+        && browser::find("[role=menu]:popover-open").is_none();
+    if declines {
+        app().request(Request::Decline);
+    }
+    declines
+}
+
 /// Crashes or starts a node. If the focus is in the panel *Cluster*, it moves to that node.
 fn toggle(id: NodeId) -> bool {
     let known = app().shown().members().contains(&id);
@@ -165,9 +179,9 @@ fn toggle(id: NodeId) -> bool {
 fn focus_neighbour(id: Option<NodeId>, by: i32) {
     let members = app().shown().members();
     let count = members.len() as i32;
-    let place = id.and_then(|id| members.iter().position(|&member| member == id));
-    let next = match place {
-        Some(place) => place as i32 + by,
+    let position = id.and_then(|id| members.iter().position(|&member| member == id));
+    let next = match position {
+        Some(position) => position as i32 + by,
         // Without a node, the focus moves to the first or the last one.
         None => by.min(0),
     };
@@ -186,7 +200,7 @@ fn change_speed(factor: f64) {
 
 /// Shows the console and moves the focus to an element there.
 fn show_console(selector: &'static str) {
-    places::show(PanelTab::Console);
+    panel_tabs::show(PanelTab::Console);
     let tab = app().signals.side_tab;
     if leptos::prelude::GetUntracked::get_untracked(&tab) == SideTab::Console {
         return focus(selector);

@@ -9,10 +9,10 @@ use web_sys::{HtmlElement, PointerEvent};
 
 use super::links::set_cuts;
 use super::ring;
-use super::ring_geometry::{ASPECT, place};
+use super::ring_geometry::{ASPECT, centre_of};
 use crate::control::app::app;
 use crate::control::browser;
-use crate::state::lasso::{Place, is_around};
+use crate::state::lasso::{Point, is_around};
 
 /// The area in which a line can begin: the ring and the space around it.
 const SPACE: &str = ".ring-space";
@@ -28,7 +28,7 @@ type PointerHandler = Box<dyn Fn(&HtmlElement, &PointerEvent)>;
 struct Stroke {
     pointer: i32,
     /// The corners, as parts of the stage's width.
-    line: Vec<Place>,
+    line: Vec<Point>,
     /// Whether it has moved too far for a click.
     is_lasso: bool,
 }
@@ -94,7 +94,7 @@ fn start_line(stage: &HtmlElement, event: &PointerEvent) {
     let is_first = event.is_primary() && event.button() == 0;
     STROKE.set((is_first && !ring::is_within(event, "[role=menu]")).then(|| Stroke {
         pointer: event.pointer_id(),
-        line: vec![place_of(stage, event)],
+        line: vec![point_of(stage, event)],
         is_lasso: false,
     }));
 }
@@ -103,7 +103,7 @@ fn start_line(stage: &HtmlElement, event: &PointerEvent) {
 fn extend_line(stage: &HtmlElement, event: &PointerEvent) -> Option<String> {
     STROKE.with_borrow_mut(|stroke| {
         let stroke = stroke.as_mut().filter(|stroke| stroke.pointer == event.pointer_id())?;
-        let (x, y) = place_of(stage, event);
+        let (x, y) = point_of(stage, event);
         let (last_x, last_y) = *stroke.line.last()?;
         let moved_px = Math::hypot(x - last_x, y - last_y) * stage.get_bounding_client_rect().width();
         if moved_px < if stroke.is_lasso { CORNER_PX } else { CLICK_PX } {
@@ -131,7 +131,7 @@ fn finish_line(event: &PointerEvent) {
     let members = app.shown().members();
     let around: Vec<bool> = members
         .iter()
-        .map(|id| is_around(&stroke.line, place(*id, members.len())))
+        .map(|id| is_around(&stroke.line, centre_of(*id, members.len())))
         .collect();
     let crosses = |one: usize, other: usize| around[one] != around[other];
     let are_cut = {
@@ -145,7 +145,7 @@ fn finish_line(event: &PointerEvent) {
     set_cuts(&app, |one, other| crosses(one, other).then_some(!are_cut));
 }
 
-fn place_of(stage: &HtmlElement, event: &PointerEvent) -> Place {
+fn point_of(stage: &HtmlElement, event: &PointerEvent) -> Point {
     let around = stage.get_bounding_client_rect();
     (
         (f64::from(event.client_x()) - around.left()) / around.width(),

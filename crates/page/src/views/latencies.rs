@@ -13,7 +13,7 @@ use super::canvas;
 use super::widgets::text;
 use crate::control::app::app;
 use crate::control::browser;
-use crate::control::load::Outcome;
+use crate::control::load::LoadResult;
 use crate::state::latencies::{SHOWN_MS, Shares};
 
 /// The labels below the chart, with their times in milliseconds.
@@ -27,7 +27,7 @@ const TICKS: [(f64, &str); 5] = [
 
 /// The chart of the first two of these results.
 #[component]
-pub(crate) fn Latencies(outcomes: RwSignal<Vec<Outcome>>) -> impl IntoView {
+pub(crate) fn Latencies(outcomes: RwSignal<Vec<LoadResult>>) -> impl IntoView {
     let canvas = NodeRef::<Canvas>::new();
     // The colours depend on the theme.
     let theme = Memo::new(move |_| {
@@ -57,7 +57,7 @@ pub(crate) fn Latencies(outcomes: RwSignal<Vec<Outcome>>) -> impl IntoView {
 }
 
 /// Describes the chart for screen readers.
-fn describe(outcomes: &[Outcome]) -> String {
+fn describe(outcomes: &[LoadResult]) -> String {
     let Some(last) = outcomes.first() else {
         return String::new();
     };

@@ -194,16 +194,16 @@ fn parts(view: &LessonView) -> Vec<Item> {
         view.captions
             .iter()
             .enumerate()
-            .map(|(place, text)| paragraph(place, "caption", text)),
+            .map(|(position, text)| paragraph(position, "caption", text)),
     );
     parts
 }
 
 /// Returns a text from the lesson's file. `place` tells equal texts apart.
-fn paragraph(place: usize, class: &'static str, text: &str) -> Item {
+fn paragraph(position: usize, class: &'static str, text: &str) -> Item {
     let text = text.to_owned();
     item(
-        format!("{place} {class} {text}"),
+        format!("{position} {class} {text}"),
         move || view! { <p class=class>{explained(&text)}</p> },
     )
 }

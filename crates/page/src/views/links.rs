@@ -25,7 +25,7 @@ fn partitions(count: usize) -> Vec<(String, Reach)> {
             format!("Split {larger}–{smaller}{leads}"),
             |one, other, count, leader| {
                 // The leader and the next nodes, but too few for a majority.
-                let is_with_leader = |place: usize| (place + count - leader) % count < count / 2;
+                let is_with_leader = |position: usize| (position + count - leader) % count < count / 2;
                 is_with_leader(one) == is_with_leader(other)
             },
         ));
@@ -36,7 +36,7 @@ fn partitions(count: usize) -> Vec<(String, Reach)> {
         }));
     }
     if count > 4 {
-        let part = |number: usize| (0..count).filter(|place| place * 3 / count == number).count();
+        let part = |number: usize| (0..count).filter(|position| position * 3 / count == number).count();
         found.push((
             format!("Split {}–{}–{}", part(0), part(1), part(2)),
             |one, other, count, _| one * 3 / count == other * 3 / count,
@@ -86,13 +86,15 @@ fn divide(app: &std::rc::Rc<App>, reach: Reach) {
         .unwrap_or(0);
     // Only voters decide which part has a majority. All other nodes stay with the voter before the leader.
     let count = members.len().max(1);
-    let place = |seat: usize| {
+    let position = |seat: usize| {
         members
             .iter()
             .position(|id| *id == nodes[seat])
             .unwrap_or((leader + count - 1) % count)
     };
-    set_cuts(app, |one, other| Some(!reach(place(one), place(other), count, leader)));
+    set_cuts(app, |one, other| {
+        Some(!reach(position(one), position(other), count, leader))
+    });
 }
 
 /// Cuts or repairs links in both directions. For the places of two nodes in the ring, `wanted` returns whether their
@@ -107,9 +109,9 @@ pub(super) fn set_cuts(app: &std::rc::Rc<App>, wanted: impl Fn(usize, usize) -> 
         let cut = pairs.filter(|(one, other)| cluster.is_cut(*one, *other)).collect();
         (members, cut)
     };
-    for (place, one) in members.iter().enumerate() {
-        for (behind, other) in members.iter().enumerate().skip(place + 1) {
-            let Some(is_cut) = wanted(place, behind) else {
+    for (position, one) in members.iter().enumerate() {
+        for (behind, other) in members.iter().enumerate().skip(position + 1) {
+            let Some(is_cut) = wanted(position, behind) else {
                 continue;
             };
             let was_cut = (cut.contains(&(*one, *other)), cut.contains(&(*other, *one)));

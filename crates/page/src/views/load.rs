@@ -54,11 +54,11 @@ pub(crate) fn Load() -> impl IntoView {
                 {number(load::RATE, rate)}
                 {number(load::BATCH, batch)}
                 <select aria-label="Mix" on:change=widgets::on(move |event| {
-                    let chosen = event_target_value(&event).parse::<usize>().ok().and_then(|place| Mix::ALL.get(place));
+                    let chosen = event_target_value(&event).parse::<usize>().ok().and_then(|position| Mix::ALL.get(position));
                     mix.set(chosen.map_or(Mix::Pushes, |(mix, _)| *mix));
                 })>
-                    {Mix::ALL.iter().enumerate().map(|(place, (this, name))| view! {
-                        <option value=place selected=*this == mix.get_untracked()>{*name}</option>
+                    {Mix::ALL.iter().enumerate().map(|(position, (this, name))| view! {
+                        <option value=position selected=*this == mix.get_untracked()>{*name}</option>
                     }).collect_view()}
                 </select>
                 <button class=text(move |_| if running.get() { "on" } else { "" }.to_owned()) on:click=act(move || load::toggle(panel))>

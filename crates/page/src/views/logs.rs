@@ -20,7 +20,7 @@ use crate::control::app::app;
 use crate::state::cluster::Cluster;
 use crate::state::entry::summary;
 use crate::state::selection::Selection;
-use crate::state::words::{self, Part};
+use crate::state::words::{self, EntryPart};
 
 /// The width of the node names.
 const LEFT: f64 = 88.0;
@@ -181,11 +181,11 @@ impl Handle {
         let is_low = (y - TOP) % row_px() >= row_px() - TRIANGLE.1;
         let has_triangles = is_low && !app.is_simple();
         let part = match along % column_px() {
-            inside if inside >= cell_px() - 1.0 => Part::RightEdge,
-            inside if has_triangles && inside >= cell_px() - TRIANGLE.0 => Part::BottomRight,
-            inside if has_triangles && inside <= TRIANGLE.0 => Part::BottomLeft,
-            _ if is_low => Part::Bottom,
-            _ => Part::Middle,
+            inside if inside >= cell_px() - 1.0 => EntryPart::RightEdge,
+            inside if has_triangles && inside >= cell_px() - TRIANGLE.0 => EntryPart::BottomRight,
+            inside if has_triangles && inside <= TRIANGLE.0 => EntryPart::BottomLeft,
+            _ if is_low => EntryPart::Bottom,
+            _ => EntryPart::Middle,
         };
         Some(words::in_log(
             &model,

@@ -10,7 +10,7 @@ use trace::UserAction;
 use trace::protocol::Score;
 
 use super::dialog::{close, open};
-use super::ring_geometry::{ASPECT, node_radius, place};
+use super::ring_geometry::{ASPECT, centre_of, node_radius};
 use super::widgets::{act, flag, text};
 use crate::control::app::app;
 use crate::control::browser;
@@ -114,7 +114,7 @@ pub(crate) fn Memberships() -> impl IntoView {
                 };
                 configuration.is_joint && belongs && cluster.node(member.id).is_some()
             });
-            let centres: Vec<_> = voters.map(|member| place(member.id, count)).collect();
+            let centres: Vec<_> = voters.map(|member| centre_of(member.id, count)).collect();
             outline(&centres, node_radius(count) + margin)
         })
     };

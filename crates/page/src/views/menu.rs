@@ -95,10 +95,10 @@ pub(crate) fn move_in_menu(event: &web_sys::KeyboardEvent) {
     };
     let focused = browser::document().active_element();
     let count = items.length();
-    let place = (0..count).find(|&place| items.item(place).as_ref() == focused.as_deref());
-    let next = match (event.key().as_str(), place) {
-        ("ArrowDown", Some(place)) => (place + 1) % count.max(1),
-        ("ArrowUp", Some(place)) => (place + count - 1) % count.max(1),
+    let position = (0..count).find(|&position| items.item(position).as_ref() == focused.as_deref());
+    let next = match (event.key().as_str(), position) {
+        ("ArrowDown", Some(position)) => (position + 1) % count.max(1),
+        ("ArrowUp", Some(position)) => (position + count - 1) % count.max(1),
         ("Home", _) | ("ArrowDown", None) => 0,
         ("End", _) | ("ArrowUp", None) => count.saturating_sub(1),
         _ => return,

@@ -29,8 +29,8 @@ pub(crate) fn MessageMenu() -> impl IntoView {
             on:toggle=widgets::on(|event| menu::focus_menu(&event)) on:keydown=widgets::on(|event| menu::move_in_menu(&event))>
             <b>{title}</b>
             {panel_list(|panel| {
-                held_operations(panel).map(|(surgery, _, label)| item(label.to_owned(), move || view! {
-                    <button role="menuitem" on:click=act(move || { menu::hide_popover(MENU); app().request(Request::AlterMessage(surgery)); })>
+                held_operations(panel).map(|(action, _, label)| item(label.to_owned(), move || view! {
+                    <button role="menuitem" on:click=act(move || { menu::hide_popover(MENU); app().request(Request::AlterMessage(action)); })>
                         {label}
                     </button>
                 })).collect()
@@ -71,11 +71,11 @@ fn grab(event: &MouseEvent) -> bool {
         .flatten()
         .is_some_and(|query| query.matches());
     let reach = if is_coarse { FINGER_PX } else { REACH_PX };
-    let place = (
+    let point = (
         (x - around.left()) / around.width(),
         (y - around.top()) / around.width(),
     );
-    let Some(flight) = ring_messages::message_at(place, reach / around.width()) else {
+    let Some(flight) = ring_messages::message_at(point, reach / around.width()) else {
         return false;
     };
     // At full speed, the click is meant for what lies below the message.

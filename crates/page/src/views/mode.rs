@@ -15,11 +15,13 @@ use crate::state::words;
 pub(crate) fn ModePill() -> impl IntoView {
     /// Returns the style and the text for what is shown.
     fn mode(app: &App) -> (&'static str, String) {
-        match &app.shown().place {
+        match &app.shown().moment {
             None if app.signals.stopped.get() => ("stopped", "Stopped".to_owned()),
             None => ("live", "Live".to_owned()),
-            Some(place) if place.run == LIVE => ("past", format!("Past, {}", clock(place.at).replace(' ', "\u{a0}"))),
-            Some(place) => ("branch", place.name.clone()),
+            Some(moment) if moment.run == LIVE => {
+                ("past", format!("Past, {}", clock(moment.at).replace(' ', "\u{a0}")))
+            }
+            Some(moment) => ("branch", moment.name.clone()),
         }
     }
     let leave = act(|| {
@@ -49,14 +51,14 @@ fn name_document() {
     let app = app();
     let run = app
         .shown()
-        .place
+        .moment
         .as_ref()
-        .filter(|place| place.run != LIVE)
-        .map(|place| {
-            if is_own_name(&place.name) {
-                place.name.clone()
+        .filter(|moment| moment.run != LIVE)
+        .map(|moment| {
+            if is_own_name(&moment.name) {
+                moment.name.clone()
             } else {
-                translated(&place.name)
+                translated(&moment.name)
             }
         });
     let cluster = (app.slot.slot > 0).then(|| translated(&format!("cluster {}", app.slot.slot + 1)));

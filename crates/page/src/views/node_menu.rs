@@ -1,12 +1,12 @@
 //! The actions on a node, and its menu.
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use leptos::prelude::*;
 use raft_core::{NodeId, Role, Standing};
 use trace::UserAction;
 
 use super::widgets::{self, act, flag, text};
-use super::{members, menu, questions, rules};
+use super::{delete_dialogs, members, menu, rules};
 use crate::control::app::{App, app};
 use crate::control::layout::Layout;
 use crate::state::cluster::Node;
@@ -108,7 +108,7 @@ const MAKE_DEAF: NodeAct = NodeAct {
 };
 const WIPE: NodeAct = NodeAct {
     label: |_, _| "Wipe disk…",
-    does: questions::ask_to_wipe,
+    does: delete_dialogs::ask_to_wipe,
     // Server processes have no files in the browser. In the past and in branches, every node is simulated.
     is_possible: |app, _| app.shows_past() || !app.live.borrow().are_processes(),
 };
@@ -179,10 +179,10 @@ pub(super) fn press(id: NodeId) {
 #[component]
 pub(super) fn NodeMenu(id: NodeId, menu_id: String) -> impl IntoView {
     let layout = app().signals.layout;
-    let button = move |(place, node_act): (usize, &'static NodeAct)| {
+    let button = move |(position, node_act): (usize, &'static NodeAct)| {
         let NodeAct { label, does, .. } = *node_act;
         view! {
-            <button role="menuitem" class=(place == 0).then_some("first") disabled=flag(move |app| !node_act.can_be_done(app, id))
+            <button role="menuitem" class=(position == 0).then_some("first") disabled=flag(move |app| !node_act.can_be_done(app, id))
                 on:click=act(move || { menu::hide_popover(&format!("menu-{}", id.0)); does(id); })>
                 {text(move |app| label(app, id).to_owned())}
             </button>

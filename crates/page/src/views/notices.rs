@@ -4,7 +4,7 @@ use leptos::html::Input;
 use leptos::prelude::*;
 use trace::protocol::LIVE;
 
-use super::questions::ask_to_delete;
+use super::delete_dialogs::ask_to_delete;
 use super::rules::MissingRule;
 use super::verdict::ViolationNotice;
 use super::widgets::{act, flag, text};
@@ -48,7 +48,7 @@ pub(crate) fn Notices() -> impl IntoView {
 
 /// Reports whether the shown nodes belong to a lesson, and not to the live cluster.
 fn shows_simulated_lesson(app: &App) -> bool {
-    let is_other_run = app.shown().place.as_ref().is_some_and(|place| place.run != LIVE);
+    let is_other_run = app.shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE);
     learning().lesson.with(Option::is_some) && is_other_run
 }
 

@@ -3,9 +3,11 @@
 use leptos::mount::mount_to;
 use leptos::prelude::*;
 
+use super::delete_dialogs::DeleteDialogs;
 use super::editor::LessonEditor;
 use super::embedding::{self, EmbedDialog, WholePage};
 use super::gallery::{self, Gallery, LearnButton};
+use super::guarantees::Guarantees;
 use super::header::Header;
 use super::key_help::KeyHelp;
 use super::lasso::Lasso;
@@ -14,9 +16,7 @@ use super::links::Partitions;
 use super::logs::Logs;
 use super::members::{AddButtons, CancelChange, FixedMembersDialog, Memberships};
 use super::messages::MessageMenu;
-use super::places::Places;
-use super::promises::Promises;
-use super::questions::Questions;
+use super::panel_tabs::PanelTabs;
 use super::queues::Queues;
 use super::ring::{Ring, RingFoot, StartAll};
 use super::ring_notes::RingNotes;
@@ -38,11 +38,11 @@ use crate::control::{browser, history, script_api};
 /// the timeline's canvas.
 pub(crate) fn mount() {
     /// The selector of a place, and the view that goes there.
-    type Place = (&'static str, fn() -> AnyView);
+    type Mount = (&'static str, fn() -> AnyView);
     if let Some(starting) = browser::document().get_element_by_id("starting") {
         starting.remove();
     }
-    let places: [Place; 15] = [
+    let mounts: [Mount; 15] = [
         (".top", || view! { <Header /><LayoutButton /><WholePage /> }.into_any()),
         (".cluster h2", || {
             view! { <Partitions /><StartAll /><RulesButton /> }.into_any()
@@ -59,18 +59,18 @@ pub(crate) fn mount() {
         (".time-panel", || view! { <Runs /> }.into_any()),
         (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),
         (".sheet", || view! { <Sheet /> }.into_any()),
-        (".places", || view! { <Places /><LearnButton /> }.into_any()),
+        (".places", || view! { <PanelTabs /><LearnButton /> }.into_any()),
         ("main", || {
             view! { <LessonPanel /><LessonEditor /><Gallery /><Splitters /> }.into_any()
         }),
         ("#page", || {
-            view! { <Settings /><KeyHelp /><Promises /><RulesDialog /><MessageMenu /><Questions /><FixedMembersDialog /><FileToOpen /><EmbedDialog /> }
+            view! { <Settings /><KeyHelp /><Guarantees /><RulesDialog /><MessageMenu /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /> }
                 .into_any()
         }),
     ];
-    for (selector, view) in places {
-        if let Some(place) = browser::find(selector) {
-            mount_to(place, view).forget();
+    for (selector, view) in mounts {
+        if let Some(parent) = browser::find(selector) {
+            mount_to(parent, view).forget();
         }
     }
     simple::start();

@@ -4,6 +4,7 @@ use leptos::prelude::*;
 use trace::protocol::{Lighting, LineUse, PaperRequest, Request};
 use web_sys::{KeyboardEvent, MouseEvent};
 
+use super::paper_code::code_of;
 use super::widgets::{act, flag, on, panel_flag, panel_text, text};
 use crate::control::app::{App, app};
 use crate::control::{browser, site_files};
@@ -88,7 +89,7 @@ fn figures(groups: &[Group]) -> impl IntoView + use<> {
             .iter()
             .cloned()
             .zip(first..)
-            .map(|(line, place)| row(line, place, chosen, focused));
+            .map(|(line, position)| row(line, position, chosen, focused));
         let rows = rows.collect_view();
         let heading = title.clone();
         boxes.push(view! { <div><h3 data-own-text="">{heading}" "<small>{figure}</small></h3>{rows}</div> });
@@ -102,11 +103,12 @@ fn figures(groups: &[Group]) -> impl IntoView + use<> {
         <div class="paper-groups" role="group" aria-label="Groups of rules">{shortcuts}</div>
         <div class="paper-lines">{boxes}</div>
         {stepper(chosen)}
+        {code_of(chosen)}
     }
 }
 
-fn focus_line(place: usize) -> Option<web_sys::HtmlElement> {
-    browser::find(&format!("#paper-line-{place}")).filter(|line| line.focus().is_ok())
+fn focus_line(position: usize) -> Option<web_sys::HtmlElement> {
+    browser::find(&format!("#paper-line-{position}")).filter(|line| line.focus().is_ok())
 }
 
 /// Scrolls to the group that begins with this line. Only the list moves.
@@ -122,7 +124,7 @@ fn show_group(first: usize) {
     }
 }
 
-fn row(line: Line, place: usize, chosen: Chosen, focused: RwSignal<usize>) -> impl IntoView {
+fn row(line: Line, position: usize, chosen: Chosen, focused: RwSignal<usize>) -> impl IntoView {
     let (name, sentence) = (line.name.clone(), line.sentence.clone());
     let line = StoredValue::new(line);
     let about = move |say: fn(&Panel, &Line) -> Option<String>| {
@@ -135,7 +137,7 @@ fn row(line: Line, place: usize, chosen: Chosen, focused: RwSignal<usize>) -> im
         line.with_value(|line| chosen.with(|chosen| chosen.as_ref() == Some(line)))
             .to_string()
     });
-    let stop = panel_text(move |_| if focused.get() == place { "0" } else { "-1" }.to_owned());
+    let stop = panel_text(move |_| if focused.get() == position { "0" } else { "-1" }.to_owned());
     let go = move |later: bool| {
         chosen.set(Some(line.get_value()));
         visit(chosen, later);
@@ -146,15 +148,15 @@ fn row(line: Line, place: usize, chosen: Chosen, focused: RwSignal<usize>) -> im
             _ if event.alt_key() || event.ctrl_key() || event.meta_key() => return,
             "ArrowRight" => go(true),
             "ArrowLeft" => go(false),
-            "ArrowDown" => drop(focus_line(place + 1)),
-            "ArrowUp" => drop(focus_line(place.saturating_sub(1))),
+            "ArrowDown" => drop(focus_line(position + 1)),
+            "ArrowUp" => drop(focus_line(position.saturating_sub(1))),
             _ => return,
         }
         event.prevent_default();
     });
     view! {
-        <button id=format!("paper-line-{place}") data-line=name data-lit=lit aria-current=current tabindex=stop
-            on:click=click on:keydown=key on:focus=move |_| focused.set(place)>
+        <button id=format!("paper-line-{position}") data-line=name data-lit=lit aria-current=current tabindex=stop
+            on:click=click on:keydown=key on:focus=move |_| focused.set(position)>
             <span data-own-text="">{sentence}</span><b>{actors}</b><small>{tally}</small>
         </button>
     }
@@ -177,8 +179,10 @@ fn stepper(chosen: Chosen) -> impl IntoView {
     });
     // Screen readers announce only the number of this use, because the total keeps growing.
     let spoken = panel_text(move |panel| {
-        let place = uses(panel).and_then(|line| line.place);
-        place.map(|place| format!("Use number {place}")).unwrap_or_default()
+        let position = uses(panel).and_then(|line| line.position);
+        position
+            .map(|position| format!("Use number {position}"))
+            .unwrap_or_default()
     });
     view! {
         <div class="paper-stepper">

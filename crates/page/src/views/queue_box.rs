@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use cluster::host::QueueSummary;
+use cluster::protocol::QueueSummary;
 use ftqueue::{Label, QueueId};
 use leptos::prelude::*;
 
@@ -37,14 +37,14 @@ pub(super) fn with_queue<T>(app: &App, look: impl FnOnce(Option<&QueueSummary>) 
 }
 
 /// Returns the items of a queue as elements. Each keeps its element while it stays, so only a new one fades in.
-pub(super) fn item_views(queue: Option<&QueueSummary>, places: usize) -> Vec<Item> {
-    let shown = queue.map(|queue| copies::items(queue, places)).unwrap_or_default();
-    let element = |(place, it): (usize, &Shown)| {
+pub(super) fn item_views(queue: Option<&QueueSummary>, boxes: usize) -> Vec<Item> {
+    let shown = queue.map(|queue| copies::items(queue, boxes)).unwrap_or_default();
+    let element = |(position, it): (usize, &Shown)| {
         let (class, text) = match it {
             Shown::Item(value) => ("", value.to_string()),
             Shown::More(count) => ("more", format!("+{count}")),
         };
-        let equal_before = shown[..place].iter().filter(|other| *other == it).count();
+        let equal_before = shown[..position].iter().filter(|other| *other == it).count();
         item(
             format!("{text} {equal_before}"),
             move || view! { <i class=class title=text.clone()>{text.clone()}</i> },

@@ -1,7 +1,7 @@
 //! The queues as one node has applied them: their items, the items of entries that are not applied yet, and the nodes
 //! with the same items.
 
-use cluster::host::{QUEUES_SHOWN_MAX, QueueSummary};
+use cluster::protocol::{QUEUES_SHOWN_MAX, QueueSummary};
 use ftqueue::{Command, QueueId};
 use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId, Payload};

@@ -14,7 +14,7 @@ use web_sys::{Element, Event};
 use super::glossary::{self, Spot};
 use super::node_menu::{NodeMenu, press};
 use super::ring_canvas::would_flicker;
-use super::ring_geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, node_radius, place};
+use super::ring_geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, centre_of, node_radius};
 use super::ring_messages::message_at;
 use super::widgets::{self, act, flag, text};
 use super::{canvas, menu};
@@ -64,7 +64,7 @@ fn word_at(x: f64, y: f64) -> Option<&'static str> {
     let cluster = app.shown();
     let count = cluster.nodes().count();
     for node in cluster.nodes() {
-        let centre = place(node.id, count);
+        let centre = centre_of(node.id, count);
         let outside = Math::hypot(x - centre.0, y - centre.1) - node_radius(count);
         if outside <= REACH {
             return (outside > 0.0 && node.is_up()).then_some(words::TIMER);
@@ -91,7 +91,7 @@ pub(crate) fn RingFoot() -> impl IntoView {
         let cluster = app.shown();
         let at = app.shown_at();
         let traffic = || {
-            if cluster.place.is_some() || app.is_time_stopped() {
+            if cluster.moment.is_some() || app.is_time_stopped() {
                 cluster.flights.at(at)
             } else {
                 cluster.flights.lately(at)
@@ -139,7 +139,7 @@ fn lagging_or_helped(cluster: &Cluster) -> Option<String> {
         static HELPED: Cell<Option<(NodeId, f64)>> = const { Cell::new(None) };
     }
     let behind = behind(cluster);
-    if cluster.place.is_none() {
+    if cluster.moment.is_none() {
         let is_up = |node| cluster.node(node).is_some_and(Node::is_up);
         if let Some(node) = WATCH.with_borrow_mut(|watch| watch.look(cluster)) {
             HELPED.set(Some((node, browser::wall_ms())));
@@ -177,9 +177,13 @@ fn ring_buttons(count: usize) -> impl IntoView {
     (links, nodes)
 }
 
+thread_local! {
+    static LAST_CLICKED: Cell<Option<NodeId>> = const { Cell::new(None) };
+}
+
 #[component]
 fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
-    let (x, y) = place(id, count);
+    let (x, y) = centre_of(id, count);
     // As style properties, because the page's security policy allows no style attributes.
     let percent = |part: f64| format!("{:.3}%", part * 100.0);
     let (left, top) = (percent(x), percent(y / ASPECT));
@@ -216,9 +220,10 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
             format!("{star}{}{paused} · ", look.role)
         }
     });
-    // The second half of a double click would undo the first before anybody could see it.
+    // The second half of a double click would undo the first before anybody could see it. Browsers also count a quick tap
+    // on a neighbour as a second half.
     let toggle = widgets::on(move |event: web_sys::MouseEvent| {
-        if event.detail() < 2 {
+        if LAST_CLICKED.replace(Some(id)) != Some(id) || event.detail() < 2 {
             press(id);
         }
     });
@@ -277,7 +282,7 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
 
 #[component]
 fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
-    let ((x0, y0), (x1, y1)) = (place(one, count), place(other, count));
+    let ((x0, y0), (x1, y1)) = (centre_of(one, count), centre_of(other, count));
     let (across, down) = (x1 - x0, y1 - y0);
     // As long as the visible line between the nodes, and turned like it.
     let style = format!(

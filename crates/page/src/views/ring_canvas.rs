@@ -11,7 +11,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
 use super::canvas::{self, Palette};
-use super::ring_geometry::{DRAWN_MAX, node_radius, place};
+use super::ring_geometry::{DRAWN_MAX, centre_of, node_radius};
 use super::ring_messages;
 use crate::control::app::{App, app};
 use crate::control::browser;
@@ -60,7 +60,7 @@ fn paint_with(context: &CanvasRenderingContext2d, width: f64, palette: &Palette,
 
 /// Returns the centre of a node, in pixels.
 fn centre(id: NodeId, count: usize, width: f64) -> (f64, f64) {
-    let (x, y) = place(id, count);
+    let (x, y) = centre_of(id, count);
     (x * width, y * width)
 }
 

@@ -26,7 +26,7 @@ pub(super) fn node_radius(count: usize) -> f64 {
 }
 
 /// Returns the centre of a node as parts of the stage's width.
-pub(super) fn place(id: NodeId, count: usize) -> (f64, f64) {
+pub(super) fn centre_of(id: NodeId, count: usize) -> (f64, f64) {
     if count == 1 {
         return (0.5, ASPECT / 2.0);
     }

@@ -8,7 +8,7 @@ use raft_core::{Duration, Instant, NodeId};
 use web_sys::CanvasRenderingContext2d;
 
 use super::canvas::{self, Palette};
-use super::ring_geometry::{ASPECT, node_radius, place};
+use super::ring_geometry::{ASPECT, centre_of, node_radius};
 use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::control::language::translated;
@@ -60,7 +60,7 @@ fn is_lost(flight: &Flight, now: Instant) -> bool {
 /// Returns a place on the way of a message. In the simple layout, the way leads from edge to edge, so that no node
 /// hides the word.
 fn along(flight: &Flight, part: f64, count: usize, is_simple: bool) -> Point {
-    let ((x0, y0), (x1, y1)) = (place(flight.id.from, count), place(flight.to, count));
+    let ((x0, y0), (x1, y1)) = (centre_of(flight.id.from, count), centre_of(flight.to, count));
     let edge = if is_simple {
         (1.55 * node_radius(count) / Math::hypot(x1 - x0, y1 - y0)).min(0.42)
     } else {
@@ -204,7 +204,7 @@ impl Sheet<'_> {
             // There are texts below the nodes.
             let is_aside = || {
                 (1..=self.count as u8).all(|id| {
-                    let (node_x, node_y) = place(NodeId(id), self.count);
+                    let (node_x, node_y) = centre_of(NodeId(id), self.count);
                     (x - node_x * width).abs() > 0.2 * width || (y - node_y * width).abs() > 0.13 * width
                 })
             };
@@ -281,7 +281,7 @@ impl Sheet<'_> {
                 (x - other_x).abs() > half + other_half + 2.0 || (y - other_y).abs() > 2.0 * radius + 2.0
             };
             let hides_number = |id: u8| {
-                let (node_x, node_y) = place(NodeId(id), self.count);
+                let (node_x, node_y) = centre_of(NodeId(id), self.count);
                 (x - node_x * self.width).abs() < half + size / 2.0
                     && (y - node_y * self.width).abs() < radius + size / 2.0
             };

@@ -6,9 +6,9 @@ use trace::UserAction;
 use trace::protocol::{LIVE, Request};
 use trace::rules::feature_title;
 
-use super::places::{self, PanelTab};
+use super::panel_tabs::{self, PanelTab};
 use super::widgets::{self, act, flag, panel_flag, panel_text, text};
-use super::{dialog, extensions, promises};
+use super::{dialog, extensions, guarantees};
 use crate::control::app::{App, app};
 use crate::control::language::translated;
 use crate::control::{browser, site_files};
@@ -102,7 +102,7 @@ fn shows_twin(panel: &Panel) -> bool {
 pub(crate) fn WithAndWithout() -> impl IntoView {
     let compare = act(|| {
         dialog::close(DIALOG);
-        places::show(PanelTab::Time);
+        panel_tabs::show(PanelTab::Time);
         let closes = shows_twin(&app().panel.borrow());
         app().request(if closes {
             Request::Compare(None)
@@ -125,7 +125,7 @@ pub(crate) fn MissingRule() -> impl IntoView {
             widgets::item(finding.clone(), || {
                 view! {
                     <div class="notice missing-rule">
-                        <span><span>{panel_text(promises::what_happened)}</span>" "<span>{finding}</span></span><WithAndWithout />
+                        <span><span>{panel_text(guarantees::what_happened)}</span>" "<span>{finding}</span></span><WithAndWithout />
                     </div>
                 }
             })

@@ -12,9 +12,9 @@ pub(super) fn RunCalls() -> impl IntoView {
     let calls = list(Box::new(|| {
         let app = app();
         app.signals.version.track();
-        let calls = app.shown().place.as_ref().map(|place| place.calls.clone());
-        let items = calls.into_iter().flatten().enumerate().map(|(place, (text, answered))| {
-            item(format!("{place} {text} {answered:?}"), move || view! {
+        let calls = app.shown().moment.as_ref().map(|moment| moment.calls.clone());
+        let items = calls.into_iter().flatten().enumerate().map(|(position, (text, answered))| {
+            item(format!("{position} {text} {answered:?}"), move || view! {
                 <button disabled=answered.is_none() title="Show the instant of the answer" on:click=request(move || Request::LookAt(answered))>
                     <span>{text}</span><small>{answered.map(clock)}</small>
                 </button>

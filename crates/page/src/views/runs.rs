@@ -105,7 +105,7 @@ fn run(run: RunSummary) -> widgets::Item {
 
 /// Reports whether another run than the live one is shown.
 fn shows_other_run(app: &App) -> bool {
-    app.shown().place.as_ref().is_some_and(|place| place.run != LIVE)
+    app.shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE)
 }
 
 /// The actions on the shown branch. While the live run is shown, the buttons are disabled but stay in place.
@@ -136,7 +136,7 @@ fn Branch() -> impl IntoView {
     });
     let delete = act(|| {
         let app = app();
-        let run = app.shown().place.as_ref().map(|place| place.run);
+        let run = app.shown().moment.as_ref().map(|moment| moment.run);
         if let Some(run) = run.filter(|run| *run != LIVE) {
             app.request(Request::Delete(run));
         }

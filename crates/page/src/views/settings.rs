@@ -1,6 +1,6 @@
 //! The settings dialog.
 
-use cluster::host::WORKERS_MAX;
+use cluster::protocol::WORKERS_MAX;
 use leptos::prelude::*;
 
 use super::dialog::{SETTINGS, close};

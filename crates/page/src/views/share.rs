@@ -130,7 +130,7 @@ async fn fetch(name: &str) -> Result<web_sys::File, JsValue> {
 fn open_all(files: Option<FileList>) {
     let files = files
         .into_iter()
-        .flat_map(|files| (0..files.length()).filter_map(move |place| files.get(place)));
+        .flat_map(|files| (0..files.length()).filter_map(move |position| files.get(position)));
     files.for_each(open);
 }
 

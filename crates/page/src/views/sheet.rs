@@ -8,7 +8,7 @@ use super::hints::TryNext;
 use super::inspector;
 use super::instant::{grabbed, held_operations, name_of_grabbed};
 use super::node_menu::{self, NodeAct};
-use super::places::{self, PanelTab};
+use super::panel_tabs::{self, PanelTab};
 use super::widgets::{act, flag, item, panel_list, text};
 use crate::control::app::{App, app};
 use crate::state::selection::{Selection, SideTab};
@@ -21,7 +21,7 @@ const NODE_ACTS: [NodeAct; 3] = [node_menu::CRASH, node_menu::PAUSE, node_menu::
 pub(crate) fn Sheet() -> impl IntoView {
     let more = act(|| {
         app().signals.side_tab.set(SideTab::Inspector);
-        places::show(PanelTab::Console);
+        panel_tabs::show(PanelTab::Console);
     });
     let node_acts = NODE_ACTS.map(|node_act| {
         let NodeAct { label, does, .. } = node_act;
@@ -47,8 +47,8 @@ pub(crate) fn Sheet() -> impl IntoView {
         </div>
         <div class="acts" hidden=flag(|app| !holds_message(app))>
             {panel_list(|panel| {
-                held_operations(panel).map(|(surgery, name, label)| item(name.to_owned(), move || view! {
-                    <button on:click=act(move || app().request(Request::AlterMessage(surgery)))>{label}</button>
+                held_operations(panel).map(|(action, name, label)| item(name.to_owned(), move || view! {
+                    <button on:click=act(move || app().request(Request::AlterMessage(action)))>{label}</button>
                 })).collect()
             })}
         </div>

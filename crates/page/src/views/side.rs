@@ -30,8 +30,8 @@ const TABS: &[(SideTab, &str, &str, &str)] = &[
 ];
 
 /// Shows a tab and moves the focus to its button.
-fn turn_to(place: usize) {
-    let (tab, _, _, tab_of) = TABS[place % TABS.len()];
+fn turn_to(position: usize) {
+    let (tab, _, _, tab_of) = TABS[position % TABS.len()];
     app().signals.side_tab.set(tab);
     browser::focus(tab_of);
 }
@@ -49,12 +49,12 @@ pub(crate) fn Side() -> impl IntoView {
         Layout::Workbench => chosen.get(),
     };
     let is_hidden = move |tab: SideTab| -> Flag { flag(move |_| shown() != tab) };
-    let tabs = TABS.iter().enumerate().map(|(place, (tab, name, panel, _))| {
+    let tabs = TABS.iter().enumerate().map(|(position, (tab, name, panel, _))| {
         let is_chosen = move || chosen.get() == *tab;
         let key = widgets::on(move |event: KeyboardEvent| {
             turn_to(match event.key().as_str() {
-                "ArrowRight" => place + 1,
-                "ArrowLeft" => place + TABS.len() - 1,
+                "ArrowRight" => position + 1,
+                "ArrowLeft" => position + TABS.len() - 1,
                 "Home" => 0,
                 "End" => TABS.len() - 1,
                 _ => return,

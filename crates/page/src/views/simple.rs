@@ -18,7 +18,7 @@ pub(super) use self::episodes::Episodes;
 pub(super) use self::headline::Headline;
 pub(super) use self::pace_controls::PaceControls;
 pub(super) use self::story::StoryPanel;
-use super::places::{self, PanelTab};
+use super::panel_tabs::{self, PanelTab};
 use super::widgets::{act, text};
 use crate::control::app::app;
 use crate::control::browser;
@@ -43,7 +43,7 @@ pub(super) fn LayoutButton() -> impl IntoView {
         };
         other.remember();
         app.set_layout(other);
-        places::show(PanelTab::Cluster);
+        panel_tabs::show(PanelTab::Cluster);
     });
     view! {
         <button class="layout-button" data-do="layout" aria-label=either("Workbench", "Simple view")

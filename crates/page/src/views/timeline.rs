@@ -157,7 +157,7 @@ fn magnification() -> f64 {
 }
 
 /// Returns where the pointer is, in the pixels of the recorder.
-fn place_of(event: &MouseEvent) -> (f64, f64) {
+fn point_of(event: &MouseEvent) -> (f64, f64) {
     let scale = magnification();
     (f64::from(event.offset_x()) / scale, f64::from(event.offset_y()) / scale)
 }
@@ -177,7 +177,7 @@ fn send_wheel(event: WheelEvent) {
     } else {
         1.0
     };
-    let (x, y) = place_of(&event);
+    let (x, y) = point_of(&event);
     send_gesture(Gesture::Wheel {
         dx: event.delta_x() * unit,
         dy: event.delta_y() * unit,
@@ -188,7 +188,7 @@ fn send_wheel(event: WheelEvent) {
 }
 
 fn send_pointer(event: &PointerEvent, gesture: fn(i32, f64, f64) -> Gesture) {
-    let (x, y) = place_of(event);
+    let (x, y) = point_of(event);
     let gesture = gesture(event.pointer_id(), x, y);
     let canvas = event
         .target()

@@ -93,7 +93,7 @@ fn Goals() -> impl IntoView {
         <div class="group" role="group" aria-label="Go to">
             <button data-do="go before" aria-label="The one before" title="The previous one (Shift and the key of its kind)" on:click=go(false)>"‹"</button>
             <select data-say="goal" aria-label="What to go to" on:change=choose>
-                {GOALS.iter().enumerate().map(|(place, (name, _))| view! { <option value=place>{*name}</option> }).collect_view()}
+                {GOALS.iter().enumerate().map(|(position, (name, _))| view! { <option value=position>{*name}</option> }).collect_view()}
             </select>
             <button data-do="go after" aria-label="The next" title="The next (E election, C commit, M message, X crash, V violation)" on:click=go(true)>"›"</button>
         </div>

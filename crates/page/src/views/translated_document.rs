@@ -65,7 +65,7 @@ fn translate_change(translator: &Translator, change: &JsValue) {
         translate_tree(translator, &target);
     } else {
         let added: NodeList = browser::get(change, "addedNodes").unchecked_into();
-        for node in (0..added.length()).filter_map(|place| added.get(place)) {
+        for node in (0..added.length()).filter_map(|position| added.get(position)) {
             translate_tree(translator, &node);
         }
     }

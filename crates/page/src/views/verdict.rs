@@ -14,7 +14,7 @@ pub(crate) fn VerdictPills() -> impl IntoView {
     panel_list(|panel| {
         let badges = pills(&panel.verdict).into_iter().enumerate();
         badges
-            .map(|(place, pill)| match pill {
+            .map(|(position, pill)| match pill {
                 VerdictBadge::Broken { at, what, why, title } => item(format!("{what} {why} {title}"), move || {
                     view! {
                         <span class="verdict bad" role="alert">
@@ -26,8 +26,8 @@ pub(crate) fn VerdictPills() -> impl IntoView {
                     }
                     .into_any()
                 }),
-                VerdictBadge::Well { .. } => item(format!("{place}+"), move || badge("verdict ok", place)),
-                VerdictBadge::Open { .. } => item(place.to_string(), move || badge("verdict", place)),
+                VerdictBadge::Well { .. } => item(format!("{position}+"), move || badge("verdict ok", position)),
+                VerdictBadge::Open { .. } => item(position.to_string(), move || badge("verdict", position)),
             })
             .collect()
     })
@@ -46,9 +46,9 @@ pub(crate) fn ViolationNotice() -> impl IntoView {
 /// A badge that opens the list of guarantees. The part after `·` is hidden in narrow windows.
 ///
 /// Its element stays while its numbers change, so it keeps the focus.
-fn badge(class: &'static str, place: usize) -> impl IntoView {
+fn badge(class: &'static str, position: usize) -> impl IntoView {
     let part = move |pick: fn([&str; 3]) -> &str| {
-        panel_text(move |panel| match pills(&panel.verdict).get(place) {
+        panel_text(move |panel| match pills(&panel.verdict).get(position) {
             Some(VerdictBadge::Well { text, title } | VerdictBadge::Open { text, title }) => {
                 let (first, more) = text.split_at(text.find(" · ").unwrap_or(text.len()));
                 pick([first, more, title]).to_owned()

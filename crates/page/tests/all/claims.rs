@@ -54,6 +54,7 @@ fn every_claim_is_true_at_every_instant_of_every_card() {
         "Led",
         "LeaderLacksMajority",
         "TooFewWithData",
+        "Stranded",
         "SameTerm",
         "NothingNew",
         "MayFinish",

@@ -21,8 +21,8 @@ fn chroma(name: &str) -> [(f64, f64); 2] {
 fn no_term_looks_like_another_or_like_a_warning() {
     let names = ["--t0", "--t1", "--t2", "--t3", "--t4", "--warn", "--bad"];
     let mut alike = Vec::new();
-    for (place, term) in names[..5].iter().enumerate() {
-        for other in &names[place + 1..] {
+    for (position, term) in names[..5].iter().enumerate() {
+        for other in &names[position + 1..] {
             for (one, another) in chroma(term).into_iter().zip(chroma(other)) {
                 let distance = (one.0 - another.0).hypot(one.1 - another.1);
                 alike.extend((distance < APART_MIN).then(|| format!("{term} and {other}: {distance:.0}")));

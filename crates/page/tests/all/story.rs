@@ -8,9 +8,11 @@ mod truth;
 
 use std::collections::BTreeSet;
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use ftqueue::{Label, Operation, QueueId, Read, Write};
 use page::state::cluster::{Cluster, Node};
+use page::state::members::longest_timeout;
+use page::state::recovery::reported_loss;
 use page::state::story::{Deed, Episode, Headline, SENTENCES_MAX, Statement, Suggestion, headline};
 use raft_core::{Change, Duration, Feature, Features, NodeId, Rule, Standing};
 use rand::rngs::ChaCha8Rng;
@@ -150,11 +152,10 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
     stage.run(Duration::from_millis(dice.below(900)));
     stage.act([Deed::Call(Operation::Write(Write::CreateQueue { label: Label(7) }))]);
 
-    let timing = scenario.settings.timing;
-    let longest = Duration(timing.election_max.0 * 3 * (SENTENCES_MAX as u64 + 1));
+    let timeout = scenario.settings.timing.election_max;
     for _ in 0..200 {
         if dice.below(2) == 0 || stage.world.now().0 > u64::from(SECONDS) * 1_000_000 {
-            stage.run_until(longest, |stage| !stage.story.is_open());
+            await_ending(&mut stage, timeout);
             assert!(
                 !stage.story.is_open() || stage.is_wrecked(),
                 "seed {seed}: {:?} stays open",
@@ -169,11 +170,15 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
         if let Some(suggestion) = stage.story.suggestion(&stage.cluster) {
             stage.texts.extend([suggestion.label(), suggestion.question()]);
         }
+        if awaits_recovery(&stage) && dice.below(2) == 0 {
+            stage.act([Deed::Recover]);
+            continue;
+        }
         let deeds = (0..8).find_map(|_| dice.gesture(&stage.cluster).filter(|deeds| !deeds.is_empty()));
         stage.act(deeds.unwrap_or_default());
     }
     if seed.is_multiple_of(4) && !stage.is_wrecked() {
-        bring_back_a_node(&mut stage, &mut dice, longest);
+        bring_back_a_node(&mut stage, &mut dice, timeout);
     }
     let mut errors = std::mem::take(&mut stage.errors);
     errors.extend(faults_of_form(stage.story.episodes()));
@@ -184,11 +189,27 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
     (errors.collect(), stage.kinds, stage.texts)
 }
 
+/// Lets time run until the open episode ends, but at most for three election timeouts for each sentence and for the ending. Each counts
+/// as long as the nodes have stretched it.
+fn await_ending(stage: &mut Stage, configured: Duration) {
+    for _ in 0..3 * (SENTENCES_MAX + 1) {
+        let timeout = longest_timeout(&stage.cluster, configured);
+        stage.run_until(timeout, |stage| !stage.story.is_open());
+    }
+}
+
+/// Reports whether the story has last said that the cluster waits for a recovery, and the page still offers it.
+fn awaits_recovery(stage: &Stage) -> bool {
+    let last = stage.story.episodes().last().and_then(|last| last.sentences.last());
+    last.is_some_and(|told| matches!(told.claim.statement, Statement::LacksData { .. }))
+        && reported_loss(&stage.cluster).is_some()
+}
+
 /// Cuts a node off from a mended cluster, and brings it back. Random deeds hardly ever do just that.
-fn bring_back_a_node(stage: &mut Stage, dice: &mut Dice, longest: Duration) {
+fn bring_back_a_node(stage: &mut Stage, dice: &mut Dice, timeout: Duration) {
     let settle = |stage: &mut Stage, deeds: Vec<Deed>| {
         stage.act(deeds);
-        stage.run_until(longest, |stage| !stage.story.is_open());
+        await_ending(stage, timeout);
     };
     settle(stage, start_all(&stage.cluster));
     settle(stage, repair(&stage.cluster));
@@ -223,7 +244,7 @@ fn faults_of_form(episodes: &[Episode]) -> Vec<String> {
         if explained
             .iter()
             .enumerate()
-            .any(|(place, is_explained)| *is_explained != (place == 0))
+            .any(|(position, is_explained)| *is_explained != (position == 0))
         {
             errors.push(format!(
                 "“{word}” must be explained at its first use, and only there: {text}"

@@ -97,9 +97,9 @@ impl<T: CompactItem> Block<T> {
         let base = T::base(items);
         let mut cells = vec![0; items.len() * T::CELL_BYTES].into_boxed_slice();
         let mut odd = Vec::new();
-        for ((item, bytes), place) in items.iter().zip(cells.chunks_exact_mut(T::CELL_BYTES)).zip(0..) {
+        for ((item, bytes), position) in items.iter().zip(cells.chunks_exact_mut(T::CELL_BYTES)).zip(0..) {
             if item.pack(&base, &mut Cell(bytes)).is_none() {
-                odd.push((place, item.clone()));
+                odd.push((position, item.clone()));
             }
         }
         Block {
@@ -115,8 +115,8 @@ impl<T: CompactItem> Block<T> {
         self.offsets.len()
     }
 
-    fn at(&self, place: usize) -> Instant {
-        Instant(self.first.0 + u64::from(self.offsets[place]))
+    fn at(&self, position: usize) -> Instant {
+        Instant(self.first.0 + u64::from(self.offsets[position]))
     }
 
     fn last(&self) -> Instant {
@@ -125,16 +125,19 @@ impl<T: CompactItem> Block<T> {
             .map_or(self.first, |us| Instant(self.first.0 + u64::from(*us)))
     }
 
-    fn get(&self, place: usize) -> T {
-        if let Ok(found) = self.odd.binary_search_by_key(&(place as u32), |(place, _)| *place) {
+    fn get(&self, position: usize) -> T {
+        if let Ok(found) = self
+            .odd
+            .binary_search_by_key(&(position as u32), |(position, _)| *position)
+        {
             return self.odd[found].1.clone();
         }
-        let cell = &self.cells[place * T::CELL_BYTES..][..T::CELL_BYTES];
-        T::unpack(self.at(place), &self.base, Packed(cell))
+        let cell = &self.cells[position * T::CELL_BYTES..][..T::CELL_BYTES];
+        T::unpack(self.at(position), &self.base, Packed(cell))
     }
 
     fn items(&self) -> Vec<T> {
-        (0..self.len()).map(|place| self.get(place)).collect()
+        (0..self.len()).map(|position| self.get(position)).collect()
     }
 
     fn bytes(&self) -> usize {
@@ -183,8 +186,8 @@ impl<T: CompactItem> CompactList<T> {
         if self.recent.back().is_none_or(|last| last.at() <= at) && self.is_behind_packed(at) {
             self.recent.push_back(item);
         } else if self.is_behind_packed(at) {
-            let place = self.recent.partition_point(|known| known.at() <= at);
-            self.recent.insert(place, item);
+            let position = self.recent.partition_point(|known| known.at() <= at);
+            self.recent.insert(position, item);
         } else {
             self.insert_late(item);
         }
@@ -195,7 +198,7 @@ impl<T: CompactItem> CompactList<T> {
 
     /// Returns the latest item.
     pub(crate) fn last(&self) -> Option<T> {
-        self.len().checked_sub(1).map(|place| self.get(place))
+        self.len().checked_sub(1).map(|position| self.get(position))
     }
 
     /// Returns the number of items before an instant.
@@ -206,7 +209,7 @@ impl<T: CompactItem> CompactList<T> {
             return self.packed_end() - self.gone + recent;
         }
         let blocks = self.blocks.partition_point(|(_, block)| block.first < at);
-        let Some((before, block)) = blocks.checked_sub(1).map(|place| &self.blocks[place]) else {
+        let Some((before, block)) = blocks.checked_sub(1).map(|position| &self.blocks[position]) else {
             return 0;
         };
         let later_us = at.0 - block.first.0;
@@ -220,37 +223,37 @@ impl<T: CompactItem> CompactList<T> {
     }
 
     /// Returns the item at a position, which must be less than [`CompactList::len`].
-    pub(crate) fn get(&self, place: usize) -> T {
-        self.get_near(place, &mut 0)
+    pub(crate) fn get(&self, position: usize) -> T {
+        self.get_near(position, &mut 0)
     }
 
     /// Does the same, and first looks in `block`, which contained the last item.
     #[inline(never)]
-    fn get_near(&self, place: usize, block: &mut usize) -> T {
-        let place = place + self.gone;
-        if let Some(recent) = place.checked_sub(self.packed_end()) {
+    fn get_near(&self, position: usize, block: &mut usize) -> T {
+        let position = position + self.gone;
+        if let Some(recent) = position.checked_sub(self.packed_end()) {
             return self.recent[recent].clone();
         }
-        let is_there = |(before, block): &(usize, Rc<Block<T>>)| (*before..before + block.len()).contains(&place);
+        let is_there = |(before, block): &(usize, Rc<Block<T>>)| (*before..before + block.len()).contains(&position);
         if !self.blocks.get(*block).is_some_and(is_there) {
-            *block = self.block_of(place);
+            *block = self.block_of(position);
         }
         let (before, block) = &self.blocks[*block];
-        block.get(place - before)
+        block.get(position - before)
     }
 
     /// Returns the items at these positions, as far as they exist.
-    pub(crate) fn range(&self, places: Range<usize>) -> Items<'_, T> {
+    pub(crate) fn range(&self, positions: Range<usize>) -> Items<'_, T> {
         Items {
-            places: places.start..places.end.min(self.len()),
+            positions: positions.start..positions.end.min(self.len()),
             list: self,
             blocks: [0; 2],
         }
     }
 
     /// Returns the items from a position on.
-    pub(crate) fn from(&self, place: usize) -> Items<'_, T> {
-        self.range(place..self.len())
+    pub(crate) fn from(&self, position: usize) -> Items<'_, T> {
+        self.range(position..self.len())
     }
 
     /// Returns all items.
@@ -264,18 +267,18 @@ impl<T: CompactItem> CompactList<T> {
     }
 
     /// Replaces those items in a range for which `change` returns a new value. It must not change their times.
-    pub(crate) fn change(&mut self, places: Range<usize>, change: impl Fn(&T) -> Option<T>) {
-        let places = places.start + self.gone..places.end.min(self.len()) + self.gone;
+    pub(crate) fn change(&mut self, positions: Range<usize>, change: impl Fn(&T) -> Option<T>) {
+        let positions = positions.start + self.gone..positions.end.min(self.len()) + self.gone;
         let end = self.packed_end();
         for (before, block) in &mut self.blocks {
-            let inside = *before < places.end && *before + block.len() > places.start;
+            let inside = *before < positions.end && *before + block.len() > positions.start;
             if !inside {
                 continue;
             }
             let mut items = block.items();
             let mut is_changed = false;
-            for (item, place) in items.iter_mut().zip(*before..) {
-                if let Some(other) = change(item).filter(|_| places.contains(&place)) {
+            for (item, position) in items.iter_mut().zip(*before..) {
+                if let Some(other) = change(item).filter(|_| positions.contains(&position)) {
                     *item = other;
                     is_changed = true;
                 }
@@ -286,8 +289,8 @@ impl<T: CompactItem> CompactList<T> {
                 self.packed_bytes += block.bytes();
             }
         }
-        for (item, place) in self.recent.iter_mut().zip(end..) {
-            if let Some(other) = change(item).filter(|_| places.contains(&place)) {
+        for (item, position) in self.recent.iter_mut().zip(end..) {
+            if let Some(other) = change(item).filter(|_| positions.contains(&position)) {
                 *item = other;
             }
         }
@@ -338,8 +341,8 @@ impl<T: CompactItem> CompactList<T> {
     }
 
     /// Returns the block that contains a packed item, by the internal count.
-    fn block_of(&self, place: usize) -> usize {
-        self.blocks.partition_point(|(before, _)| *before <= place) - 1
+    fn block_of(&self, position: usize) -> usize {
+        self.blocks.partition_point(|(before, _)| *before <= position) - 1
     }
 
     fn pack(&mut self) {
@@ -356,19 +359,19 @@ impl<T: CompactItem> CompactList<T> {
         };
         self.packed_bytes -= block.bytes();
         let gone = self.gone.saturating_sub(before);
-        for place in (gone..block.len()).rev() {
-            self.recent.push_front(block.get(place));
+        for position in (gone..block.len()).rev() {
+            self.recent.push_front(block.get(position));
         }
     }
 
     /// Inserts an item among the packed ones, because it was reported very late.
     fn insert_late(&mut self, item: T) {
         let at = item.at();
-        let place = self
+        let position = self
             .blocks
             .partition_point(|(_, block)| block.first <= at)
             .saturating_sub(1);
-        let Some((before, block)) = self.blocks.remove(place) else {
+        let Some((before, block)) = self.blocks.remove(position) else {
             return;
         };
         self.packed_bytes -= block.bytes();
@@ -378,7 +381,7 @@ impl<T: CompactItem> CompactList<T> {
         items.drain(..gone);
         items.insert(items.partition_point(|known| known.at() <= at), item);
         let mut rest = &items[..];
-        let (mut into, mut count) = (place, before + gone);
+        let (mut into, mut count) = (position, before + gone);
         while !rest.is_empty() {
             let block = Block::of(rest);
             rest = &rest[block.len()..];
@@ -396,7 +399,7 @@ impl<T: CompactItem> CompactList<T> {
 /// Some items of a list, from both ends.
 pub(crate) struct Items<'a, T: CompactItem> {
     list: &'a CompactList<T>,
-    places: Range<usize>,
+    positions: Range<usize>,
     /// The blocks of the last items from the front and from the back.
     blocks: [usize; 2],
 }
@@ -410,15 +413,15 @@ impl<T: CompactItem> Iterator for Items<'_, T> {
 
     /// Skipped items are not unpacked.
     fn nth(&mut self, more: usize) -> Option<T> {
-        let place = self.places.nth(more)?;
-        Some(self.list.get_near(place, &mut self.blocks[0]))
+        let position = self.positions.nth(more)?;
+        Some(self.list.get_near(position, &mut self.blocks[0]))
     }
 }
 
 impl<T: CompactItem> DoubleEndedIterator for Items<'_, T> {
     fn next_back(&mut self) -> Option<T> {
-        let place = self.places.next_back()?;
-        Some(self.list.get_near(place, &mut self.blocks[1]))
+        let position = self.positions.next_back()?;
+        Some(self.list.get_near(position, &mut self.blocks[1]))
     }
 }
 
@@ -510,8 +513,8 @@ mod tests {
                         insert(&mut list, &mut plain, Numbered(Instant(now), number));
                     },
                     Action::Late(late) => {
-                        let place = part(plain.len(), late);
-                        let at = plain.get(place).map_or(Instant(5), |item| item.0);
+                        let position = part(plain.len(), late);
+                        let at = plain.get(position).map_or(Instant(5), |item| item.0);
                         insert(&mut list, &mut plain, Numbered(at, 7));
                     }
                     Action::Forget(gone) => {
@@ -527,10 +530,10 @@ mod tests {
                     }
                     Action::Change(one, other) => {
                         let (one, other) = (part(plain.len(), one), part(plain.len(), other));
-                        let places = one.min(other)..one.max(other);
+                        let positions = one.min(other)..one.max(other);
                         let odd = |item: &Numbered| (item.1 % 2 == 1).then_some(Numbered(item.0, item.1 / 2));
-                        list.change(places.clone(), odd);
-                        for item in &mut plain[places] {
+                        list.change(positions.clone(), odd);
+                        for item in &mut plain[positions] {
                             *item = odd(item).unwrap_or(*item);
                         }
                     }
@@ -539,16 +542,16 @@ mod tests {
                 prop_assert_eq!(list.len(), plain.len());
                 prop_assert_eq!(list.iter().collect::<Vec<_>>(), plain.clone());
                 prop_assert_eq!(list.last(), plain.last().copied());
-                for place in (0..plain.len()).step_by(97) {
-                    prop_assert_eq!(list.get(place), plain[place]);
-                    let at = plain[place].0;
+                for position in (0..plain.len()).step_by(97) {
+                    prop_assert_eq!(list.get(position), plain[position]);
+                    let at = plain[position].0;
                     prop_assert_eq!(list.before(at), plain.partition_point(|item| item.0 < at));
                     prop_assert_eq!(list.until(at), plain.partition_point(|item| item.0 <= at));
-                    let back: Vec<_> = list.range(place / 2..place).rev().collect();
-                    let plain_back: Vec<_> = plain[place / 2..place].iter().rev().copied().collect();
+                    let back: Vec<_> = list.range(position / 2..position).rev().collect();
+                    let plain_back: Vec<_> = plain[position / 2..position].iter().rev().copied().collect();
                     prop_assert_eq!(back, plain_back);
-                    let some: Vec<_> = list.range(place / 2..place).step_by(7).collect();
-                    let plain_some: Vec<_> = plain[place / 2..place].iter().step_by(7).copied().collect();
+                    let some: Vec<_> = list.range(position / 2..position).step_by(7).collect();
+                    let plain_some: Vec<_> = plain[position / 2..position].iter().step_by(7).copied().collect();
                     prop_assert_eq!(some, plain_some);
                 }
                 let counted: usize = list.blocks.iter().map(|(_, block)| block.bytes()).sum();

@@ -1,6 +1,6 @@
 //! The events of a run, as the timeline shows them.
 
-use cluster::host::{MessageId, MessageSummary};
+use cluster::protocol::{MessageId, MessageSummary};
 use ftqueue::{Answer, Operation, QueueError};
 use raft_core::{
     Duration, Event, FollowReason, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Refusal, RejoinEnd,
@@ -212,7 +212,7 @@ pub struct Fault {
 
 /// The outcome of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum CallOutcome {
     /// The client is waiting for the answer.
     Waits,
     /// The client received an answer, which may be an error.
@@ -235,7 +235,7 @@ pub struct ClientOperation {
     /// The operation.
     pub operation: Operation,
     /// The outcome.
-    pub outcome: Outcome,
+    pub outcome: CallOutcome,
 }
 
 impl ClientOperation {
@@ -243,17 +243,17 @@ impl ClientOperation {
     pub fn text(&self) -> String {
         let operation = self.operation.short();
         match self.outcome {
-            Outcome::Waits => format!("{operation} → no answer yet"),
-            Outcome::Answered(Ok(answer)) => format!("{operation} → {answer}"),
-            Outcome::Answered(Err(error)) => format!("{operation} → {error}"),
-            Outcome::GivenUp => format!("{operation} → the client gave up"),
-            Outcome::Unknown => format!("{operation} → no answer"),
+            CallOutcome::Waits => format!("{operation} → no answer yet"),
+            CallOutcome::Answered(Ok(answer)) => format!("{operation} → {answer}"),
+            CallOutcome::Answered(Err(error)) => format!("{operation} → {error}"),
+            CallOutcome::GivenUp => format!("{operation} → the client gave up"),
+            CallOutcome::Unknown => format!("{operation} → no answer"),
         }
     }
 
     /// Reports whether the operation succeeded, or may still succeed.
     pub fn is_well(&self) -> bool {
-        !matches!(self.outcome, Outcome::Answered(Err(_)) | Outcome::GivenUp)
+        !matches!(self.outcome, CallOutcome::Answered(Err(_)) | CallOutcome::GivenUp)
     }
 
     /// Returns the end of the operation, or `now` if it has none.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use raft_core::{Instant, LogIndex, NodeId, Term};
 
 use super::{Flight, FlightEnd};

@@ -1,12 +1,12 @@
 //! Packs messages, marks and operations for compact lists. A usual message takes 18 bytes with its time, a mark 10.
 //! Unusual ones are stored as they are.
 
-use cluster::host::{MessageId, MessageSummary};
-use ftqueue::{Answer, Label, Operation, QueueError, QueueId, Read, Write};
+use cluster::protocol::{MessageId, MessageSummary};
+use ftqueue::{Answer, Label, Operation, OperationKind, QueueError, QueueId, Read, Write};
 use raft_core::{Instant, LogIndex, NodeId, Term};
 
 use super::compact_list::{Cell, CompactItem, Packed};
-use super::events::{ClientOperation, Flight, FlightEnd, Mark, MarkKind, Outcome};
+use super::events::{CallOutcome, ClientOperation, Flight, FlightEnd, Mark, MarkKind};
 
 /// The values that packed messages have in common.
 #[derive(Clone, Debug)]
@@ -26,7 +26,7 @@ const FLIGHT_ENDS: [FlightEnd; 5] = [
 ];
 
 /// Returns the kind of a frequent message, and the log positions that it names; `None` for other messages.
-fn places(summary: &MessageSummary) -> Option<(u64, [LogIndex; 3])> {
+fn positions(summary: &MessageSummary) -> Option<(u64, [LogIndex; 3])> {
     Some(match *summary {
         MessageSummary::Heartbeat {
             prev_log_index,
@@ -61,7 +61,7 @@ impl CompactItem for Flight {
             }
         }
         let terms = flights.iter().map(|flight| flight.summary.term());
-        let index = flights.iter().find_map(|flight| places(&flight.summary));
+        let index = flights.iter().find_map(|flight| positions(&flight.summary));
         Messages {
             first: first.into_boxed_slice(),
             term: terms.min().unwrap_or_default(),
@@ -71,7 +71,7 @@ impl CompactItem for Flight {
 
     fn pack(&self, base: &Messages, cell: &mut Cell<'_>) -> Option<()> {
         let first = base.first.iter().position(|known| known.from == self.id.from)?;
-        let (kind, [a, b, c]) = places(&self.summary)?;
+        let (kind, [a, b, c]) = positions(&self.summary)?;
         let end = FLIGHT_ENDS.iter().position(|end| *end == self.end)?;
         let boot = base.first[first].boot;
         if self.again.is_some() || self.id.boot != boot || self.to.0 > 15 || first > 15 {
@@ -197,42 +197,44 @@ impl CompactItem for Mark {
 
 /// Returns the kind of operation, its label or queue, and the pushed item; `None` for a push of several items.
 fn packed_operation(operation: &Operation) -> Option<(u64, u64, u64)> {
-    Some(match *operation {
-        Operation::Write(Write::CreateQueue { label }) => (0, label.0 as u64, 0),
-        Operation::Write(Write::Push { qid, item }) => (1, qid.0, item as u64),
-        Operation::Write(Write::Pop { qid }) => (2, qid.0, 0),
-        Operation::Read(Read::GetQid { label }) => (3, label.0 as u64, 0),
-        Operation::Read(Read::Top { qid }) => (4, qid.0, 0),
-        Operation::Read(Read::Qsize { qid }) => (5, qid.0, 0),
+    let (about, item) = match *operation {
+        Operation::Write(Write::CreateQueue { label }) => (label.0 as u64, 0),
+        Operation::Write(Write::Push { qid, item }) => (qid.0, item as u64),
+        Operation::Write(Write::Pop { qid }) => (qid.0, 0),
+        Operation::Read(Read::GetQid { label }) => (label.0 as u64, 0),
+        Operation::Read(Read::Top { qid }) => (qid.0, 0),
+        Operation::Read(Read::Qsize { qid }) => (qid.0, 0),
         Operation::Write(Write::PushAll { .. }) => return None,
-    })
+    };
+    Some((operation.help().kind as u64, about, item))
 }
 
 fn operation(kind: u64, about: u64, item: u64) -> Operation {
     let (label, qid) = (Label(about as i64), QueueId(about));
-    match kind {
-        0 => Operation::Write(Write::CreateQueue { label }),
-        1 => Operation::Write(Write::Push { qid, item: item as i64 }),
-        2 => Operation::Write(Write::Pop { qid }),
-        3 => Operation::Read(Read::GetQid { label }),
-        4 => Operation::Read(Read::Top { qid }),
-        _ => Operation::Read(Read::Qsize { qid }),
+    let help = Operation::HELP.iter().find(|help| help.kind as u64 == kind);
+    match help.expect("every operation has its help").kind {
+        OperationKind::CreateQueue => Operation::Write(Write::CreateQueue { label }),
+        OperationKind::Push => Operation::Write(Write::Push { qid, item: item as i64 }),
+        OperationKind::Pop => Operation::Write(Write::Pop { qid }),
+        OperationKind::GetQid => Operation::Read(Read::GetQid { label }),
+        OperationKind::Top => Operation::Read(Read::Top { qid }),
+        OperationKind::Qsize => Operation::Read(Read::Qsize { qid }),
     }
 }
 
 /// Returns the kind of outcome, and the number that belongs to it.
-fn packed_outcome(outcome: Outcome) -> (u64, u64) {
+fn packed_outcome(outcome: CallOutcome) -> (u64, u64) {
     match outcome {
-        Outcome::Waits => (0, 0),
-        Outcome::GivenUp => (1, 0),
-        Outcome::Unknown => (2, 0),
-        Outcome::Answered(Ok(answer)) => match answer {
+        CallOutcome::Waits => (0, 0),
+        CallOutcome::GivenUp => (1, 0),
+        CallOutcome::Unknown => (2, 0),
+        CallOutcome::Answered(Ok(answer)) => match answer {
             Answer::Pushed => (3, 0),
             Answer::Qid(qid) => (4, qid.0),
             Answer::Item(item) => (5, item as u64),
             Answer::Size(size) => (6, size),
         },
-        Outcome::Answered(Err(error)) => match error {
+        CallOutcome::Answered(Err(error)) => match error {
             QueueError::LabelTaken { qid } => (7, qid.0),
             QueueError::LabelOutOfRange => (8, 0),
             QueueError::NoSuchLabel => (9, 0),
@@ -243,22 +245,22 @@ fn packed_outcome(outcome: Outcome) -> (u64, u64) {
     }
 }
 
-fn outcome(kind: u64, number: u64) -> Outcome {
+fn outcome(kind: u64, number: u64) -> CallOutcome {
     let qid = QueueId(number);
     match kind {
-        0 => Outcome::Waits,
-        1 => Outcome::GivenUp,
-        2 => Outcome::Unknown,
-        3 => Outcome::Answered(Ok(Answer::Pushed)),
-        4 => Outcome::Answered(Ok(Answer::Qid(qid))),
-        5 => Outcome::Answered(Ok(Answer::Item(number as i64))),
-        6 => Outcome::Answered(Ok(Answer::Size(number))),
-        7 => Outcome::Answered(Err(QueueError::LabelTaken { qid })),
-        8 => Outcome::Answered(Err(QueueError::LabelOutOfRange)),
-        9 => Outcome::Answered(Err(QueueError::NoSuchLabel)),
-        10 => Outcome::Answered(Err(QueueError::NoSuchQueue)),
-        11 => Outcome::Answered(Err(QueueError::Empty)),
-        _ => Outcome::Answered(Err(QueueError::Full)),
+        0 => CallOutcome::Waits,
+        1 => CallOutcome::GivenUp,
+        2 => CallOutcome::Unknown,
+        3 => CallOutcome::Answered(Ok(Answer::Pushed)),
+        4 => CallOutcome::Answered(Ok(Answer::Qid(qid))),
+        5 => CallOutcome::Answered(Ok(Answer::Item(number as i64))),
+        6 => CallOutcome::Answered(Ok(Answer::Size(number))),
+        7 => CallOutcome::Answered(Err(QueueError::LabelTaken { qid })),
+        8 => CallOutcome::Answered(Err(QueueError::LabelOutOfRange)),
+        9 => CallOutcome::Answered(Err(QueueError::NoSuchLabel)),
+        10 => CallOutcome::Answered(Err(QueueError::NoSuchQueue)),
+        11 => CallOutcome::Answered(Err(QueueError::Empty)),
+        _ => CallOutcome::Answered(Err(QueueError::Full)),
     }
 }
 
@@ -314,7 +316,7 @@ mod tests {
     fn are_read_as_written<T: CompactItem + PartialEq + Debug>(some: &[T], later: impl Fn(&T, u64) -> T) {
         let mut list = CompactList::new();
         let all: Vec<T> = (0..3 * T::RECENT)
-            .map(|place| later(&some[place % some.len()], 1_000 * place as u64))
+            .map(|position| later(&some[position % some.len()], 1_000 * position as u64))
             .collect();
         for item in &all {
             list.insert(item.clone());
@@ -358,18 +360,18 @@ mod tests {
             MessageSummary::StaleTerm { term },
         ];
         let mut flights = Vec::new();
-        for (summary, place) in summaries.into_iter().zip(0_u64..) {
+        for (summary, position) in summaries.into_iter().zip(0_u64..) {
             for end in FLIGHT_ENDS {
                 for again in [None, Some(Instant(77))] {
                     flights.push(Flight {
                         id: MessageId {
-                            from: NodeId(1 + (place % 5) as u8),
-                            boot: 1 + (place % 2) as u32,
-                            number: 40_000_000_000 + place * 20_000,
+                            from: NodeId(1 + (position % 5) as u8),
+                            boot: 1 + (position % 2) as u32,
+                            number: 40_000_000_000 + position * 20_000,
                         },
                         to: NodeId(9),
                         sent: Instant(0),
-                        ends: Instant(place * 5_000_000),
+                        ends: Instant(position * 5_000_000),
                         again,
                         end,
                         summary,
@@ -420,7 +422,7 @@ mod tests {
     fn operations_are_packed_without_loss() {
         let numbers = [0, 1, 4_000_000_000, u64::MAX, 1 << 63];
         let mut operations = Vec::new();
-        for kind in 0..6 {
+        for kind in 0..Operation::HELP.len() as u64 {
             for end in 0..13 {
                 for about in numbers {
                     for number in numbers {

@@ -16,23 +16,23 @@ impl<S: Surface> Painter<'_, S> {
         }
         /// Operations that took longer than this are only found within their last minute.
         const LONGEST_US: u64 = 60_000_000;
-        let record = self.record;
-        let list = &record.operations;
+        let event_index = self.event_index;
+        let list = &event_index.operations;
         let first = list.before(self.from);
         let end = list.until(Instant(self.until.0.saturating_add(LONGEST_US)));
         let stride = (end.saturating_sub(first) / OPERATIONS_MAX).max(1);
         let mut left_out = 0;
         let mut operations: Vec<ClientOperation> = Vec::new();
-        let mut place = first;
-        while place < end {
-            let operation = list.get(place);
+        let mut position = first;
+        while position < end {
+            let operation = list.get(position);
             if operation.invoked <= self.until && self.scene.client.is_none_or(|client| client == operation.client) {
                 operations.push(operation);
-                left_out += stride.min(end - place) - 1;
+                left_out += stride.min(end - position) - 1;
             }
-            place += stride;
+            position += stride;
         }
-        let waiting = record.waiting.values().filter(|operation| {
+        let waiting = event_index.waiting.values().filter(|operation| {
             operation.invoked <= self.until && self.scene.client.is_none_or(|client| client == operation.client)
         });
         operations.extend(waiting.cloned());
@@ -93,11 +93,11 @@ impl<S: Surface> Painter<'_, S> {
         if !matches!(operation.operation, ftqueue::Operation::Write(_)) {
             return;
         }
-        let commits = &self.record.commits;
+        let commits = &self.event_index.commits;
         let commit = commits
             .until(returned)
             .checked_sub(1)
-            .map(|place| commits.get(place).at);
+            .map(|position| commits.get(position).at);
         if let Some(at) = commit.filter(|at| *at >= operation.invoked) {
             let x = self.x(at);
             self.surface

@@ -1,7 +1,7 @@
 //! Draws labels beside the arrows. Labels are horizontal and between the lanes. Messages that were sent together share
 //! one, and no label touches another.
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use raft_core::{Instant, NodeId, Term};
 
 use super::Painter;
@@ -42,7 +42,7 @@ impl<S: Surface> Painter<'_, S> {
         let mut taken = self.commit_labels();
         let panel = &self.palette.panel;
         for named in named {
-            let Some(place) = self.free_place(&named, &arrows, &taken) else {
+            let Some(bounds) = self.free_bounds(&named, &arrows, &taken) else {
                 continue;
             };
             let pen = if named.rank == 0 {
@@ -51,15 +51,15 @@ impl<S: Surface> Painter<'_, S> {
                 Pen::new(self.palette.term(named.term))
             };
             self.surface
-                .text_on_lines(pen, panel, &named.text, place[0], place[1] + 9.0);
-            self.area(place, Subject::Flight(named.flight));
-            taken.push(place);
+                .text_on_lines(pen, panel, &named.text, bounds[0], bounds[1] + 9.0);
+            self.area(bounds, Subject::Flight(named.flight));
+            taken.push(bounds);
         }
     }
 
     /// Draws the indexes up to which leaders committed, beside their marks. Returns the areas of these labels.
     fn commit_labels(&mut self) -> Vec<[f64; 4]> {
-        let commits = &self.record.commits;
+        let commits = &self.event_index.commits;
         let first = commits.before(self.from);
         let window = first..commits.until(self.until).max(first);
         let mut taken: Vec<[f64; 4]> = Vec::new();
@@ -72,11 +72,11 @@ impl<S: Surface> Painter<'_, S> {
             };
             let text = to.to_string();
             let (x, y) = (self.x(mark.at) + 5.0, self.layout.lane(mark.node) - 18.0);
-            let place = [x, y, text.len() as f64 * LETTER_PX, HEIGHT_PX];
-            if self.scene.shows(&mark) && taken.iter().all(|other| !overlap(place, *other)) {
+            let bounds = [x, y, text.len() as f64 * LETTER_PX, HEIGHT_PX];
+            if self.scene.shows(&mark) && taken.iter().all(|other| !overlap(bounds, *other)) {
                 self.surface
                     .text_on_lines(Pen::new(&self.palette.ok), &self.palette.panel, &text, x, y + 9.0);
-                taken.push(place);
+                taken.push(bounds);
             }
         }
         taken
@@ -94,7 +94,10 @@ impl<S: Surface> Painter<'_, S> {
             }
             // The answer of a learner completes no majority, so it has its own label.
             let is_answer = matches!(flight.summary, MessageSummary::Matched { .. })
-                && self.record.voters(flight.to, flight.sent).contains(&flight.id.from);
+                && self
+                    .event_index
+                    .voters(flight.to, flight.sent)
+                    .contains(&flight.id.from);
             let rank = match (flight.end, &flight.summary) {
                 (FlightEnd::Lost | FlightEnd::Held, _) => 0,
                 (
@@ -134,7 +137,7 @@ impl<S: Surface> Painter<'_, S> {
             named.arrows.sort_by(|one, other| one[2].total_cmp(&other[2]));
             if named.group.1 == Instant(0) {
                 // Of the answers, the one that completed the majority gets the label.
-                let voters = self.record.voters(named.flight.to, named.flight.sent);
+                let voters = self.event_index.voters(named.flight.to, named.flight.sent);
                 let needed = voters.len() / 2 + usize::from(!voters.contains(&named.flight.to));
                 let deciding = needed.clamp(1, named.arrows.len()) - 1;
                 named.arrows = vec![named.arrows[deciding]];
@@ -144,7 +147,7 @@ impl<S: Surface> Painter<'_, S> {
     }
 
     /// Returns an area where a label touches nothing, or else one where it covers a single arrow.
-    fn free_place(&self, named: &Named, arrows: &[Line], taken: &[[f64; 4]]) -> Option<[f64; 4]> {
+    fn free_bounds(&self, named: &Named, arrows: &[Line], taken: &[[f64; 4]]) -> Option<[f64; 4]> {
         let width = named.text.chars().count() as f64 * LETTER_PX;
         let now = self.x(self.scene.playhead.unwrap_or(self.now));
         let ends = [
@@ -158,19 +161,19 @@ impl<S: Surface> Painter<'_, S> {
                     let x = x0 + (y - y0) * slope;
                     let aside = ASIDE_PX + slope.abs() * HEIGHT_PX / 2.0;
                     for left in [x + aside, x - aside - width] {
-                        let place = [left, y - HEIGHT_PX / 2.0, width, HEIGHT_PX];
+                        let bounds = [left, y - HEIGHT_PX / 2.0, width, HEIGHT_PX];
                         let is_inside = left > self.left + 2.0 && left + width < self.width - RIGHT;
                         let is_clear = is_inside
                             && !(left - 2.0..left + width + 2.0).contains(&now)
-                            && taken.iter().all(|other| !overlap(place, *other))
+                            && taken.iter().all(|other| !overlap(bounds, *other))
                             && arrows
                                 .iter()
-                                .filter(|arrow| crosses(**arrow, place))
+                                .filter(|arrow| crosses(**arrow, bounds))
                                 .take(crossed_max + 1)
                                 .count()
                                 <= crossed_max;
                         if is_clear {
-                            return Some(place);
+                            return Some(bounds);
                         }
                     }
                 }

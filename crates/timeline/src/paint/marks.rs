@@ -17,24 +17,24 @@ const APART_PX: f64 = 2.0;
 
 impl<S: Surface> Painter<'_, S> {
     pub(super) fn marks(&mut self) {
-        let record = self.record;
+        let event_index = self.event_index;
         let (from, until) = (self.from, self.until);
         let within = |list: &CompactList<Mark>| {
             let first = list.before(from);
             first..list.until(until).max(first)
         };
-        let fine = within(&record.fine);
+        let fine = within(&event_index.fine);
         if fine.len() <= FINE_MAX {
-            for mark in record.fine.range(fine) {
+            for mark in event_index.fine.range(fine) {
                 self.mark(&mark);
             }
         }
-        for list in [&record.commits, &record.rare] {
+        for list in [&event_index.commits, &event_index.rare] {
             let window = within(list);
-            let mut place = window.start;
+            let mut position = window.start;
             let mut drawn: Vec<(NodeId, std::mem::Discriminant<MarkKind>, f64)> = Vec::new();
-            while place < window.end {
-                let mark = list.get(place);
+            while position < window.end {
+                let mark = list.get(position);
                 let x = self.x(mark.at);
                 let key = (mark.node, std::mem::discriminant(&mark.kind));
                 // Marks of one kind that would cover each other are drawn once.
@@ -51,11 +51,11 @@ impl<S: Surface> Painter<'_, S> {
                     }
                 }
                 // If there are very many, the search continues one pixel later.
-                place = if window.len() > 4 * FINE_MAX {
+                position = if window.len() > 4 * FINE_MAX {
                     let next = self.axis.at(x - self.left + APART_PX / 2.0);
-                    list.before(next).max(place + 1)
+                    list.before(next).max(position + 1)
                 } else {
-                    place + 1
+                    position + 1
                 };
             }
         }
@@ -184,9 +184,9 @@ impl<S: Surface> Painter<'_, S> {
         if self.scene.hidden.faults {
             return;
         }
-        let record = self.record;
+        let event_index = self.event_index;
         let (from, until) = (self.from, self.until);
-        let in_view = record
+        let in_view = event_index
             .faults
             .iter()
             .filter(|fault| fault.from <= until && fault.until.is_none_or(|end| end >= from));
@@ -234,23 +234,26 @@ impl<S: Surface> Painter<'_, S> {
         let until = more.iter().map(|fault| fault.until.unwrap_or(self.now)).max();
         let end = self.x(until.unwrap_or(self.now)).min(self.width - RIGHT);
         let x = (end - width - 3.0).max(self.x(first.from).max(self.left + 2.0));
-        let place = [x, self.layout.faults + FAULT_ROW, width, 12.0];
-        self.surface.rectangle(Pen::new(&self.palette.warn), place);
+        let bounds = [x, self.layout.faults + FAULT_ROW, width, 12.0];
+        self.surface.rectangle(Pen::new(&self.palette.warn), bounds);
         self.surface
-            .text(Pen::new(&self.palette.panel), &text, x + 3.0, place[1] + 10.0);
+            .text(Pen::new(&self.palette.panel), &text, x + 3.0, bounds[1] + 10.0);
         // A line is hit before the areas around it.
         self.shapes.push((
-            Outline::Line([x, place[1] + 6.0, x + width, place[1] + 6.0]),
+            Outline::Line([x, bounds[1] + 6.0, x + width, bounds[1] + 6.0]),
             Subject::Faults(more),
         ));
     }
 
     pub(super) fn violations(&mut self) {
-        let record = self.record;
+        let event_index = self.event_index;
         let (from, until) = (self.from, self.until);
         let y = self.layout.violations;
         let palette = self.palette;
-        let inside = record.violations.iter().filter(|(at, _)| (from..=until).contains(at));
+        let inside = event_index
+            .violations
+            .iter()
+            .filter(|(at, _)| (from..=until).contains(at));
         let mut any = false;
         for (at, text) in inside {
             any = true;
@@ -262,9 +265,9 @@ impl<S: Surface> Painter<'_, S> {
             self.text_within(pen, text, x + 8.0, y + 10.0, self.width - RIGHT - x - 12.0);
             self.area([x - 4.0, y, 8.0, 13.0], Subject::Violation(*at, text.clone()));
         }
-        let left = self.x(self.record.first()).max(self.left);
+        let left = self.x(self.event_index.first()).max(self.left);
         let right = self.x(self.now).min(self.width - RIGHT);
-        if !any && let Some((_, text)) = record.violations.iter().find(|(at, _)| *at < from) {
+        if !any && let Some((_, text)) = event_index.violations.iter().find(|(at, _)| *at < from) {
             self.text_within(
                 Pen::new(&palette.bad),
                 &format!("‹ {text}"),

@@ -1,6 +1,6 @@
 //! Draws messages as arrows, and heartbeats as bars.
 
-use cluster::host::MessageSummary;
+use cluster::protocol::MessageSummary;
 use raft_core::{Instant, Term};
 
 use super::shapes::{barrier, cross, densities, head};
@@ -28,7 +28,7 @@ impl<S: Surface> Painter<'_, S> {
         let bins = ((self.width - self.left - RIGHT) / BIN_PX).ceil().max(1.0) as usize;
         let counts = densities(bins, |bin| {
             let at = self.axis.at(bin as f64 * BIN_PX);
-            self.record.routine.before(at)
+            self.event_index.routine.before(at)
         });
         let bottom = self.layout.heartbeats + 10.0;
         let pen = Pen::new(&self.palette.faint).faded(0.7);
@@ -42,11 +42,11 @@ impl<S: Surface> Painter<'_, S> {
         }
         let mut left_out = 0;
         if self.scene.heartbeats {
-            let (flights, more) = self.sampled(&self.record.routine);
+            let (flights, more) = self.sampled(&self.event_index.routine);
             left_out += more;
             self.arrows(&flights, 0.5);
         }
-        let (flights, more) = self.sampled(&self.record.informative);
+        let (flights, more) = self.sampled(&self.event_index.informative);
         let alpha = if flights.len() > ARROWS_MAX / 2 { 0.5 } else { 0.95 };
         self.arrows(&flights, alpha);
         if flights.len() <= LABELLED_MAX {
@@ -59,18 +59,18 @@ impl<S: Surface> Painter<'_, S> {
     pub(super) fn sampled(&self, list: &CompactList<Flight>) -> (Vec<Flight>, usize) {
         /// The most messages that are examined to find lost ones.
         const LOOKED_AT_MAX: usize = 6_000;
-        let window = self.record.window(list, self.from, self.until);
+        let window = self.event_index.window(list, self.from, self.until);
         let stride = window.len().div_ceil(ARROWS_MAX).max(1);
         let looked_at = stride.div_ceil((LOOKED_AT_MAX / ARROWS_MAX).max(1)).max(1);
         let mut flights = Vec::with_capacity(window.len().min(ARROWS_MAX * 2));
         let mut left_out = 0;
-        for (flight, place) in list.range(window).step_by(looked_at).zip((0..).step_by(looked_at)) {
+        for (flight, position) in list.range(window).step_by(looked_at).zip((0..).step_by(looked_at)) {
             // A member that is not recorded has no lane.
             if !self.layout.members().contains(&flight.to) {
                 continue;
             }
             let is_in_view = flight.again.unwrap_or(flight.ends) >= self.from && self.scene.shows_flight(&flight);
-            let is_sample = place % stride < looked_at;
+            let is_sample = position % stride < looked_at;
             if is_in_view && (is_sample || flight.end != FlightEnd::Arrives) {
                 flights.push(flight);
             } else if is_in_view {

@@ -58,7 +58,7 @@ impl<S: Surface> Painter<'_, S> {
             .playhead
             .unwrap_or(self.now)
             .clamp(self.from, self.until.max(self.from));
-        let span = self.record.span_at(node, at);
+        let span = self.event_index.span_at(node, at);
         let member = span.filter(|span| span.non_voter != Some(NonVoter::Outside));
         let colour = member.map_or(&palette.faint[..], |span| palette.term(span.term));
         let role = span.map(|span| span.role);
@@ -88,9 +88,9 @@ impl<S: Surface> Painter<'_, S> {
             Some(span) if span.role == Role::PreCandidate => "pre-vote".to_owned(),
             Some(span) => span.word(),
             // Nothing is known about the time before the recording, or before the node was added.
-            None if self.record.is_empty() || at < self.record.first_of(node) => return,
-            None if self.record.spans(node, Instant(0), at).next().is_none() => "down".to_owned(),
-            None if self.record.is_outside(node, at) => "stopped".to_owned(),
+            None if self.event_index.is_empty() || at < self.event_index.first_of(node) => return,
+            None if self.event_index.spans(node, Instant(0), at).next().is_none() => "down".to_owned(),
+            None if self.event_index.is_outside(node, at) => "stopped".to_owned(),
             None => "crashed".to_owned(),
         };
         let ink = if role == Some(Role::Leader) {

@@ -10,7 +10,7 @@ use crate::surface::{Line, Palette, Pen, Surface};
 /// A run as a line of the tree.
 pub struct RunLine<'a> {
     /// The events of the run.
-    pub record: &'a EventIndex,
+    pub event_index: &'a EventIndex,
     /// The index of its parent, and the instant at which it leaves it.
     pub branched_from: Option<(usize, Instant)>,
     /// The last instant of the run.
@@ -25,20 +25,20 @@ pub fn paint_runs(surface: &mut impl Surface, palette: &Palette, scene: &Scene, 
     let all = last.since(first).0.max(1) as f64;
     let room = (width - scene.left_px - RIGHT).max(1.0);
     let x = |at: Instant| scene.left_px + (at.since(first).0 as f64 / all).min(1.0) * room;
-    for (place, run) in runs.iter().enumerate() {
-        let y = tree.middle(place);
-        let begins = run.branched_from.map_or(run.record.first(), |(_, at)| at);
+    for (position, run) in runs.iter().enumerate() {
+        let y = tree.middle(position);
+        let begins = run.branched_from.map_or(run.event_index.first(), |(_, at)| at);
         if let Some((parent, at)) = run.branched_from {
             let fork: Line = [x(at), tree.middle(parent), x(at), y];
             surface.lines(Pen::new(&palette.dim).faded(0.8), &[fork]);
         }
-        if place == tree.shown {
+        if position == tree.shown {
             continue;
         }
         let thin = Pen::new(&palette.faint).faded(0.7);
         surface.rectangle(thin, [x(begins), y - 0.5, (x(run.end) - x(begins)).max(2.0), 1.0]);
-        let led = run.record.members().iter();
-        let led = led.flat_map(|node| run.record.spans(*node, begins, run.end));
+        let led = run.event_index.members().iter();
+        let led = led.flat_map(|node| run.event_index.spans(*node, begins, run.end));
         let mut led: Vec<Span> = led.filter(|span| span.role == Role::Leader).collect();
         led.sort_by_key(|span| span.from);
         let mut drawn_to = f64::MIN;

@@ -4,7 +4,7 @@
 #[cfg(target_arch = "wasm32")]
 mod node;
 #[cfg(target_arch = "wasm32")]
-mod pump;
+mod run_loop;
 mod same_bits;
 mod simulation;
 #[cfg(target_arch = "wasm32")]

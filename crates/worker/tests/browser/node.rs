@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use cluster::Epoch;
 use cluster::codec::{self, Envelope};
-use cluster::host::{Fact, FromNode, MessageId, Reply, Request, RequestId, Storage, ToNode};
+use cluster::protocol::{Fact, FromNode, MessageId, Reply, Request, RequestId, Storage, ToNode};
 use cluster::record::{Incarnation, Origin, TapeSegment};
 use ftqueue::{Answer, Read, Write};
 use js_sys::{Promise, Uint8Array};
@@ -265,7 +265,7 @@ async fn requests_that_come_together_are_written_and_reported_together() {
         .iter()
         .filter(|message| matches!(message, FromNode::Report(_)))
         .count() as f64;
-    let intervals = (scope::wall_ms() - started) / f64::from(cluster::host::REPORT_INTERVAL_MS);
+    let intervals = (scope::wall_ms() - started) / f64::from(cluster::protocol::REPORT_INTERVAL_MS);
     assert!(reports <= intervals + 1.0, "{reports} reports in {intervals} intervals");
 }
 

@@ -1,7 +1,7 @@
 //! A run of five nodes over bad links, with crashes, is the same natively and in WebAssembly, bit for bit: floating
 //! point in the links, random numbers, the order of events, the contents of every disk.
 
-use cluster::host::Request;
+use cluster::protocol::Request;
 use netem::LinkSettings;
 use raft_core::Duration;
 #[cfg(target_arch = "wasm32")]

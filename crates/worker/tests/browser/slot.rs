@@ -8,14 +8,14 @@ use cluster::batch::Batch;
 use cluster::clock::ClockSetting;
 use cluster::codec;
 use cluster::disk::MemoryLog;
-use cluster::host::{Boot, FromNode, Recovery, Reply, Report, Request, RequestId, Storage, ToNode};
+use cluster::protocol::{Boot, FromNode, Recovery, Reply, Report, Request, RequestId, Storage, ToNode};
 use ftqueue::{Answer, Label, QueueId, Sequence, SessionId, Write};
 use js_sys::Reflect;
 use netem::LinkSettings;
 use raft_core::{COMPACT_AFTER_ENTRIES, Instant, NodeId, Options, Rules, Term, Timing};
 use web_sys::{MessageChannel, MessagePort};
 use worker::host::Host;
-use worker::storage::{self, Disk};
+use worker::storage::{self, WorkerDisk};
 use worker::{port, scope};
 
 /// How long a test waits for a message, in milliseconds.
@@ -246,10 +246,10 @@ pub(crate) fn fresh(name: &str) -> String {
 }
 
 /// Opens the first log file of a node, with an empty second one.
-pub(crate) async fn first_file(directory: &str, id: u8) -> Disk {
+pub(crate) async fn first_file(directory: &str, id: u8) -> WorkerDisk {
     let storage::OpenedFile { log, storage, .. } = storage::open_file(Ok(directory), &format!("node-{id}.wal"))
         .await
         .expect("the log opens");
     assert_eq!(storage, Storage::Opfs, "this browser has private files");
-    Disk::new([log, Box::new(MemoryLog::default())]).expect("a file knows how long it is")
+    WorkerDisk::new([log, Box::new(MemoryLog::default())]).expect("a file knows how long it is")
 }

@@ -3,27 +3,27 @@
 use std::mem;
 
 use cluster::disk::{DiskError, MemoryLog, RawFile};
-use cluster::host::Storage;
 use cluster::node::OpenDisk;
+use cluster::protocol::Storage;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_test::wasm_bindgen_test;
 use worker::scope;
-use worker::storage::{self, Disk, OPEN_WAIT_MS_MAX, OpfsLog, StorageError};
+use worker::storage::{self, OPEN_WAIT_MS_MAX, OpfsLog, StorageError, WorkerDisk};
 
 use crate::slot::{first_file, fresh};
 
-fn disk(file: impl RawFile + 'static) -> Disk {
-    Disk::new([Box::new(file), Box::new(MemoryLog::default())]).expect("a file knows how long it is")
+fn disk(file: impl RawFile + 'static) -> WorkerDisk {
+    WorkerDisk::new([Box::new(file), Box::new(MemoryLog::default())]).expect("a file knows how long it is")
 }
 
 /// Returns the contents of the first file.
-fn read(disk: &mut Disk) -> Vec<u8> {
+fn read(disk: &mut WorkerDisk) -> Vec<u8> {
     let [first, _] = disk.read_all().expect("the log can be read");
     first
 }
 
 /// Truncates the first file to so many bytes.
-fn keep(disk: &mut Disk, keep: u64) {
+fn keep(disk: &mut WorkerDisk, keep: u64) {
     let again = Vec::new();
     disk.resume_at(&OpenDisk { file: 0, keep, again })
         .expect("the log can be shortened");
@@ -138,7 +138,7 @@ async fn without_a_directory_the_log_is_in_memory_and_says_why() {
     let storage::OpenedFile { log, storage, .. } = opened.expect("there is memory");
     let why = "this test keeps nothing".into();
     assert_eq!(storage, Storage::Memory { why });
-    let mut log = Disk::new([log, Box::new(MemoryLog::default())]).unwrap();
+    let mut log = WorkerDisk::new([log, Box::new(MemoryLog::default())]).unwrap();
     log.append(b"gone soon").unwrap();
     log.flush().unwrap();
     assert_eq!(read(&mut log), b"gone soon");
@@ -149,14 +149,14 @@ async fn without_a_directory_the_log_is_in_memory_and_says_why() {
 #[wasm_bindgen_test]
 async fn without_files_the_worker_does_not_use_memory_by_itself() {
     let refused = "async () => { throw new DOMException('a private window', 'SecurityError'); }";
-    let places = [
+    let cases = [
         ("undefined", "this browser has no private file system here"),
         (
             refused,
             "the browser refused to open its private file system: SecurityError: a private window",
         ),
     ];
-    for (instead, why) in places {
+    for (instead, why) in cases {
         let _browser = Replaced::by("StorageManager", "getDirectory", instead);
         let error = storage::open_file(Ok("anywhere"), "node-1.wal").await.err();
         assert_eq!(error, Some(StorageError::NotGiven(why.into())));

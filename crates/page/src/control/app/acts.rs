@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use cluster::host::{Remedy, ToNode};
+use cluster::protocol::{Remedy, ToNode};
 use js_sys::Promise;
 use leptos::prelude::*;
 use netem::LinkSettings;
@@ -47,8 +47,8 @@ impl App {
             UserAction::Recover => self.request(Request::Ask(ConfirmableAction::Recover)),
             UserAction::SetPaused(id, paused) => self.set_paused(id, paused),
             UserAction::SetLink { from, to, settings } => self.set_cut(from, to, settings.cut),
-            UserAction::AlterMessage { to, message, surgery } => {
-                self.fleet.borrow().send(to, ToNode::AlterMessage { message, surgery });
+            UserAction::AlterMessage { to, message, action } => {
+                self.fleet.borrow().send(to, ToNode::AlterMessage { message, action });
             }
             UserAction::Admin(request) => self.report(self.administer(request, Rc::default())),
             UserAction::SetFeatures(features) => self.use_features(features),

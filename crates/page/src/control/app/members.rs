@@ -6,7 +6,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use cluster::admin::Admin;
-use cluster::host::{AdminRequest, Reply, RequestId, ToNode, WORKERS_MAX};
+use cluster::protocol::{AdminRequest, Reply, RequestId, ToNode, WORKERS_MAX};
 use js_sys::Promise;
 use leptos::prelude::*;
 use raft_core::{Change, EmptyDisk, NodeId, Standing};
@@ -272,12 +272,12 @@ impl App {
         }
         let mut open = changes.open.borrow_mut();
         // Requests are answered in their order.
-        let Some(place) = open.iter().position(|open| !open.is_accepted) else {
+        let Some(position) = open.iter().position(|open| !open.is_accepted) else {
             return;
         };
         match result.map_err(|refusal| format!("Not done ({request}): {refusal}.")) {
-            Ok(()) => open[place].is_accepted = true,
-            Err(why) => match open.remove(place).waiter.take() {
+            Ok(()) => open[position].is_accepted = true,
+            Err(why) => match open.remove(position).waiter.take() {
                 Some(script) => script.reject(&why),
                 None => self.notify(why),
             },

@@ -3,8 +3,8 @@
 use std::cell::{Cell, RefCell};
 
 use cluster::client::Failure;
-use cluster::host::{Fact, Report};
-use ftqueue::{Answer, Operation, QueueId, Read, Write};
+use cluster::protocol::{Fact, Report};
+use ftqueue::{Answer, Operation, QueueId};
 use leptos::prelude::*;
 use raft_core::{Duration, Event, Instant, NodeId};
 use trace::UserAction;
@@ -39,12 +39,17 @@ pub(crate) struct Narration {
     look: Alarm,
     /// Set when the views exist. A direct call would make the whole story part of the first download.
     update: Cell<Option<fn(&App)>>,
+    /// Set at the same time, for the same reason.
+    recover: Cell<Option<TellRecovery>>,
 }
+
+type TellRecovery = fn(&App, Instant);
 
 impl App {
     /// Starts to tell the story. Until now, the page has only noted the events of the nodes.
     pub(crate) fn start_story(&self) {
         self.narration.update.set(Some(App::update_story));
+        self.narration.recover.set(Some(App::tell_recovery));
         self.update_story();
     }
 
@@ -81,10 +86,8 @@ impl App {
         if let Operation::Read(_) = operation {
             narration.read.set(Some((episode, self.now())));
         }
-        if let Operation::Write(Write::Push { qid, .. } | Write::PushAll { qid, .. } | Write::Pop { qid })
-        | Operation::Read(Read::Top { qid } | Read::Qsize { qid }) = operation
-        {
-            narration.queue.set(Some(*qid));
+        if let Some(qid) = operation.qid() {
+            narration.queue.set(Some(qid));
         }
         episode
     }
@@ -182,12 +185,12 @@ impl App {
 
     /// Adds the messages of the story to an instant of the live run, if the simple layout shows it.
     pub(super) fn with_told_messages(&self, mut past: Cluster) -> Cluster {
-        if let Some(place) = past
-            .place
+        if let Some(moment) = past
+            .moment
             .as_ref()
-            .filter(|place| place.run == LIVE && self.is_simple())
+            .filter(|moment| moment.run == LIVE && self.is_simple())
         {
-            self.narration.lanes.borrow().complete(&mut past.flights, place.at);
+            self.narration.lanes.borrow().complete(&mut past.flights, moment.at);
         }
         past
     }
@@ -225,13 +228,20 @@ impl App {
         self.narration.created.set(Some(qid).filter(|_| !is_reported));
     }
 
-    /// Drops what the story tells after an instant, because the cluster was rolled back to it.
-    pub(super) fn roll_story_back(&self, at: Instant) {
+    /// Drops what the story tells after an instant, because the cluster was rolled back to it, or recovered then.
+    pub(super) fn roll_story_back(&self, at: Instant, is_recovery: bool) {
         self.run_freely();
         self.narration.created.set(None);
-        self.narration.story.borrow_mut().roll_back(at);
+        match self.narration.recover.get().filter(|_| is_recovery) {
+            Some(recover) => recover(self, at),
+            None => self.narration.story.borrow_mut().roll_back(at),
+        }
         self.narration.lanes.borrow_mut().roll_back(at);
         self.story_changed();
+    }
+
+    fn tell_recovery(&self, at: Instant) {
+        self.narration.story.borrow_mut().recover(at, &self.live.borrow());
     }
 
     fn story_changed(&self) {

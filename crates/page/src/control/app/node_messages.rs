@@ -2,7 +2,7 @@
 
 use cluster::admin::ADMIN_NUMBER;
 use cluster::client::number_of;
-use cluster::host::{Boot, Fact, FromNode, Recovery, Remedy, Report, Storage};
+use cluster::protocol::{Boot, Fact, FromNode, Recovery, Remedy, Report, Storage};
 use leptos::prelude::*;
 use raft_core::{Event, Instant, NodeId, Options, Rules};
 use trace::protocol::Question;

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use cluster::client::Failure;
 use cluster::command_line;
-use cluster::host::ToNode;
+use cluster::protocol::ToNode;
 use ftqueue::{Answer, Operation, QueueError, Read, Write};
 use raft_core::Instant;
 use trace::UserAction;
@@ -96,13 +96,9 @@ impl App {
         let live = self.live.borrow();
         let queues = &live.leader()?.queues;
         let (what, wanted, existing): (_, _, Vec<String>) = match (operation, error) {
-            (
-                Operation::Write(Write::Push { qid, .. } | Write::PushAll { qid, .. } | Write::Pop { qid })
-                | Operation::Read(Read::Top { qid } | Read::Qsize { qid }),
-                QueueError::NoSuchQueue,
-            ) => (
+            (_, QueueError::NoSuchQueue) => (
                 "id",
-                qid.to_string(),
+                operation.qid()?.to_string(),
                 queues.queues.iter().map(|queue| queue.qid.to_string()).collect(),
             ),
             (Operation::Read(Read::GetQid { label }), QueueError::NoSuchLabel) => (

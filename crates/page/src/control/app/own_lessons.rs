@@ -38,7 +38,7 @@ impl App {
         editor.set_open(true);
         let form = editor.form.get_untracked().unwrap_or_default();
         let steps = editor.draft.get_untracked().steps.into_iter().enumerate();
-        let others = steps.filter(|(place, _)| Some(*place) != form.place);
+        let others = steps.filter(|(position, _)| Some(*position) != form.position);
         self.teach(TeachRequest::Inspect(others.map(|(_, step)| step.anchor).collect()));
         editor.awaited.set(Some(form));
     }

@@ -171,7 +171,7 @@ impl App {
             FromRecorder::Ready { build, wall_ms } => self.recorder_is_ready(&build, wall_ms),
             FromRecorder::Shown(shown) => {
                 let past = shown.map(|shown| self.with_told_messages(Cluster::at(*shown, &self.live.borrow())));
-                let run_of = |cluster: &Cluster| cluster.place.as_ref().map(|place| place.run);
+                let run_of = |cluster: &Cluster| cluster.moment.as_ref().map(|moment| moment.run);
                 if past.as_ref().is_some_and(|past| run_of(past) != run_of(&self.shown())) {
                     // The gallery would cover what a person has just opened.
                     learning::learning().shows_gallery.set(false);

@@ -8,7 +8,7 @@
 
 use std::cell::{Cell, RefCell};
 
-use cluster::host::{Resume, ToNode};
+use cluster::protocol::{Resume, ToNode};
 use cluster::{Epoch, codec};
 use raft_core::{Instant, NodeId};
 use trace::protocol::{Resumed, ToRecorder};
@@ -25,6 +25,8 @@ pub(super) struct RollbackState {
     /// The nodes that ran before the Workers were ended, until they are started again. `Some` means that a rollback is
     /// in progress.
     ran: RefCell<Option<Vec<NodeId>>>,
+    /// Whether the Workers were last ended for a recovery.
+    is_recovery: Cell<bool>,
     /// Nodes that are still starting after the rollback. Time stands still until this list is empty.
     pub(super) awaited: RefCell<Vec<NodeId>>,
     /// When the page last asked the recorder for a recovery without a question, in wall milliseconds.
@@ -42,8 +44,8 @@ impl App {
     /// Returns the state from which a node must start, if not from its disk. Returns it only once.
     pub(super) fn take_resume(&self, id: NodeId) -> Option<Resume> {
         let mut resumes = self.rollback.resumes.borrow_mut();
-        let place = resumes.iter().position(|(of, _)| *of == id)?;
-        Some(resumes.swap_remove(place).1)
+        let position = resumes.iter().position(|(of, _)| *of == id)?;
+        Some(resumes.swap_remove(position).1)
     }
 
     /// Checks that no rollback is in progress.
@@ -69,6 +71,7 @@ impl App {
             .collect();
         let work = self.clients.borrow_mut().replace_all(now, to);
         *self.rollback.ran.borrow_mut() = Some(ran.clone());
+        self.rollback.is_recovery.set(to.is_none());
         self.record_client_events(work.events);
         self.recorder.borrow_mut().send_client_events();
         for id in ran {
@@ -90,7 +93,7 @@ impl App {
         self.rollback.resumes.borrow_mut().clear();
         self.rollback.awaited.borrow_mut().clear();
         self.slot.epoch.set(epoch);
-        self.roll_story_back(at);
+        self.roll_story_back(at, self.rollback.is_recovery.get());
         self.set_time(at);
         self.set_node_count(nodes.len());
         // The last reports belong to undone history.

@@ -154,7 +154,7 @@ impl App {
         };
         let mut pace = self.with_pacer(|pacer| pacer.pace(&cluster, now, wall_ms(), self.read_since()))?;
         // Of quick clicks on Push, only the last is slowed.
-        if cluster.place.is_none() && cluster.leader().is_some() && self.clients.borrow().has_one_in_line() {
+        if cluster.moment.is_none() && cluster.leader().is_some() && self.clients.borrow().has_one_in_line() {
             pace = Pace::full(&self.signals.settings.get_untracked());
         }
         Some((pace, self.motion.pace.replace(Some(pace)) != Some(pace)))

@@ -7,7 +7,7 @@
 
 use std::cell::{Cell, RefCell};
 
-use cluster::host::{Remedy, Storage};
+use cluster::protocol::{Remedy, Storage};
 use js_sys::{Array, Function, Promise};
 use leptos::prelude::*;
 use raft_core::NodeId;
@@ -58,9 +58,9 @@ impl StorageWatch {
 }
 
 /// Sets a notice. Does nothing if the text is the same, because a screen reader would repeat it.
-fn set_text(place: RwSignal<String>, text: String) {
-    if place.with_untracked(|shown| *shown != text) {
-        place.set(text);
+fn set_text(signal: RwSignal<String>, text: String) {
+    if signal.with_untracked(|shown| *shown != text) {
+        signal.set(text);
     }
 }
 

@@ -1,7 +1,7 @@
 //! Virtual time: one clock for the page, its nodes and the recorder.
 
 use cluster::clock::{Clock, ClockSetting};
-use cluster::host::ToNode;
+use cluster::protocol::ToNode;
 use leptos::prelude::*;
 use raft_core::{Duration, Instant, NodeId};
 use trace::protocol::ToRecorder;

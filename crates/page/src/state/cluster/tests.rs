@@ -1,6 +1,6 @@
 //! Tests of how the cluster follows the reports of its nodes.
 
-use cluster::host::{
+use cluster::protocol::{
     Arriving, DropReason, Fact, LogPatch, MessageAction, MessageId, MessageSummary, QueuesSummary, Recovery, Report,
     Status, Storage,
 };
@@ -234,9 +234,9 @@ fn a_message_is_found_by_any_instant_of_its_flight() {
 #[test]
 fn a_message_that_is_held_is_on_its_way_until_it_is_released() {
     let mut cluster = three();
-    let altered = |surgery| Fact::Altered {
+    let altered = |action| Fact::Altered {
         message: name(1),
-        surgery,
+        action,
     };
     report_facts(&mut cluster, ONE, ms(10), vec![sent(1, vote(), arrives(ms(30)))]);
     report_facts(&mut cluster, TWO, ms(15), vec![altered(MessageAction::Hold)]);
@@ -281,9 +281,9 @@ fn while_time_stands_the_list_of_messages_says_what_nodes_said() {
             .collect()
     };
     assert!(!panel.follow(&cluster.flights, ms(15)), "nothing has happened");
-    let altered = |number, surgery| Fact::Altered {
+    let altered = |number, action| Fact::Altered {
         message: name(number),
-        surgery,
+        action,
     };
     let dropped = Fact::Dropped {
         message: Some(name(2)),

@@ -61,7 +61,7 @@ fn both_languages_have_the_same_words_and_no_form_has_two_meanings() {
 
 #[test]
 fn the_docs_explain_no_word_a_second_time() {
-    let docs = read("docs/glossary.md").to_lowercase();
+    let docs = read("docs/reference/glossary.md").to_lowercase();
     for form in shipped("en")
         .words
         .iter()

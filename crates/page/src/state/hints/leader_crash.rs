@@ -1,6 +1,6 @@
 //! Finds out whether the crash of a leader has lost anything: compares what it had committed with its successor's log.
 
-use cluster::host::QueueSummary;
+use cluster::protocol::QueueSummary;
 use ftqueue::Command;
 use raft_core::{Entry, LogIndex, NodeId, Payload, Term};
 

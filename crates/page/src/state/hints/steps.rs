@@ -1,6 +1,6 @@
 //! Says what to do next for a task, from whatever state the cluster is in.
 
-use cluster::host::QueueSummary;
+use cluster::protocol::QueueSummary;
 
 use super::{Seen, Task};
 use crate::state::availability::availability;

@@ -1,6 +1,6 @@
 //! Tests of the steps and answers, on clusters in the states that a person brings about.
 
-use cluster::host::QueueSummary;
+use cluster::protocol::QueueSummary;
 use ftqueue::{Command, QueueId, Sequence, SessionId, Write};
 use raft_core::{Entry, Instant, LogIndex, NodeId, Payload, Role, Term};
 
@@ -193,7 +193,7 @@ fn ticks_are_stored_and_old_deeds_do_not_return_after_a_reset() {
         TASKS
             .iter()
             .enumerate()
-            .all(|(place, (task, ..))| *task as usize == place)
+            .all(|(position, (task, ..))| *task as usize == position)
     );
     let deeds = |seen: &mut Seen| {
         let load = |(number, loss_percent)| Measured {

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use raft_core::{Configuration, LogIndex, NodeId};
 
 use super::ROOMY_MAX;
@@ -30,6 +30,8 @@ pub enum ChangeClaim<'a> {
     Planned(&'a Configuration),
     /// This member has lost its disk, and does not vote.
     Rejoins(NodeId),
+    /// This member has lost its disk. No node leads, and the voters with data are no majority.
+    Stranded(NodeId),
 }
 
 impl Display for ChangeClaim<'_> {
@@ -47,6 +49,7 @@ impl Display for ChangeClaim<'_> {
             C::CatchesUp(id, has, all) => write!(f, "{id} catches up as a learner: {has} of {all} entries"),
             C::Planned(plan) => write!(f, "The members change: {plan}"),
             C::Rejoins(id) => write!(f, "{id} has lost its disk. It votes again when it has caught up."),
+            C::Stranded(id) => write!(f, "{id} has lost its disk. No leader can be elected."),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use cluster::host::WORKERS_MAX;
+use cluster::protocol::WORKERS_MAX;
 use raft_core::{Feature, Features, NodeId, Options, PRIORITY_DEFAULT, PRIORITY_MAX};
 
 const PRIORITIES: &str = "priorities";

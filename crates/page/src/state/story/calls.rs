@@ -155,15 +155,15 @@ impl Calls {
 
     /// Finds the entries of the calls. Of equal writes, the earlier call gets the earlier entry.
     pub(super) fn find_entries(&mut self, leader: &Node) {
-        for place in 0..self.0.len() {
-            let call = &self.0[place];
+        for position in 0..self.0.len() {
+            let call = &self.0[position];
             if call.entry.is_some() {
                 continue;
             }
             let found = call.equal(leader).next();
             if let Some((id, entry)) = found.and_then(|(index, id)| Some((id, leader.entry(index)?))) {
-                self.0[place].entry = Some((id, entry.term));
-                for later in &mut self.0[place + 1..] {
+                self.0[position].entry = Some((id, entry.term));
+                for later in &mut self.0[position + 1..] {
                     later.others.push(id);
                 }
             }

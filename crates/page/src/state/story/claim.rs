@@ -215,6 +215,10 @@ pub enum Statement {
     Lost { leader: NodeId, index: LogIndex },
     /// No majority can work together.
     NoMajority(Shortage),
+    /// No node leads. So many of all voters run and have lost their disks, and the others are no majority.
+    LacksData { lost: usize, all: usize },
+    /// The members start with the same log, which one node had before.
+    Recovered,
     /// No leader that a majority follows has committed an entry.
     NoLeaderYet,
     /// The node does not follow the leader, or lacks its committed entries.

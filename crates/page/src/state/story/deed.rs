@@ -1,6 +1,6 @@
 //! What a person does, and its names.
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use ftqueue::{Operation, Write};
 use raft_core::{NodeId, Standing};
 
@@ -34,6 +34,8 @@ pub enum Deed {
     Admin(AdminRequest),
     /// Makes the timer of a node run out.
     FireTimer(NodeId),
+    /// Starts all members with the best log. Only [`super::Story::recover`] begins this deed.
+    Recover,
 }
 
 /// The deeds of one click, which are all of one kind.
@@ -75,8 +77,8 @@ impl Gesture {
     pub(super) fn add(&mut self, deed: &Deed, cluster: &Cluster) {
         match *deed {
             Deed::Crash(id) | Deed::Start(id) | Deed::Wipe(id) | Deed::SetPaused(id, _) | Deed::FireTimer(id) => {
-                if let Err(place) = self.nodes.binary_search(&id) {
-                    self.nodes.insert(place, id);
+                if let Err(position) = self.nodes.binary_search(&id) {
+                    self.nodes.insert(position, id);
                 }
             }
             Deed::Link { from, to, cut } if cut != cluster.is_cut(from, to) => {
@@ -91,7 +93,7 @@ impl Gesture {
                 let first = self.cuts.first().filter(|_| !self.repairs);
                 self.isolated = first.and_then(|&(from, to)| [from, to].into_iter().find(is_isolated));
             }
-            Deed::Link { .. } | Deed::Call(_) | Deed::Admin(_) => {}
+            Deed::Link { .. } | Deed::Call(_) | Deed::Admin(_) | Deed::Recover => {}
         }
     }
 
@@ -123,6 +125,8 @@ impl Gesture {
                 format!("{nodes} stops waiting"),
                 format!("You ended the wait of {nodes}"),
             ),
+            // The page can also do this without a person.
+            Deed::Recover => own("recovery", "The cluster was recovered"),
             Deed::Link { .. } => match (self.isolated, self.cuts.is_empty(), self.repairs) {
                 (Some(id), ..) if Some(id) == leader => {
                     (format!("{id} is cut off"), "You cut off the leader".to_owned())

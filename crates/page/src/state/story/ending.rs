@@ -1,18 +1,20 @@
 //! Decides when the open episode is over, and says what it means.
 
-use cluster::host::ITEMS_SHOWN_MAX;
+use cluster::protocol::ITEMS_SHOWN_MAX;
 use ftqueue::Operation;
 use raft_core::{Duration, LogIndex, Role};
 
 use super::Sentence;
 use super::claim::Statement;
 use super::deed::Deed;
-use super::ledger::Audit;
+use super::ledger::LeaderFinding;
 use super::scene::{Rank, Telling};
-use super::survey::{follows, has_unseen, is_reached, is_starting, lacks_data, shortage, steady_leader, team};
+use super::survey::{
+    awaited_recovery, follows, has_unseen, is_reached, is_starting, lacks_data, shortage, steady_leader, team,
+};
 use super::wording::ITEMS_NAMED_MAX;
 use crate::state::cluster::Node;
-use crate::state::members::goals;
+use crate::state::members::{goals, longest_timeout};
 
 /// An episode gives up when it has told nothing for so many of the longest election timeouts.
 const PATIENCE_TIMEOUTS: u64 = 3;
@@ -33,11 +35,15 @@ impl<'a> Telling<'a> {
         } else {
             PATIENCE_TIMEOUTS
         };
-        let patience = self.timing.election_max.0 * timeouts;
+        let patience = longest_timeout(cluster, self.timing.election_max).0 * timeouts;
         if cluster.nodes().any(is_starting) && silence.0 < patience + BOOT_PATIENCE.0 {
             return false;
         }
         let gives_up = silence.0 >= patience;
+        if let Some(why) = awaited_recovery(cluster) {
+            self.end_unsettled(why);
+            return true;
+        }
         if let Some(shortage) = shortage(cluster) {
             // A leader that has not stepped down yet still takes a call, which is worth seeing.
             let is_call = matches!(self.scene.gesture.first, Deed::Call(_));
@@ -168,8 +174,8 @@ impl<'a> Telling<'a> {
 
     /// Returns the last sentence of an episode that ends with a steady leader.
     fn meaning(&mut self, leader: &Node, lagging: Option<&Node>) -> Statement {
-        let audit = self.ledger.audit(self.now, leader);
-        if let Audit::Lacks(index) = audit {
+        let finding = self.ledger.check_leader(self.now, leader);
+        if let LeaderFinding::Lacks(index) = finding {
             self.tell_own_answer(Rank::Answer);
             return Statement::Lost {
                 leader: leader.id,
@@ -196,7 +202,7 @@ impl<'a> Telling<'a> {
             };
         }
         let goes_on = self.goes_on(leader);
-        let Some(kept) = self.items_kept(leader).filter(|_| audit == Audit::Whole) else {
+        let Some(kept) = self.items_kept(leader).filter(|_| finding == LeaderFinding::Whole) else {
             return goes_on;
         };
         let explains = |told: &Statement| matches!(told, Statement::Wins { .. } | Statement::CaughtUp { .. });

@@ -1,6 +1,6 @@
 //! Chooses the events of nodes that the open episode tells.
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use ftqueue::Operation;
 use raft_core::{
     Configuration, Event, FollowReason, Instant, LeadershipEvent, MembershipEvent, NodeId, Role, Standing, Term,
@@ -19,9 +19,9 @@ impl Telling<'_> {
     /// Drafts sentences for the events since the last update.
     pub(super) fn draft_events(&mut self) {
         let events = self.news.take_events();
-        for (place, (at, id, event)) in events.iter().enumerate() {
+        for (position, (at, id, event)) in events.iter().enumerate() {
             let Some(node) = self.cluster.node(*id) else { continue };
-            let earlier = events[..place].iter().rev().take_while(|(then, ..)| then == at);
+            let earlier = events[..position].iter().rev().take_while(|(then, ..)| then == at);
             let timed_out = earlier
                 .filter(|(_, other, _)| other == id)
                 .any(|(.., event)| matches!(event, Event::ElectionTimedOut { .. }));
@@ -40,14 +40,14 @@ impl Telling<'_> {
                 event,
                 Event::Leadership(LeadershipEvent::TransferStarted { .. })
                     | Event::Membership(MembershipEvent::ConfigurationAdopted { .. })
-            ) && events[place..].iter().any(is_replaced);
+            ) && events[position..].iter().any(is_replaced);
             if *at >= self.scene.began && !is_void {
                 let changes_members = |(_, other, event): &(Instant, NodeId, Event)| {
                     other == id && matches!(event, Event::Membership(MembershipEvent::ConfigurationAdopted { .. }))
                 };
                 if let Event::BecameLeader { term, votes } = event {
                     // The votes were counted by the configuration of that time.
-                    let has_same_members = !events[place..].iter().any(changes_members);
+                    let has_same_members = !events[position..].iter().any(changes_members);
                     self.draft_win(
                         *at,
                         node,

@@ -24,15 +24,15 @@ pub(super) fn write_id(entry: &Entry<Command>) -> Option<WriteId> {
 
 /// Whether a leader has all committed writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Audit {
+pub(super) enum LeaderFinding {
     Whole,
     /// It lacks the write that was committed at this index.
     Lacks(LogIndex),
-    /// Nodes have committed different writes at one index, or an earlier leader lacked one.
+    /// Nodes have committed different writes at one index, an earlier leader lacked one, or the cluster was recovered.
     Doubtful,
 }
 
-/// The last committed writes. Call [`Ledger::note`] after reports, and [`Ledger::audit`] to judge a leader.
+/// The last committed writes. Call [`Ledger::note`] after reports, and [`Ledger::check_leader`] to judge a leader.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
     writes: BTreeMap<LogIndex, WriteId>,
@@ -68,7 +68,7 @@ impl Ledger {
     }
 
     /// Compares the writes with the log of a leader. Reports each loss once.
-    pub(super) fn audit(&mut self, now: Instant, leader: &Node) -> Audit {
+    pub(super) fn check_leader(&mut self, now: Instant, leader: &Node) -> LeaderFinding {
         let mut lacked = None;
         self.writes.retain(|&index, id| {
             let has = index <= leader.snapshot_index || leader.entry(index).and_then(write_id) == Some(*id);
@@ -78,10 +78,10 @@ impl Ledger {
         match lacked {
             Some(index) => {
                 self.doubt(now);
-                Audit::Lacks(index)
+                LeaderFinding::Lacks(index)
             }
-            None if self.doubtful_since.is_some() => Audit::Doubtful,
-            None => Audit::Whole,
+            None if self.doubtful_since.is_some() => LeaderFinding::Doubtful,
+            None => LeaderFinding::Whole,
         }
     }
 
@@ -93,7 +93,8 @@ impl Ledger {
         };
     }
 
-    fn doubt(&mut self, now: Instant) {
+    /// Notes that a write may be lost. No later check finds a leader whole.
+    pub(super) fn doubt(&mut self, now: Instant) {
         self.doubtful_since.get_or_insert(now);
     }
 }

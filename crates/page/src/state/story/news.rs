@@ -1,6 +1,6 @@
 //! Collects the events of nodes between two updates of the story.
 
-use cluster::host::{Fact, MessageSummary};
+use cluster::protocol::{Fact, MessageSummary};
 use raft_core::{Duration, Event, FollowReason, Instant, LogIndex, NodeId, Term, Timing};
 
 /// The most events of each kind that are kept. Further ones go untold.

@@ -1,6 +1,6 @@
 //! The open episode: what it remembers, how it begins, and which sentences get one of its six places.
 
-use cluster::host::{AdminRequest, Storage};
+use cluster::protocol::{AdminRequest, Storage};
 use raft_core::{Instant, LogIndex, NodeId, Role, Term, Timing};
 
 use super::calls::Calls;
@@ -11,7 +11,7 @@ use super::news::News;
 use super::survey::{follows, is_reached, steady_leader, works};
 use super::{Episode, SENTENCES_MAX, Sentence};
 use crate::state::cluster::{Cluster, Node};
-use crate::state::members::is_fulfilled;
+use crate::state::members::{is_fulfilled, longest_timeout};
 
 /// What the open episode remembers between updates.
 #[derive(Debug)]
@@ -161,6 +161,7 @@ impl Telling<'_> {
                 Some(Statement::Paused { nodes, is_paused })
             }
             Deed::Start(_) if nodes.len() > 1 && all(&Node::runs) => Some(Statement::Start { nodes }),
+            Deed::Recover => Some(Statement::Recovered),
             Deed::Link { .. } => Some(match gesture.isolated {
                 Some(node) => Statement::CutOff {
                     node,
@@ -187,7 +188,7 @@ impl Telling<'_> {
                 };
                 self.scene.stirred = cluster.members_only().filter(is_deserted).map(|node| node.id).collect();
                 if !self.scene.stirred.is_empty() {
-                    self.scene.held_until = began + self.timing.election_max;
+                    self.scene.held_until = began + longest_timeout(cluster, self.timing.election_max);
                 }
             }
             _ => {}
@@ -242,8 +243,8 @@ impl Telling<'_> {
         if self.told(&|other| std::mem::discriminant(other) == kind) < limit
             && self.told(&|other| *other == statement) == 0
         {
-            let place = self.drafts.partition_point(|draft| draft.0 <= at);
-            self.drafts.insert(place, (at, term, rank, statement));
+            let position = self.drafts.partition_point(|draft| draft.0 <= at);
+            self.drafts.insert(position, (at, term, rank, statement));
         }
     }
 

@@ -1,6 +1,6 @@
 //! Suggests the one thing to try next, from whatever state the cluster is in.
 
-use cluster::host::{AdminRequest, WORKERS_MAX};
+use cluster::protocol::{AdminRequest, WORKERS_MAX};
 use ftqueue::{Operation, Write};
 use raft_core::{NodeId, Standing};
 

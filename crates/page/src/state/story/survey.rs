@@ -1,10 +1,11 @@
 //! Finds out from the reports which nodes can work together.
 
-use raft_core::{Role, Standing};
+use raft_core::{LogIndex, Role, Standing};
 
-use super::claim::Shortage;
+use super::claim::{Shortage, Statement};
 use crate::state::cluster::{Cluster, Node};
 use crate::state::quorum::Tally;
+use crate::state::recovery::{DataLoss, recovers_by_itself, reported_loss};
 
 /// Reports whether a node handles messages.
 pub(super) fn works(node: &Node) -> bool {
@@ -23,7 +24,7 @@ pub(super) fn has_unseen(cluster: &Cluster) -> bool {
 
 /// Counts the voters that can take part and for which `has` is true, and those that the page does not observe.
 ///
-/// Nodes that have lost their disks count only while all members work: then they can elect a leader without help.
+/// Nodes that have lost their disks count only while all members work: then only their data is missing.
 pub(super) fn count(cluster: &Cluster, has: &dyn Fn(&Node) -> bool) -> Tally {
     let all_work = cluster.members_only().all(works);
     let counts = |node: &Node| works(node) && (all_work || !node.is_rejoining()) && has(node);
@@ -35,6 +36,15 @@ pub(super) fn count(cluster: &Cluster, has: &dyn Fn(&Node) -> bool) -> Tally {
 /// Reports whether the voters that work and have kept their data are no majority.
 pub(super) fn lacks_data(cluster: &Cluster) -> bool {
     !count(cluster, &|node| !node.is_rejoining()).is_enough()
+}
+
+/// Returns the statement that the cluster waits for a person to recover it, if it does.
+pub(super) fn awaited_recovery(cluster: &Cluster) -> Option<Statement> {
+    let DataLoss { lost, all } = reported_loss(cluster)?;
+    // Servers that found a cluster are all empty, and also wait for a moment.
+    let has_entries = cluster.nodes().any(|node| node.last_index() > LogIndex::ZERO);
+    (has_entries && !recovers_by_itself(cluster) && !cluster.nodes().any(is_starting))
+        .then_some(Statement::LacksData { lost, all })
 }
 
 /// Reports whether a node works and exchanges messages with a majority.

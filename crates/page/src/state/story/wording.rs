@@ -385,6 +385,14 @@ fn text(statement: &Statement, gloss: &mut dyn FnMut(Word) -> &'static str) -> S
             "No node reaches a majority{}. The cluster waits rather than risk a mistake.",
             gloss(Majority)
         ),
+        S::LacksData { lost, all } => format!(
+            "Data is lost on {lost} of {all} nodes, so no leader{} can be elected. The cluster waits for a recovery.",
+            gloss(Leader)
+        ),
+        S::Recovered => format!(
+            "The members start a new history with the best log{} that was left.",
+            gloss(Log)
+        ),
         S::NoLeaderYet => format!(
             "No leader{} has got to work yet. The cluster keeps trying.",
             gloss(Leader)

@@ -108,7 +108,7 @@ impl Display for CommitClaim {
                 "Only {count} of {all} nodes run, and a leader needs the votes of {needed}. Pushes wait in the console."
             ),
             C::TooFewWithData => f.write_str(
-                "Too few voters run with their data. The nodes that have lost their disks vote again when all members have answered them.",
+                "Too few voters run with their data. The nodes that have lost their disks vote again only after a leader has admitted them.",
             ),
             C::NoneReachesMajority => f.write_str(
                 "A leader needs the votes of a majority, but no node can reach one. Pushes wait in the console.",

@@ -42,9 +42,9 @@ pub(super) fn form() -> impl IntoView {
     let anchor = step.anchor;
     let is_shown = flag(move |app| {
         app.shown()
-            .place
+            .moment
             .as_ref()
-            .is_some_and(|place| (place.at, place.hash) == anchor)
+            .is_some_and(|moment| (moment.at, moment.hash) == anchor)
     });
     let save = act(|| match current().added_to(editor().draft.get_untracked()) {
         Ok(draft) => app().teach(TeachRequest::Check(draft)),
@@ -52,9 +52,9 @@ pub(super) fn form() -> impl IntoView {
     });
     let show = act(|| {
         let (form, draft) = (current(), editor().draft.get_untracked());
-        let place = form.place.unwrap_or(draft.steps.len());
+        let position = form.position.unwrap_or(draft.steps.len());
         editor().awaited.set(None);
-        app().teach(TeachRequest::Show(form.placed_in(draft), place as u32));
+        app().teach(TeachRequest::Show(form.placed_in(draft), position as u32));
     });
     let conditions = sentences(&findings.sentences, &GROUPS[..2], &step.condition);
     view! {
@@ -94,7 +94,7 @@ fn question() -> AnyView {
     let nodes = nodes.collect();
     let choices = list(Box::new(|| {
         (0..with_step(|step| step.choices.len()))
-            .map(|place| item(place.to_string(), move || choice(place)))
+            .map(|position| item(position.to_string(), move || choice(position)))
             .collect()
     }));
     let is_full = step_flag(|step| step.choices.len() >= CHOICES_MAX);
@@ -112,13 +112,13 @@ fn question() -> AnyView {
     .into_any()
 }
 
-fn choice(place: usize) -> impl IntoView {
+fn choice(position: usize) -> impl IntoView {
     let StepForm { step, findings, .. } = current();
-    let (text, sentence) = step.choices.get(place).cloned().unwrap_or_default();
+    let (text, sentence) = step.choices.get(position).cloned().unwrap_or_default();
     let mut options = vec![script_option("", "…".to_owned(), &sentence.text)];
     options.extend(sentences(&findings.sentences, &GROUPS, &sentence.text));
     let picked = typed(move |step, text| {
-        step.choices[place].1 = findings
+        step.choices[position].1 = findings
             .sentences
             .iter()
             .find(|it| it.text == text)
@@ -126,7 +126,7 @@ fn choice(place: usize) -> impl IntoView {
             .unwrap_or_default();
     });
     let verdict = step_text(move |step| {
-        match step.choices.get(place).filter(|(_, it)| !it.text.is_empty()) {
+        match step.choices.get(position).filter(|(_, it)| !it.text.is_empty()) {
             None => "A choice without a text is left out.",
             Some((_, it)) if it.truth == Truth::False => "In this run, the choice is wrong.",
             Some(_) => "In this run, the choice is right.",
@@ -135,7 +135,7 @@ fn choice(place: usize) -> impl IntoView {
     });
     view! {
         <div class="draft-choice">
-            {line("choice", format!("Choice {}", place + 1), text, typed(move |step, text| step.choices[place].0 = text))}
+            {line("choice", format!("Choice {}", position + 1), text, typed(move |step, text| step.choices[position].0 = text))}
             {select("meaning", "It is right if", options, picked)}
             <p class="how" role="status">{verdict}</p>
         </div>
@@ -144,8 +144,8 @@ fn choice(place: usize) -> impl IntoView {
 
 fn lit_node(id: NodeId) -> impl IntoView {
     let toggle = move |step: &mut DraftStep| match step.lights.nodes.binary_search(&id) {
-        Ok(place) => drop(step.lights.nodes.remove(place)),
-        Err(place) => step.lights.nodes.insert(place, id),
+        Ok(position) => drop(step.lights.nodes.remove(position)),
+        Err(position) => step.lights.nodes.insert(position, id),
     };
     view! {
         <button aria-label=id.to_string() aria-pressed=step_text(move |step| pressed(step.lights.nodes.contains(&id)))
@@ -185,11 +185,11 @@ fn one_of<T: Copy + PartialEq>(
     field: fn(&mut DraftStep) -> &mut T,
 ) -> AnyView {
     let chosen = *field(&mut current().step);
-    let options = values.iter().enumerate().map(|(place, &(label, value))| {
+    let options = values.iter().enumerate().map(|(position, &(label, value))| {
         let is_chosen = value == chosen;
-        view! { <option value=place.to_string() selected=is_chosen>{label}</option> }.into_any()
+        view! { <option value=position.to_string() selected=is_chosen>{label}</option> }.into_any()
     });
-    let picked = typed(move |step, place| *field(step) = values[place.parse().unwrap_or(0_usize)].1);
+    let picked = typed(move |step, position| *field(step) = values[position.parse().unwrap_or(0_usize)].1);
     select(name, label, options.collect(), picked)
 }
 

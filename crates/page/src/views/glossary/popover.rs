@@ -98,9 +98,9 @@ fn position(event: &PointerEvent) -> (f64, f64) {
     (f64::from(event.client_x()), f64::from(event.client_y()))
 }
 
-fn is_near(place: Option<(f64, f64)>, event: &PointerEvent) -> bool {
+fn is_near(point: Option<(f64, f64)>, event: &PointerEvent) -> bool {
     let (x, y) = position(event);
-    place.is_some_and(|place| (place.0 - x).abs().max((place.1 - y).abs()) <= FINGER_PX)
+    point.is_some_and(|point| (point.0 - x).abs().max((point.1 - y).abs()) <= FINGER_PX)
 }
 
 fn next_turn() -> u32 {
@@ -218,7 +218,7 @@ fn step(is_back: bool) {
     let next = spots
         .iter()
         .position(|spot| Some(&spot.keys) == current.as_ref())
-        .map_or(0, |place| place + 1);
+        .map_or(0, |position| position + 1);
     let Some(spot) = spots.get(next).or(spots.first()) else {
         return;
     };

@@ -133,7 +133,7 @@ fn all(parent: &Element, selector: &str) -> Vec<Element> {
         return Vec::new();
     };
     (0..found.length())
-        .filter_map(|place| found.item(place)?.dyn_into().ok())
+        .filter_map(|position| found.item(position)?.dyn_into().ok())
         .collect()
 }
 

@@ -8,7 +8,7 @@ use crate::control::browser;
 use crate::control::learning::learning;
 use crate::state::selection::{Selection, SideTab};
 use crate::views::log_terms;
-use crate::views::places::{self, PanelTab};
+use crate::views::panel_tabs::{self, PanelTab};
 
 /// Starts to follow the open lesson.
 pub(super) fn follow() {
@@ -35,9 +35,9 @@ fn lead_to(before: Option<&LessonView>, view: &LessonView) {
     let same_step = before.filter(|it| (&it.name, it.bookmark.step) == (&view.name, view.bookmark.step));
     if same_step.is_none() {
         let asks_for_instant = view.question.as_ref().is_some_and(|it| it.between.is_some());
-        places::show(match view.lights.area {
+        panel_tabs::show(match view.lights.area {
             _ if asks_for_instant => PanelTab::Time,
-            Some(area) => place_of(area).1,
+            Some(area) => selector_and_tab(area).1,
             None => PanelTab::Cluster,
         });
         if view.task.is_some() {
@@ -72,7 +72,7 @@ fn show_text(takes_focus: bool, is_new: bool) {
 fn light(before: &Lights, lights: &Lights) {
     let nodes = lights.nodes.iter().map(|id| id.0.to_string());
     let lit: Vec<String> = nodes
-        .chain(lights.area.map(|area| place_of(area).0.to_owned()))
+        .chain(lights.area.map(|area| selector_and_tab(area).0.to_owned()))
         .collect();
     if let Some(page) = browser::find("#page") {
         let _ = page.set_attribute("data-lit", &lit.join(" "));
@@ -88,14 +88,14 @@ fn light(before: &Lights, lights: &Lights) {
         log_terms::show(lights.area == Some(Area::Terms));
     }
     if let Some(area) = lights.area.filter(|area| before.area != Some(*area)) {
-        places::show(place_of(area).1);
+        panel_tabs::show(selector_and_tab(area).1);
     } else if lights.entry.is_some() && lights.area.is_none() {
-        places::show(PanelTab::Logs);
+        panel_tabs::show(PanelTab::Logs);
     }
 }
 
 /// Returns the name of an area in the style sheet, and the tab that shows it in a narrow window.
-fn place_of(area: Area) -> (&'static str, PanelTab) {
+fn selector_and_tab(area: Area) -> (&'static str, PanelTab) {
     match area {
         Area::Ring => ("ring", PanelTab::Cluster),
         Area::Logs | Area::Terms => ("logs", PanelTab::Logs),

@@ -40,9 +40,9 @@ pub(super) fn answer_by_click_on_ring() {
             let node = target.dyn_into::<Element>().ok()?.closest(".node").ok()??;
             node.get_attribute("data-node")?.parse::<u32>().ok()?.checked_sub(1)
         });
-        if let Some(place) = clicked {
+        if let Some(position) = clicked {
             event.stop_propagation();
-            app().learn(LearnRequest::Answer(place));
+            app().learn(LearnRequest::Answer(position));
         }
     });
 }
@@ -56,15 +56,15 @@ fn choices(
     }: QuestionView,
 ) -> impl IntoView {
     let is_answered = reply.is_some();
-    let choice = |(place, text): (u32, String)| {
+    let choice = |(position, text): (u32, String)| {
         let class = match &reply {
-            Some(reply) if reply.right.contains(&place) => "right",
-            Some(reply) if reply.chosen == place => "wrong",
+            Some(reply) if reply.right.contains(&position) => "right",
+            Some(reply) if reply.chosen == position => "wrong",
             _ => "",
         };
         view! {
             <button class=class disabled=is_answered hidden={is_answered && class.is_empty()} data-own-text=(!asks_for_node).then_some("")
-                on:click=send(LearnRequest::Answer(place))>{text}</button>
+                on:click=send(LearnRequest::Answer(position))>{text}</button>
         }
     };
     view! {

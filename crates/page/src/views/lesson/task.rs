@@ -1,6 +1,6 @@
 //! The task of a step or a challenge: its goals, its hint and its score.
 
-use cluster::host::Storage;
+use cluster::protocol::Storage;
 use leptos::prelude::*;
 use trace::protocol::{Score, TaskView, ToRecorder};
 
@@ -22,13 +22,13 @@ pub(super) fn parts(task: &TaskView, best: Option<(u32, String)>) -> Vec<Item> {
     }
     let is_solved = task.reached as usize == task.goals.len();
     let mut parts = vec![paragraph(0, "asked", &task.text)];
-    for (place, text) in (0..).zip(task.goals.clone()) {
-        let (class, state) = if place < task.reached {
+    for (position, text) in (0..).zip(task.goals.clone()) {
+        let (class, state) = if position < task.reached {
             ("goal reached", "Reached:")
         } else {
             ("goal", "To do:")
         };
-        parts.push(item(format!("{place} {class} {text}"), move || {
+        parts.push(item(format!("{position} {class} {text}"), move || {
             view! { <p class=class><span class="sr-only">{state}</span><span data-own-text="">{text}</span></p> }
         }));
     }

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use cluster::host::Status;
+use cluster::protocol::Status;
 use raft_core::{LogIndex, NodeId, Role};
 use web_sys::CanvasRenderingContext2d;
 
@@ -58,10 +58,13 @@ impl Painter<'_> {
             self.context.set_global_alpha(1.0);
         }
         self.context.set_fill_style_str(&self.palette.faint);
-        for place in first..last.min(self.span.end) {
-            let _ =
-                self.context
-                    .fill_text_with_max_width(&(place + 1).to_string(), self.x(place) + 1.0, 11.0, cell_px());
+        for position in first..last.min(self.span.end) {
+            let _ = self.context.fill_text_with_max_width(
+                &(position + 1).to_string(),
+                self.x(position) + 1.0,
+                11.0,
+                cell_px(),
+            );
         }
         self.context.set_text_align("center");
         for (row, node) in model.nodes().enumerate() {
@@ -75,8 +78,8 @@ impl Painter<'_> {
         self.context.restore();
     }
 
-    fn x(&self, place: u64) -> f64 {
-        LEFT + (place as f64 - self.span.first as f64) * column_px() - self.offset
+    fn x(&self, position: u64) -> f64 {
+        LEFT + (position as f64 - self.span.first as f64) * column_px() - self.offset
     }
 
     fn names(&self, model: &Cluster) {
@@ -161,11 +164,11 @@ impl Painter<'_> {
             self.snapshot(node, y);
         }
         let (skipped, end) = (first.saturating_sub(base), last.saturating_sub(base));
-        for (place, entry) in (base..).zip(&node.log).take(end as usize).skip(skipped as usize) {
-            let (x, index) = (self.x(place), place + 1);
+        for (position, entry) in (base..).zip(&node.log).take(end as usize).skip(skipped as usize) {
+            let (x, index) = (self.x(position), position + 1);
             let colour = self.palette.term(entry.term);
             // Terms take turns with five colours, so a bar separates two that have the same.
-            let before = node.entry(LogIndex(place)).map(|before| before.term);
+            let before = node.entry(LogIndex(position)).map(|before| before.term);
             if before.is_some_and(|term| term != entry.term && self.palette.term(term) == colour) {
                 self.context.set_fill_style_str(&self.palette.ink);
                 self.context.fill_rect(x - 2.5, y - 2.0, 2.0, cell_height() + 4.0);
@@ -222,8 +225,8 @@ impl Painter<'_> {
                 self.context
                     .stroke_rect(x - 1.0, y - 1.0, cell_px() + 2.0, cell_height() + 2.0);
             }
-            let write = &writes[(place - base) as usize];
-            let is_repeat = write.is_some() && writes[..(place - base) as usize].contains(write);
+            let write = &writes[(position - base) as usize];
+            let is_repeat = write.is_some() && writes[..(position - base) as usize].contains(write);
             let text = if log_terms::are_shown() {
                 entry.term.0.to_string()
             } else {

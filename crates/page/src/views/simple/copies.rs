@@ -14,7 +14,7 @@ use crate::state::cluster::Node;
 use crate::state::copies::{Content, Slot, log_end};
 use crate::state::selection::Selection;
 use crate::views::queue_box::{item_views, with_queue};
-use crate::views::ring_geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, node_radius, place};
+use crate::views::ring_geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, centre_of, node_radius};
 use crate::views::widgets::{Item, flag, item, list, text};
 
 /// The number of items that a node shows.
@@ -81,7 +81,7 @@ fn selected(app: &App) -> NodeId {
 
 #[component]
 fn Card(id: NodeId, count: usize) -> impl IntoView {
-    let (x, y) = place(id, count);
+    let (x, y) = centre_of(id, count);
     let follow = move |look: fn(&App, &Node) -> Vec<Item>| {
         list(Box::new(move || {
             let app = app();

@@ -3,6 +3,7 @@
 use leptos::prelude::*;
 
 use crate::control::app::App;
+use crate::state::recovery::data_loss;
 use crate::state::story::headline;
 use crate::views::widgets::text;
 
@@ -12,13 +13,13 @@ pub(crate) fn Headline() -> impl IntoView {
     view! { <div class="headline"><h3>{text(|app| lines(app).0)}</h3><p>{text(|app| lines(app).1)}</p></div> }
 }
 
-/// Returns both lines. Until a person has done something, they say what this is.
+/// Returns both lines. Until a person has done something, they say what this is, unless the cluster needs help.
 fn lines(app: &App) -> (String, String) {
     if !app.is_simple() {
         return Default::default();
     }
     let cluster = app.shown();
-    let is_whole = cluster.members_only().all(|node| node.runs());
+    let is_whole = cluster.members_only().all(|node| node.runs()) && data_loss(&cluster).is_none();
     if app.has_person_acted() || app.shows_past() || !is_whole {
         let headline = headline(&cluster);
         return (headline.to_string(), headline.detail());

@@ -48,7 +48,7 @@ pub(crate) fn PaceControls() -> impl IntoView {
 
 /// Says how time runs, unless it runs as usual.
 fn state(app: &App) -> String {
-    let is_branch = app.shown().place.as_ref().is_some_and(|place| place.run != LIVE);
+    let is_branch = app.shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE);
     match app.slowed() {
         Some(_) if app.shows_past() => "A replay".to_owned(),
         _ if is_branch => "What would have happened".to_owned(),

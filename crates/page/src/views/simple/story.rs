@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use leptos::html::Div;
 use leptos::prelude::*;
 use raft_core::{Feature, Instant, NodeId, Standing};
@@ -12,7 +12,7 @@ use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::state::story::{Episode, Sentence, Suggestion};
 use crate::views::widgets::{Item, act, flag, item, list, text};
-use crate::views::{canvas, gallery, links, members, questions, queue_box};
+use crate::views::{canvas, delete_dialogs, gallery, links, members, queue_box};
 
 /// The number of episodes that a person can scroll back to.
 const EPISODES_SHOWN: usize = 20;
@@ -76,7 +76,7 @@ fn follow_newest(log: NodeRef<Div>) {
 
 /// Returns the last instant whose sentences are true.
 fn told_until(app: &App) -> Instant {
-    app.shown().place.as_ref().map_or(Instant::NEVER, |place| place.at)
+    app.shown().moment.as_ref().map_or(Instant::NEVER, |moment| moment.at)
 }
 
 /// Returns the number of the last episode that has begun at the shown instant.
@@ -96,7 +96,8 @@ fn episode(episode: &Episode) -> Item {
             let story = app.narration.story.borrow();
             let told = story.episodes().iter().filter(|episode| episode.number == number);
             let all = told.flat_map(|episode| &episode.sentences).enumerate();
-            all.map(|(place, told)| sentence(number, began, place, told)).collect()
+            all.map(|(position, told)| sentence(number, began, position, told))
+                .collect()
         }));
         let class = text(move |app| {
             if current(app) == Some(number) {
@@ -110,9 +111,9 @@ fn episode(episode: &Episode) -> Item {
     })
 }
 
-fn sentence(episode: u32, began: Instant, place: usize, told: &Sentence) -> Item {
+fn sentence(episode: u32, began: Instant, position: usize, told: &Sentence) -> Item {
     let (at, colour, words) = (told.at, canvas::term_variable(told.term), told.claim.to_string());
-    item(format!("{place} {words}"), move || {
+    item(format!("{position} {words}"), move || {
         let is_coming = move |app: &App| told_until(app) < at;
         view! {
             <li class=text(move |app| if is_coming(app) { "coming" } else { "" }.to_owned()) style:--c=colour>
@@ -168,7 +169,7 @@ fn carry_out(suggestion: Suggestion) {
         Suggestion::AddNode | Suggestion::AddAnother(_) => members::add(Standing::Voter),
         Suggestion::RemoveLeader(id) => members::change(id, Standing::Outside),
         Suggestion::Transfer(id) => app.act(transfer(id)),
-        Suggestion::Wipe(id) => questions::ask_to_wipe(id),
+        Suggestion::Wipe(id) => delete_dialogs::ask_to_wipe(id),
         Suggestion::Learn => gallery::open(),
     }
 }

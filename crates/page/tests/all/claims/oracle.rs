@@ -5,7 +5,7 @@ mod nodes;
 
 use std::cell::OnceCell;
 
-use cluster::host::{MessageSummary, Status};
+use cluster::protocol::{MessageSummary, Status};
 use page::state::availability::{Condition, Outlook, availability, second_leader};
 use page::state::behind::behind;
 use page::state::cluster::{Cluster, EntryMark};

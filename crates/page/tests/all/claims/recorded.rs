@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use cluster::clock::{Clock, ClockSetting};
-use cluster::host::Status;
+use cluster::protocol::Status;
 use raft_core::{Instant, NodeId, Role, Standing, Term, VoteRefusal};
 use recorder::Recorder;
 use recorder::claims::{ElectionClaim, Obstacle};
@@ -77,14 +77,14 @@ pub(super) fn judge(
         ..ClockSetting::starting_at(0.0)
     };
     let mut recorder = Recorder::new(members.to_vec(), Clock::new(setting));
-    for NodeSegment { node, boot, piece } in segments {
-        recorder.piece(node, boot, piece);
+    for NodeSegment { node, boot, segment } in segments {
+        recorder.recording.add_segment(node, boot, segment);
     }
     while recorder.work(1 << 16) {}
     let reigns = reigns(truth);
     for &(won, winner, term, _) in &reigns {
         findings.place.2 = won;
-        let claims = recorder.explain_election(winner, term, end).concat();
+        let claims = recorder.recording.explain_election(winner, term, end).concat();
         for claim in &claims {
             findings.judge(claim, claim, holds(truth, *claim, (winner, term)));
             if let ElectionClaim::StayedOut(_, _, obstacle) = claim {
@@ -103,7 +103,7 @@ pub(super) fn judge(
     }
     for commit in truth.commits.iter().rev().take(COMMITS_MAX) {
         findings.place.2 = commit.at;
-        let claim = recorder.quorum(commit.leader, commit.index, commit.at);
+        let claim = recorder.recording.quorum(commit.leader, commit.index, commit.at);
         findings.require(claim.is_some(), "commit", &|| format!("Unexplained {}", commit.index));
         let Some(claim) = claim else { continue };
         let mut configurations = commit.configurations.iter();

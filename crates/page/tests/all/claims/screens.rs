@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::host::{LogPatch, Report, Storage};
 use cluster::node::Node;
+use cluster::protocol::{LogPatch, Report, Storage};
 use ftqueue::Label;
 use page::state::cluster::Cluster;
 use page::state::hints::{self, HintClaim, Seen, TASKS};
@@ -68,7 +68,7 @@ impl Screens {
     ) {
         let mut facts: BTreeMap<NodeId, Vec<_>> = BTreeMap::new();
         for event in events {
-            self.timeline.happen(&event);
+            self.timeline.add_event(&event);
             match event.what {
                 RunEventKind::Started {
                     node, boot, recovery, ..
@@ -134,11 +134,11 @@ impl Screens {
     /// Returns the instant as the recorder would send it.
     pub(super) fn past(&self, at: Instant, running: &[&Node], cuts: Option<&ScenarioCuts>) -> Cluster {
         let members = self.live.members();
-        let mut by_place = vec![None; members.len()];
+        let mut by_position = vec![None; members.len()];
         for node in running {
-            by_place[usize::from(node.view().id.0) - 1] = Some(*node);
+            by_position[usize::from(node.view().id.0) - 1] = Some(*node);
         }
-        let runs = |id: NodeId| by_place[usize::from(id.0) - 1];
+        let runs = |id: NodeId| by_position[usize::from(id.0) - 1];
         let shown = |&id: &NodeId| {
             let Some(node) = runs(id).or_else(|| self.disks.get(&id)?.as_ref()) else {
                 return with_messages_only(id, None);

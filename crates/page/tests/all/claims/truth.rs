@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::host::{Fact, Status};
 use cluster::node::Node;
+use cluster::protocol::{Fact, Status};
 use raft_core::{Configuration, Event, Instant, LogIndex, NodeId, Role, Standing, Term};
 use recorder::ScenarioCuts;
 use trace::{RunEvent, RunEventKind};
@@ -189,8 +189,8 @@ impl Truth {
 
     /// Notes what the files of a node that is down hold.
     pub(super) fn set_disk(&mut self, at: Instant, id: NodeId, starts_as: Option<&Node>) {
-        let place = self.make_room(id);
-        let member = &mut self.members[place];
+        let position = self.make_room(id);
+        let member = &mut self.members[position];
         member.has_memory &= starts_as.is_some();
         member.states.truncate(member.has_memory.into());
         let Some(node) = starts_as else { return };
@@ -266,8 +266,8 @@ impl Truth {
     }
 
     fn look_at(&mut self, at: Instant, id: NodeId, node: &Node, cut: Vec<NodeId>) -> bool {
-        let (place, status) = (self.make_room(id), node.status());
-        let member = &mut self.members[place];
+        let (position, status) = (self.make_room(id), node.status());
+        let member = &mut self.members[position];
         if member
             .history
             .last()
@@ -335,7 +335,7 @@ impl Truth {
     pub(super) fn is_committed(&self, index: LogIndex, term: Term) -> bool {
         let known = (index.0 as usize)
             .checked_sub(1)
-            .and_then(|place| self.committed.get(place));
+            .and_then(|position| self.committed.get(position));
         known.is_some_and(|known| *known == term || *known == Term(0) || term == Term(0))
     }
 

@@ -1,13 +1,13 @@
 //! Runs a simulated world instant by instant, and lets the oracle judge what the page claims at each.
 
 use cluster::Epoch;
-use cluster::host::Fact;
 use cluster::node::Node;
+use cluster::protocol::Fact;
 use lessons::Setup;
 use netem::Fate;
 use raft_core::{Duration, Instant, NodeId};
 use recorder::ScenarioCuts;
-use sim::chronicle::CheckedRun;
+use sim::checked_run::CheckedRun;
 use sim::{Scenario, World};
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape, TapeSegment};
 use trace::{RunEvent, RunEventKind, UserAction};
@@ -39,16 +39,16 @@ pub(super) fn script(
 ) {
     let mut watch = Watch::new(name, setup.members(), findings);
     let mut start = Tape::new(&setup.members(), TAPE_BYTES_MAX);
-    for NodeSegment { node, boot, piece } in setup.empty_disks() {
-        start.add_segment(node, boot, piece).unwrap();
+    for NodeSegment { node, boot, segment } in setup.empty_disks() {
+        start.add_segment(node, boot, segment).unwrap();
     }
     let mut world = World::from_tape(&start, Instant(0), Vec::new(), setup.seed, None);
     let mut checked = CheckedRun::new(&setup.members(), TAPE_BYTES_MAX);
     let mut look = |world: &mut World<'_>| {
         world.run_until(world.now(), |_| false).unwrap();
         let (segments, mut events) = (world.take_segments(), Vec::new());
-        for NodeSegment { node, boot, piece } in segments.iter().cloned() {
-            checked.add_segment(node, boot, piece).unwrap();
+        for NodeSegment { node, boot, segment } in segments.iter().cloned() {
+            checked.add_segment(node, boot, segment).unwrap();
         }
         while checked.replay_next(&mut |event| events.push(event)) {}
         events.extend(world.take_events());
@@ -130,7 +130,7 @@ impl<'a> Watch<'a> {
         events: Vec<RunEvent>,
     ) {
         let (at, running): (Instant, Vec<&Node>) = (world.now(), world.nodes().collect());
-        let disk = |segment: &NodeSegment| match &segment.piece {
+        let disk = |segment: &NodeSegment| match &segment.segment {
             TapeSegment::Down { starts_as, .. } => {
                 Some((segment.node, starts_as.as_ref().map(|state| Node::load(state).unwrap())))
             }
@@ -193,7 +193,7 @@ impl<'a> Watch<'a> {
         let ends = running.filter_map(last_of).map(|last| NodeSegment {
             node: last.node,
             boot: last.boot,
-            piece: TapeSegment::Ended { at: end + Duration(1) },
+            segment: TapeSegment::Ended { at: end + Duration(1) },
         });
         segments.extend(ends.collect::<Vec<_>>());
         self.findings.place.1 = "timeline";

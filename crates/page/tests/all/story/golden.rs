@@ -6,7 +6,7 @@
 use std::error::Error;
 use std::fmt::Write as _;
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use ftqueue::{Label, Operation, QueueId, Write};
 use goldenscript::{Argument, Block, Command, Context, Runner};
 use page::state::story::{Deed, Suggestion, headline};
@@ -161,6 +161,7 @@ impl Runner for Script {
                 to: node()?,
                 cut: true,
             }],
+            "recover" => vec![Deed::Recover],
             "repair" => repair(cluster),
             "add" => vec![change(node()?, Standing::Voter)],
             "remove" => vec![change(node()?, Standing::Outside)],

@@ -1,6 +1,6 @@
 //! Judges claims by the true states of the nodes. It uses nothing of the page except the types of the claims.
 
-use cluster::host::{AdminRequest, Fact, MessageSummary, Status};
+use cluster::protocol::{AdminRequest, Fact, MessageSummary, Status};
 use ftqueue::{Command, Operation, Write};
 use page::state::story::{Detour, Headline, Objection, Shortage, Statement};
 use raft_core::{
@@ -268,6 +268,28 @@ impl Oracle<'_> {
                 leads(&own.status) && committed.any(|(.., entry)| own.entry(*index) != Some(entry))
             }),
             S::NoMajority(shortage) => self.lacks_majority(*shortage),
+            S::LacksData { lost, all } => {
+                let has_lost = |id: NodeId| self.is(id, |node| node.is_rejoining);
+                let always_leads = |id: NodeId| self.window(id).all(|state| state.is_some_and(|own| leads(&own.status)));
+                let is_count = |side: &Vec<NodeId>| side.len() == *all && side.iter().filter(|id| has_lost(**id)).count() >= *lost;
+                !self.truth.ids().any(always_leads)
+                    && all - lost < self.needed(*all)
+                    && self.by_members(|members| sides(members).iter().any(is_count))
+            }
+            S::Recovered => {
+                let booted = |id: NodeId| {
+                    self.truth.life(id).windows(2).find_map(|pair| match pair {
+                        [(_, None), (at, Some(state))] if *at == self.at => Some(state),
+                        _ => None,
+                    })
+                };
+                self.truth.ids().find_map(booted).is_some_and(|first| {
+                    let has_log = |state: &State| state.status.last_index == first.status.last_index && state.log.last() == first.log.last();
+                    let had_log = |id: NodeId| self.truth.during(id, Instant(0), Instant(self.at.0 - 1)).flatten().any(has_log);
+                    let is_started = |id: NodeId| booted(id).is_some_and(|own| has_log(own) && !own.status.is_rejoining);
+                    first.status.configuration.ids().all(is_started) && self.truth.ids().any(had_log)
+                })
+            }
             S::NoLeaderYet => !self.truth.ids().any(|id| {
                 let always = |id: NodeId, holds: &dyn Fn(&State) -> bool| self.window(id).all(|state| state.is_some_and(holds));
                 always(id, &|own| {

@@ -187,3 +187,46 @@ fn a_push_survives_the_crash_of_its_leader_in_every_election() {
         );
     }
 }
+
+/// Heartbeats come late on a busy machine, so the followers stretch their timeouts.
+#[test]
+fn the_story_waits_for_stretched_timers() {
+    for seed in 0..20 {
+        let mut scenario = calm(5, Features::default());
+        scenario.settings.seed = seed;
+        let mut stage = Stage::new(&scenario, Sight::default());
+        stage.run(REST);
+        let leader = stage.cluster.leader().unwrap().id;
+        let stretch = |stage: &Stage| {
+            let followers = stage.cluster.nodes().filter(|node| node.id != leader);
+            followers
+                .filter_map(|node| Some(node.status.as_ref()?.stretch_tenths))
+                .min()
+                .unwrap()
+        };
+        for _ in 0..12 {
+            // Just too short for a timeout.
+            let held_up = Duration::from_millis(9 * u64::from(stretch(&stage)));
+            stage.act([Deed::SetPaused(leader, true)]);
+            stage.run(held_up);
+            stage.act([Deed::SetPaused(leader, false)]);
+            stage.run(Duration::from_millis(140));
+        }
+        assert!(stretch(&stage) >= 80, "seed {seed}");
+
+        let seconds = watch(&mut stage, Deed::Crash(leader)).seconds;
+        assert!(seconds <= 10.0, "seed {seed}: {seconds} s");
+        let episode = stage.story.episodes().iter().rfind(|it| !it.heading.is_empty());
+        let sentences: Vec<String> = episode
+            .unwrap()
+            .sentences
+            .iter()
+            .map(|it| it.claim.to_string())
+            .collect();
+        assert!(
+            sentences.join(" ").contains("has 3 of 5 votes"),
+            "seed {seed}: {sentences:?}"
+        );
+        assert_eq!(stage.errors, Vec::<String>::new());
+    }
+}

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cluster::client::Failure;
-use cluster::host::{Fact, LogPatch, Recovery, Report, Storage};
+use cluster::protocol::{Fact, LogPatch, Recovery, Report, Storage};
 use netem::LinkSettings;
 use page::state::cluster::Cluster;
 use page::state::story::{Deed, Story};
@@ -93,9 +93,13 @@ impl<'a> Stage<'a> {
             if matches!(deed, Deed::Call(_)) && self.busy.len() >= usize::from(self.scenario.settings.clients) {
                 continue;
             }
-            let episode = self.story.begin(now, deed.clone(), &self.cluster);
+            let episode = match deed {
+                Deed::Recover => self.begin_recovery(),
+                _ => self.story.begin(now, deed.clone(), &self.cluster),
+            };
             self.check_sentences();
             let action = match deed.clone() {
+                Deed::Recover => UserAction::Recover,
                 Deed::Crash(id) if self.sight.in_memory => UserAction::Wipe(id),
                 Deed::Crash(id) => UserAction::Crash(id),
                 Deed::Start(id) => UserAction::Start(id),
@@ -336,8 +340,24 @@ impl<'a> Stage<'a> {
     }
 
     fn roll_back(&mut self, to: Instant) {
-        let now = self.world.now();
         self.story.roll_back(to);
+        self.forget_nodes(to);
+    }
+
+    /// Stops all nodes as the page does for a recovery, and returns the number of its episode.
+    fn begin_recovery(&mut self) -> u32 {
+        let now = self.world.now();
+        for id in self.cluster.members() {
+            self.cluster.stopped(id, now, None);
+        }
+        self.story.recover(now, &self.cluster);
+        self.forget_nodes(now);
+        self.story.episodes().last().unwrap().number
+    }
+
+    /// Forgets the nodes and the calls, and all that was told or committed after `to`.
+    fn forget_nodes(&mut self, to: Instant) {
+        let now = self.world.now();
         self.checked
             .values_mut()
             .for_each(|told| told.retain(|sentence| sentence.at <= to));

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use cluster::client::Failure;
-use cluster::host::{AdminRequest, Fact, QueuesSummary, Status};
 use cluster::node::Node;
+use cluster::protocol::{AdminRequest, Fact, QueuesSummary, Status};
 use ftqueue::{Answer, Command, Operation};
 use raft_core::{Entry, Instant, LogIndex, NodeId, Payload};
 
@@ -94,10 +94,10 @@ impl Truth {
                 }
             }
         }
-        let place = usize::from(id.0) - 1;
+        let position = usize::from(id.0) - 1;
         self.lives
-            .resize_with(self.lives.len().max(place + 1), || vec![(Instant(0), None)]);
-        self.lives[place].push((at, state));
+            .resize_with(self.lives.len().max(position + 1), || vec![(Instant(0), None)]);
+        self.lives[position].push((at, state));
     }
 
     /// Returns the states that a node had at some instant from `from` to `to`.

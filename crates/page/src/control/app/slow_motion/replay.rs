@@ -38,7 +38,7 @@ impl App {
         }
         self.end_replay();
         self.end_slow_motion();
-        let before = self.shown().place.as_ref().map(|place| place.at);
+        let before = self.shown().moment.as_ref().map(|moment| moment.at);
         self.look_at_live(from);
         self.motion.replay.set(Some(Replay {
             asked: from,
@@ -59,7 +59,7 @@ impl App {
     /// Shows an instant of the live run, and ends a replay.
     pub(crate) fn look_at_live(&self, at: Instant) {
         self.end_replay();
-        if self.shown().place.as_ref().is_some_and(|place| place.run != LIVE) {
+        if self.shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE) {
             self.request(Request::Show(LIVE));
         }
         self.request(Request::LookAt(Some(at)));
@@ -75,7 +75,7 @@ impl App {
     /// Asks for the next instant of the replay, as soon as the last one is shown.
     fn step_replay(&self) {
         let motion = &self.motion;
-        let shown = self.shown().place.as_ref().map(|place| (place.run, place.at));
+        let shown = self.shown().moment.as_ref().map(|moment| (moment.run, moment.at));
         if let Some(mut replay) = motion.replay.get() {
             if shown == Some((LIVE, replay.asked)) {
                 self.advance_replay(&mut replay);

@@ -1,7 +1,7 @@
 //! Judges the answers of the hints.
 
-use cluster::host::Status;
 use cluster::node::Node;
+use cluster::protocol::Status;
 use page::state::hints::HintClaim;
 use page::state::quorum::Tally;
 use raft_core::{LogIndex, NodeId, Role, Term};

@@ -1,6 +1,6 @@
 //! Judges the words at each node, and the sentence about a change of the members.
 
-use cluster::host::AdminRequest;
+use cluster::protocol::AdminRequest;
 use page::state::captions::{CaptionClaim, caption_claim};
 use page::state::members::{ChangeClaim, change_claim};
 use raft_core::{NodeId, Role, Standing};
@@ -11,7 +11,7 @@ impl Oracle<'_> {
     pub(super) fn captions(&mut self) {
         let (truth, configuration) = (self.truth, self.configuration());
         // The live nodes of this test do not report their timers.
-        let timers_at = self.cluster.place.as_ref().map(|place| place.at);
+        let timers_at = self.cluster.moment.as_ref().map(|moment| moment.at);
         for node in self.cluster.nodes() {
             let Some(claim) = caption_claim(self.cluster, node, timers_at) else {
                 continue;
@@ -50,7 +50,7 @@ impl Oracle<'_> {
     pub(super) fn change(&mut self) {
         // Only the present has requests.
         let request = AdminRequest::TransferLeadership(None);
-        let with_request = self.cluster.place.is_none().then_some(Some(&request));
+        let with_request = self.cluster.moment.is_none().then_some(Some(&request));
         for unanswered in [None].into_iter().chain(with_request) {
             if let Some(claim) = change_claim(self.cluster, unanswered) {
                 let is_true = self.change_holds(claim).unwrap_or(false);
@@ -63,6 +63,9 @@ impl Oracle<'_> {
     fn change_holds(&self, claim: ChangeClaim) -> Option<bool> {
         let (truth, plan) = (self.truth, self.configuration());
         let is_leaderless = || truth.leaders().all(|(id, _)| !truth.has_followers(id));
+        let may_have_data = |id: &&NodeId| truth.running(**id).is_none_or(|state| !state.status.is_rejoining);
+        let has_data = |voters: &Vec<NodeId>| voters.iter().filter(may_have_data).count() >= truth.needed(voters.len());
+        let can_have_leader = || truth.leaders().next().is_some() || voter_sets(plan).iter().all(has_data);
         let is_planned = || Some(self.leader()?.status.configuration == *plan && plan.is_changing() && !plan.is_joint);
         let is_newcomer = |id| {
             plan.member(id)
@@ -89,7 +92,8 @@ impl Oracle<'_> {
                 is_planned()? && is_newcomer(id) && ends == (has, all)
             }
             ChangeClaim::Planned(said) => said == plan && is_planned()?,
-            ChangeClaim::Rejoins(id) => truth.running(id)?.status.is_rejoining,
+            ChangeClaim::Rejoins(id) => truth.running(id)?.status.is_rejoining && can_have_leader(),
+            ChangeClaim::Stranded(id) => truth.running(id)?.status.is_rejoining && !can_have_leader(),
         })
     }
 }

@@ -65,7 +65,7 @@ const PROMISES: [(&str, &str, &str); 13] = [
 
 /// The dialog, closed.
 #[component]
-pub(crate) fn Promises() -> impl IntoView {
+pub(crate) fn Guarantees() -> impl IntoView {
     let judged = |panel: &Panel| {
         let verdict = &panel.verdict;
         let calls = match &verdict.calls_unjudged {

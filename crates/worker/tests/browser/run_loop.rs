@@ -8,11 +8,11 @@ use cluster::batch::Batch;
 use cluster::clock::{Clock, ClockSetting};
 use cluster::codec;
 use cluster::disk::{MemoryLog, RawFile, Refusal};
-use cluster::host::{FromNode, Reply, Request, RequestId, ToNode};
 use cluster::node::{Node, NodeConfig, NodeOutbox};
 use cluster::pending_flush::RETRY_PAUSE_MS;
-use cluster::pump::{Arrival, NextTurn};
+use cluster::protocol::{FromNode, Reply, Request, RequestId, ToNode};
 use cluster::record::{Step, TapeSegment};
+use cluster::run_loop::{Arrival, NextTurn};
 use js_sys::Uint8Array;
 use raft_core::{Instant, NodeId, Role, Term};
 use wasm_bindgen::JsCast;
@@ -22,11 +22,11 @@ use web_sys::{MessageChannel, MessageEvent};
 use worker::platform::WorkerPlatform;
 use worker::port::Ports;
 use worker::scope;
-use worker::storage::Disk;
+use worker::storage::WorkerDisk;
 
 use crate::slot;
 
-type Pump = cluster::pump::Pump<WorkerPlatform>;
+type RunLoop = cluster::run_loop::RunLoop<WorkerPlatform>;
 
 /// A file that can be flushed a limited number of times, with a given duration each time, and that can be full.
 struct SmallFile {
@@ -70,11 +70,11 @@ impl RawFile for SmallFile {
 async fn nothing_that_depends_on_a_failed_flush_is_sent() {
     // Enough flushes for the vote and the first entry of the term.
     let flushes = Rc::new(Cell::new(2));
-    let mut pump = pump(&flushes, 0.0);
+    let mut run_loop = run_loop(&flushes, 0.0);
     let sent = RefCell::new(Vec::new());
     let send = |batch: Batch<FromNode>| sent.borrow_mut().extend(batch.messages);
     while flushes.get() > 0 {
-        pump.turn(iter::empty(), &send).expect("there is room");
+        run_loop.turn(iter::empty(), &send).expect("there is room");
         scope::sleep(10).await;
     }
     let leads = |message: &FromNode| matches!(message, FromNode::Leading { .. });
@@ -84,7 +84,7 @@ async fn nothing_that_depends_on_a_failed_flush_is_sent() {
         request: RequestId(1),
         body: Request::OpenSession { nonce: 1 },
     };
-    let failed = pump.turn(iter::once(Arrival::Message(Box::new(message), None)), &send);
+    let failed = run_loop.turn(iter::once(Arrival::Message(Box::new(message), None)), &send);
     assert_eq!(
         failed.unwrap_err().to_string(),
         "the browser refused to flush the log: a cable"
@@ -97,7 +97,7 @@ async fn nothing_that_depends_on_a_failed_flush_is_sent() {
 #[wasm_bindgen_test]
 async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
     let (flushes, is_full) = (Rc::new(Cell::new(u32::MAX)), Rc::new(Cell::new(false)));
-    let mut pump = pump_on(&flushes, 0.0, &is_full);
+    let mut run_loop = run_loop_on(&flushes, 0.0, &is_full);
     let sent = RefCell::new(Vec::new());
     let send = |batch: Batch<FromNode>| {
         let messages = batch.messages.into_iter();
@@ -105,8 +105,8 @@ async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
             .extend(messages.filter(|message| !matches!(message, FromNode::Report(_))));
     };
     let leads = |sent: &[FromNode]| sent.iter().any(|message| matches!(message, FromNode::Leading { .. }));
-    while !leads(&sent.borrow()) || pump.synced.is_some() || pump.outbox.sync.is_some() {
-        pump.turn(iter::empty(), &send).expect("the disk is sound");
+    while !leads(&sent.borrow()) || run_loop.synced.is_some() || run_loop.outbox.sync.is_some() {
+        run_loop.turn(iter::empty(), &send).expect("the disk is sound");
         scope::sleep(10).await;
     }
     sent.borrow_mut().clear();
@@ -120,7 +120,7 @@ async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
     let mut turns = 0;
     while scope::wall_ms() < started + 2.5 * f64::from(RETRY_PAUSE_MS) {
         turns += 1;
-        let next = pump
+        let next = run_loop
             .turn(iter::once(open_session(turns)), &send)
             .expect("a full disk is no failure");
         assert!(
@@ -139,7 +139,9 @@ async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
     // Committed data can be read all the while.
     let label = ftqueue::Label(7);
     let read = ask(1_000, Request::Read(ftqueue::Read::GetQid { label }));
-    pump.turn(iter::once(read), &send).expect("a full disk is no failure");
+    run_loop
+        .turn(iter::once(read), &send)
+        .expect("a full disk is no failure");
     let answered = |message: &FromNode| {
         matches!(
             message,
@@ -155,7 +157,7 @@ async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
     is_full.set(false);
     let started = scope::wall_ms();
     while sent.borrow().len() <= turns as usize {
-        pump.turn(iter::empty(), &send).expect("the disk is sound");
+        run_loop.turn(iter::empty(), &send).expect("the disk is sound");
         assert!(scope::wall_ms() < started + 5_000.0, "{:?}", sent.borrow());
         scope::sleep(10).await;
     }
@@ -176,43 +178,43 @@ async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
 /// The marker that confirms a flush is written with the next write, or by itself a little later.
 #[wasm_bindgen_test]
 async fn a_marker_waits_for_the_next_write_but_not_for_long() {
-    let mut pump = pump(&Rc::new(Cell::new(u32::MAX)), 0.0);
+    let mut run_loop = run_loop(&Rc::new(Cell::new(u32::MAX)), 0.0);
     let send = |_: Batch<FromNode>| {};
-    let written = |pump: &mut Pump| {
-        pump.disk.files_mut()[0]
+    let written = |run_loop: &mut RunLoop| {
+        run_loop.disk.files_mut()[0]
             .size()
             .expect("files in memory know how long they are")
     };
-    while pump.node.view().role != Role::Leader || !pump.outbox.disk.is_empty() || pump.synced.is_some() {
-        pump.turn(iter::empty(), &send).expect("the disk is sound");
+    while run_loop.node.view().role != Role::Leader || !run_loop.outbox.disk.is_empty() || run_loop.synced.is_some() {
+        run_loop.turn(iter::empty(), &send).expect("the disk is sound");
         scope::sleep(10).await;
     }
-    let before = written(&mut pump);
+    let before = written(&mut run_loop);
     let request = RequestId(1);
     let body = Request::OpenSession { nonce: 1 };
     let message = ToNode::Request { request, body };
     let arrival = Arrival::Message(Box::new(message), None);
-    let next = pump.turn(iter::once(arrival), &send).expect("the disk is sound");
-    let with_the_session = written(&mut pump);
+    let next = run_loop.turn(iter::once(arrival), &send).expect("the disk is sound");
+    let with_the_session = written(&mut run_loop);
     assert!(with_the_session > before);
-    assert!(!pump.outbox.disk.is_empty(), "the marker waits");
+    assert!(!run_loop.outbox.disk.is_empty(), "the marker waits");
     let is_due_soon =
         matches!(next, NextTurn::At { due_wall_ms: Some(due), flushed: true } if due <= scope::wall_ms() + 30.0);
     assert!(is_due_soon, "{next:?}");
     scope::sleep(30).await;
-    pump.turn(iter::empty(), &send).expect("the disk is sound");
-    assert_eq!(written(&mut pump), pump.node.status().disk_bytes as f64);
-    assert!(written(&mut pump) > with_the_session && pump.outbox.disk.is_empty());
+    run_loop.turn(iter::empty(), &send).expect("the disk is sound");
+    assert_eq!(written(&mut run_loop), run_loop.node.status().disk_bytes as f64);
+    assert!(written(&mut run_loop) > with_the_session && run_loop.outbox.disk.is_empty());
 }
 
 /// A loop that goes from flush to flush must still receive messages in between, for example that time is slowed down.
 #[wasm_bindgen_test]
 async fn a_node_receives_messages_between_two_slow_flushes() {
     let flushes = Rc::new(Cell::new(u32::MAX));
-    let mut pump = pump(&flushes, 320.0);
+    let mut run_loop = run_loop(&flushes, 320.0);
     let send = |_: Batch<FromNode>| {};
     while flushes.get() == u32::MAX {
-        pump.turn(iter::empty(), &send).expect("the disk is sound");
+        run_loop.turn(iter::empty(), &send).expect("the disk is sound");
         scope::sleep(10).await;
     }
     // The node is a candidate, and its vote is durable. Before the node learns this, time is stopped.
@@ -222,18 +224,22 @@ async fn a_node_receives_messages_between_two_slow_flushes() {
     };
     let message = ToNode::SetClock(stopped);
     let arrival = Arrival::Message(Box::new(message), None);
-    let next = pump.turn(iter::once(arrival), &send).expect("the disk is sound");
+    let next = run_loop.turn(iter::once(arrival), &send).expect("the disk is sound");
     assert_eq!(flushes.get(), u32::MAX - 2, "one flush a turn");
     assert_eq!(
         next,
         NextTurn::AtOnce { stalled: true },
         "and the next turn comes at once"
     );
-    let now = pump.clock.now(scope::wall_ms());
+    let now = run_loop.clock.now(scope::wall_ms());
     scope::sleep(30).await;
-    assert_eq!(pump.clock.now(scope::wall_ms()), now, "it knows that time is stopped");
+    assert_eq!(
+        run_loop.clock.now(scope::wall_ms()),
+        now,
+        "it knows that time is stopped"
+    );
     assert!(
-        pump.synced.is_some(),
+        run_loop.synced.is_some(),
         "the node learns of the flush after it has received the messages"
     );
 }
@@ -242,10 +248,10 @@ async fn a_node_receives_messages_between_two_slow_flushes() {
 /// disk at the next boot than the node had written as far as it knows, and report a violation.
 #[wasm_bindgen_test]
 async fn the_recorder_receives_inputs_before_their_writes() {
-    let mut pump = pump(&Rc::new(Cell::new(0)), 0.0);
-    pump.node.record();
+    let mut run_loop = run_loop(&Rc::new(Cell::new(0)), 0.0);
+    run_loop.node.record();
     let channel = MessageChannel::new().expect("a channel");
-    pump.platform.tape = Some(channel.port2());
+    run_loop.platform.tape = Some(channel.port2());
     let segments = Rc::new(RefCell::new(Vec::new()));
     let receive = {
         let segments = Rc::clone(&segments);
@@ -258,10 +264,10 @@ async fn the_recorder_receives_inputs_before_their_writes() {
     };
     channel.port1().set_onmessage(Some(receive.as_ref().unchecked_ref()));
     // The node starts an election, writes its vote, and ends in the middle of the flush.
-    while pump.turn(iter::empty(), &|_| {}).is_ok() {
+    while run_loop.turn(iter::empty(), &|_| {}).is_ok() {
         scope::sleep(10).await;
     }
-    assert_eq!(pump.node.view().term, Term(1), "it has written its vote");
+    assert_eq!(run_loop.node.view().term, Term(1), "it has written its vote");
     // Posted messages arrive a little later.
     for _ in 0..1_000 {
         if segments.borrow().is_empty() {
@@ -273,7 +279,7 @@ async fn the_recorder_receives_inputs_before_their_writes() {
         TapeSegment::Steps(steps) => steps.as_slice(),
         _ => &[],
     });
-    let mut recorder = self::pump(&Rc::new(Cell::new(0)), 0.0).node;
+    let mut recorder = self::run_loop(&Rc::new(Cell::new(0)), 0.0).node;
     let mut outbox = NodeOutbox::default();
     for step in steps.cloned() {
         match step {
@@ -285,11 +291,11 @@ async fn the_recorder_receives_inputs_before_their_writes() {
     assert!(outbox.sync.is_some(), "with the write that was interrupted");
 }
 
-fn pump(flushes: &Rc<Cell<u32>>, flush_ms: f64) -> Pump {
-    pump_on(flushes, flush_ms, &Rc::default())
+fn run_loop(flushes: &Rc<Cell<u32>>, flush_ms: f64) -> RunLoop {
+    run_loop_on(flushes, flush_ms, &Rc::default())
 }
 
-fn pump_on(flushes: &Rc<Cell<u32>>, flush_ms: f64, is_full: &Rc<Cell<bool>>) -> Pump {
+fn run_loop_on(flushes: &Rc<Cell<u32>>, flush_ms: f64, is_full: &Rc<Cell<bool>>) -> RunLoop {
     let disk = SmallFile {
         file: MemoryLog::default(),
         flushes: Rc::clone(flushes),
@@ -301,8 +307,8 @@ fn pump_on(flushes: &Rc<Cell<u32>>, flush_ms: f64, is_full: &Rc<Cell<bool>>) -> 
     let (node, _) =
         Node::boot(NodeConfig::from(&boot), [&[], &[]], Instant(0), &mut outbox).expect("a good configuration");
     let ports = Ports::new(|_: NodeId, _: Vec<u8>| {});
-    let disk =
-        Disk::new([Box::new(disk), Box::new(MemoryLog::default())]).expect("files in memory know how long they are");
+    let disk = WorkerDisk::new([Box::new(disk), Box::new(MemoryLog::default())])
+        .expect("files in memory know how long they are");
     let platform = WorkerPlatform { ports, tape: None };
-    Pump::new(node, Clock::new(boot.clock), disk, platform, outbox)
+    RunLoop::new(node, Clock::new(boot.clock), disk, platform, outbox)
 }

@@ -40,29 +40,29 @@ impl PanelTab {
 }
 
 /// Shows this panel in a narrow window.
-pub(super) fn show(place: PanelTab) {
+pub(super) fn show(tab: PanelTab) {
     // The simple layout has no tabs.
-    let place = if app().is_simple() { PanelTab::Cluster } else { place };
+    let tab = if app().is_simple() { PanelTab::Cluster } else { tab };
     if let Some(page) = browser::find("#page") {
-        let _ = page.set_attribute("data-place", &place.value());
+        let _ = page.set_attribute("data-place", &tab.value());
     }
     app().touch();
 }
 
 /// A button for each panel. The style sheet hides them in a wide window.
 #[component]
-pub(crate) fn Places() -> impl IntoView {
+pub(crate) fn PanelTabs() -> impl IntoView {
     // Above another panel, the nodes are too small to aim at. A tap there shows the large ring.
     if let Some(panel) = browser::find(".cluster") {
         browser::on(&panel, "click", || show(PanelTab::Cluster));
     }
-    let button = |place: PanelTab| {
+    let button = |tab: PanelTab| {
         let choose = act(move || {
             learning().shows_gallery.set(false);
-            show(place);
+            show(tab);
         });
         view! {
-            <button aria-current=text(move |_| place.is_shown().to_string()) on:click=choose>{place.name()}</button>
+            <button aria-current=text(move |_| tab.is_shown().to_string()) on:click=choose>{tab.name()}</button>
         }
     };
     PanelTab::ALL.map(button).collect_view()

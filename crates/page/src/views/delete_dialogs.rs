@@ -30,7 +30,7 @@ pub(crate) fn ask_to_delete() {
 
 /// Both dialogs, closed.
 #[component]
-pub(crate) fn Questions() -> impl IntoView {
+pub(crate) fn DeleteDialogs() -> impl IntoView {
     view! {
         <WipeDialog />
         <DeleteDialog />

@@ -1,0 +1,82 @@
+//! Names the function that carries out the chosen line of the paper, and shows its source.
+
+use leptos::prelude::*;
+
+use super::dialog;
+use super::widgets::{act, flag, text};
+use crate::control::{browser, site_files};
+use crate::state::excerpt::{CodeLine, Excerpt};
+use crate::state::paper::Line;
+
+const DIALOG: &str = "code-dialog";
+
+/// The button with the function's name, and its dialog. The functions are fetched when a person first chooses a line.
+pub(super) fn code_of(chosen: RwSignal<Option<Line>>) -> impl IntoView {
+    let excerpts = RwSignal::new(None::<String>);
+    let has_failed = RwSignal::new(false);
+    Effect::new(move || {
+        if chosen.with(Option::is_some) && excerpts.with_untracked(Option::is_none) {
+            browser::spawn(async move {
+                let file = site_files::text("paper-code.txt").await;
+                has_failed.set(file.is_none());
+                excerpts.set(file);
+            });
+        }
+    });
+    let excerpt = Memo::new(move |_| excerpts.with(|file| Excerpt::find(file.as_ref()?, &chosen.get()?.name)));
+    let about = move |say: fn(&Excerpt) -> String| move || excerpt.with(|it| it.as_ref().map(say).unwrap_or_default());
+    let label = text(move |_| {
+        let label = if has_failed.get() {
+            "The code did not arrive. Choose the line again."
+        } else {
+            "Show the code"
+        };
+        label.to_owned()
+    });
+    let show = act(|| {
+        dialog::open(DIALOG);
+        scroll_to_mark();
+    });
+    let lines = move || {
+        excerpt
+            .get()
+            .map(|it| it.lines.into_iter().map(code_line).collect_view())
+    };
+    view! {
+        <button class="paper-code" data-do="show-code" aria-haspopup="dialog" disabled=flag(move |_| excerpt.with(Option::is_none)) on:click=show>
+            <span>{label}</span>" "<code data-own-text="" translate="no">{about(|it| it.function.clone())}</code>
+        </button>
+        <dialog id=DIALOG aria-labelledby="code-title">
+            <h2 id="code-title" data-own-text="">{move || chosen.get().map(|line| line.sentence).unwrap_or_default()}</h2>
+            <p class="hint"><span>"The nodes on this page run this code. The marked lines carry out the rule."</span>" "
+                <code data-own-text="" translate="no">{about(|it| it.file.clone())}</code></p>
+            <div class="source" role="group" aria-label="Source code" tabindex="0" autofocus>
+                <pre lang="en" translate="no" data-own-text="">{lines}</pre>
+            </div>
+            <div class="dialog-buttons"><button on:click=act(|| dialog::close(DIALOG))>"Close"</button></div>
+        </dialog>
+    }
+}
+
+fn code_line(
+    CodeLine {
+        number,
+        text,
+        is_marked,
+    }: CodeLine,
+) -> impl IntoView {
+    let is_comment = text.trim_start().starts_with("//");
+    view! { <span class:marked=is_marked class:comment=is_comment data-number=number.to_string()>{text + "\n"}</span> }
+}
+
+/// Scrolls the marked lines into the upper part of the source. Only the source moves.
+fn scroll_to_mark() {
+    if let (Some(source), Some(mark)) = (
+        browser::find("#code-dialog .source"),
+        browser::find("#code-dialog .marked"),
+    ) {
+        let frame = source.get_bounding_client_rect();
+        let below_top = mark.get_bounding_client_rect().top() - frame.top();
+        source.scroll_by_with_x_and_y(0.0, below_top - frame.height() / 4.0);
+    }
+}
