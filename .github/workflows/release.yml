@@ -1,0 +1,30 @@
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: write
+
+jobs:
+  release:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: rustup update stable
+      # xtask installs packages only as root.
+      - run: sudo apt-get update && sudo apt-get install --yes musl-tools
+      - run: cargo xtask package
+      # If the tag differs from the version in Cargo.toml, these files do not exist, and nothing is released.
+      - name: Create the release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        working-directory: target/package
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes \
+            "ftq-$version-x86_64-linux.tar.gz" "ftq_${version}_amd64.deb" "ftq-$version-site.zip"
