@@ -45,7 +45,7 @@
 //!
 //! # Extensions
 //!
-//! [`Raft::new`] switches on all [`Features`]; [`NodeSettings::options`] can switch them off. [`Raft::boot`] uses none of
+//! [`Raft::new`] switches on all [`Features`]; [`NodeSettings::features`] can switch them off. [`Raft::boot`] uses none of
 //! them. Most come from Ongaro's dissertation, *Consensus: Bridging Theory and Practice*.
 //!
 //! **Leaders that stay (9.6, 6.2, 4.2.3).** Before a node starts a term, it asks whether a majority would vote for it. Nodes that hear a

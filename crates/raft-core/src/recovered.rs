@@ -9,7 +9,7 @@ pub struct Recovered<C> {
     pub hard_state: HardState,
     /// The snapshot that replaces the beginning of the log.
     pub snapshot: Option<Snapshot>,
-    /// The entries after the snapshot; without a snapshot, the first entry has index 1.
+    /// The entries after the snapshot; without a snapshot, the first entry has index 1. A node cannot notice that a snapshot was left out.
     pub log: Vec<Entry<C>>,
 }
 

@@ -1,6 +1,6 @@
 //! The settings of a node, with safe defaults.
 
-use crate::{COMPACT_AFTER_ENTRIES, EmptyDisk, NodeId, Options, Timing};
+use crate::{COMPACT_AFTER_ENTRIES, EmptyDisk, Features, NodeId, Timing};
 
 /// The settings for [`crate::Raft::new`]. Create them with [`NodeSettings::new`], and then change single fields.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,12 +19,13 @@ pub struct NodeSettings {
     pub timing: Timing,
     /// The number of entries between two snapshots; see [`crate::Config::compact_after`].
     pub compact_after: u64,
-    /// The extensions of Raft. By default all are on, and an empty disk is [`EmptyDisk::Unknown`]: empty founders start a cluster, and a
-    /// node that has lost its data votes only after it has caught up.
-    ///
-    /// Change single fields, as in `settings.options.priorities = …`. Do not start from `Options::default()`: it has [`EmptyDisk::New`], so
-    /// a node that has lost its disk votes at once, and committed entries can be lost.
-    pub options: Options,
+    /// The extensions of Raft. By default all are on.
+    pub features: Features,
+    /// The nodes that should lead; see [`crate::Options::priorities`]. By default all nodes are equal.
+    pub priorities: Vec<(NodeId, u8)>,
+    /// What it means if the disk is empty. By default it is [`EmptyDisk::Unknown`]: empty founders start a cluster, and a node that has lost
+    /// its data votes only after it has caught up.
+    pub empty_disk: EmptyDisk,
     /// Whether the node explains its decisions in [`crate::Outbox::events`]; by default it does not. If it does, the host must empty that
     /// list.
     pub reports_events: bool,
@@ -41,7 +42,9 @@ impl NodeSettings {
             seed,
             timing: Timing::default(),
             compact_after: COMPACT_AFTER_ENTRIES,
-            options: Options { empty_disk: EmptyDisk::Unknown, ..Options::default() },
+            features: Features::default(),
+            priorities: Vec::new(),
+            empty_disk: EmptyDisk::Unknown,
             reports_events: false,
         }
     }

@@ -41,8 +41,13 @@ impl<M: Machine> Raft<M> {
             rules: Rules::default(),
             compact_after: settings.compact_after,
         };
+        let options = Options {
+            priorities: settings.priorities,
+            empty_disk: settings.empty_disk,
+            ..Options::of(settings.features)
+        };
         let earlier_events = out.events.len();
-        let mut raft = Raft::boot_with(config, settings.options, recovered, machine, now, out)?;
+        let mut raft = Raft::boot_with(config, options, recovered, machine, now, out)?;
         if !settings.reports_events {
             raft.set_reports_events(false);
             out.events.truncate(earlier_events);

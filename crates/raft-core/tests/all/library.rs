@@ -30,6 +30,26 @@ fn by_default_a_node_with_an_empty_disk_gives_no_vote_in_a_cluster_with_data() {
 }
 
 #[test]
+fn other_features_and_priorities_leave_an_empty_disk_without_a_vote() {
+    let mut settings = NodeSettings::new(NodeId(1), [1, 2, 3].map(NodeId), 7);
+    settings.features = Features { pre_vote: false, ..Features::default() };
+    settings.priorities = vec![(NodeId(2), 0)];
+    let mut out = Out::default();
+    let mut node: Core = Raft::new(settings, Recovered::default(), Journal::default(), Instant(0), &mut out).unwrap();
+    assert_eq!(
+        (node.options().features.pre_vote, node.options().priority(NodeId(2))),
+        (false, 0)
+    );
+    let request = RequestVote { term: Term(3), last_log_index: LogIndex(5), last_log_term: Term(2) };
+    node.step(
+        Instant(0),
+        Input::Receive { from: NodeId(2), message: Message::RequestVote(request) },
+        &mut out,
+    );
+    assert_eq!((node.view().term, node.view().voted_for), (Term(3), None));
+}
+
+#[test]
 fn by_default_a_timeout_starts_a_pre_vote() {
     let mut out = Out::default();
     let hard_state = HardState { term: Term(2), voted_for: None };

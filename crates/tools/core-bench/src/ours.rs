@@ -57,7 +57,7 @@ impl<const IS_BARE: bool> crate::harness::MeasuredCluster for OurCluster<IS_BARE
         let mut node = |id: NodeId| {
             let mut settings = NodeSettings::new(id, members.iter().copied(), id.0.into());
             settings.compact_after = KEPT_ENTRIES;
-            settings.options.empty_disk = EmptyDisk::New;
+            settings.empty_disk = EmptyDisk::New;
             settings.reports_events = !IS_BARE;
             let raft = Raft::new(
                 settings,
