@@ -15,7 +15,7 @@ use crate::workspace::{Workspace, run};
 /// How much time the compiler may take to make the code small and fast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Profile {
-    /// Compiled in seconds after a change, with names for readable panics.
+    /// Compiled quickly after a change, with names for readable panics.
     Serve,
     /// Optimized, for the page inside `ftq`. It comes from the same machine, so it is neither split nor shrunk.
     Installed,

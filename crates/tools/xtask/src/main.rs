@@ -132,7 +132,9 @@ enum Task {
 }
 
 #[derive(Args)]
-#[command(after_help = "After a change to the sources, press Ctrl-C and run the command again. This takes seconds.")]
+#[command(
+    after_help = "After a change to the sources, press Ctrl-C and run the command again. It compiles only what has changed."
+)]
 struct Serve {
     /// The port; if it is in use, the next free one
     #[arg(long, default_value_t = 8080)]
