@@ -145,12 +145,16 @@ impl Site {
         let new: String = old.chars().rev().collect();
         let path = |build: &str| self.folder.join(format!("build-{build}"));
         fs::rename(path(&old), path(&new)).expect("a folder can be renamed");
-        for file in ["index.html", "sw.js"] {
-            let file = self.folder.join(file);
-            let text = fs::read_to_string(&file).expect("the site has it");
-            fs::write(&file, text.replace(&old, &new)).expect("a copy can be written");
-        }
+        let page = self.folder.join("index.html");
+        let text = fs::read_to_string(&page).expect("the site has it");
+        fs::write(&page, text.replace(&old, &new)).expect("a copy can be written");
         new
+    }
+
+    /// Takes a file off the host.
+    pub fn remove(&self, name: &str) {
+        assert!(self.is_copy, "what was built is not to be changed");
+        fs::remove_file(self.folder.join(name)).expect("the site has it");
     }
 
     /// Ends the server. The returned listener then accepts connections at its address, but never answers.

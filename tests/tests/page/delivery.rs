@@ -9,11 +9,18 @@ use crate::learning::says;
 use crate::opening::recorder_is_there;
 use crate::policy::{answer_all, serve_text};
 
-/// Waits until the service worker has stored the site and answers for this page.
-fn is_kept(page: &Page) {
+/// Waits until the service worker has stored this page's build and answers for the page.
+pub(crate) fn is_kept(page: &Page) {
     page.eval("await navigator.serviceWorker.ready");
     eventually(20.0, "the service worker answers for the page", || {
         (page.eval("return navigator.serviceWorker.controller?.state") == "activated").then_some(())
+    });
+    eventually(20.0, "the build is stored", || {
+        let stored = page.eval(
+            "const name = `ftqueue ${new URL('.', location)} ${document.documentElement.dataset.build}`;
+             return (await caches.match('./', { cacheName: name }))?.ok",
+        );
+        (stored == true).then_some(())
     });
 }
 
@@ -34,7 +41,7 @@ fn starts_anew(page: &Page, node: u8) {
 }
 
 /// A page stays open while the host gets a new build. It keeps running and starts nodes from the stored files of its
-/// own build, even after the next build's service worker has taken over.
+/// own build, even after another tab has stored the next build.
 #[test]
 fn an_open_page_goes_on_with_its_own_build_after_a_deploy() {
     let site = Site::copied("deploy");
@@ -44,26 +51,13 @@ fn an_open_page_goes_on_with_its_own_build_after_a_deploy() {
         is_kept(page);
         let old = build_of(page);
         let new = site.deploy();
+        // A node starts before any tab has the next build.
+        starts_anew(page, 1);
         page.in_another_tab(&format!("{}?nodes=3", page.address()), || {
             page.wait();
             assert_eq!(build_of(page), new);
             page.leader_within(10.0);
-            eventually(
-                20.0,
-                "the new build is stored, and its service worker has taken over",
-                || {
-                    // The page itself requests the service worker under an address with the build's name, so the
-                    // browser need not check for updates. Its cache exists as soon as the installation begins.
-                    if !kept(page).contains(&new) {
-                        return None;
-                    }
-                    let is_done = page.eval(
-                        "const { installing, waiting, active } = await navigator.serviceWorker.getRegistration();
-                         return !installing && !waiting && active.state === 'activated';",
-                    );
-                    (is_done == true).then_some(())
-                },
-            );
+            is_kept(page);
             assert!(kept(page).contains(&old), "the first tab may need it");
         });
         starts_anew(page, 2);
@@ -81,10 +75,45 @@ fn an_open_page_goes_on_with_its_own_build_after_a_deploy() {
         eventually(10.0, "the old build is deleted", || {
             (kept(page) == [new.as_str()]).then_some(())
         });
-        // A node also starts before any tab has the next build. This comes last, because Chromium then checks for
-        // updates at a time of its own choice, and a registration would wait behind that.
-        site.deploy();
-        starts_anew(page, 1);
+    });
+}
+
+/// A browser fetches a service worker again at a time of its own choice. Here it cannot do so at all.
+#[test]
+fn a_new_build_is_stored_without_a_new_service_worker() {
+    let site = Site::copied("same-worker");
+    drive_site(&site, "?nodes=1", |page| {
+        is_kept(page);
+        let new = site.deploy();
+        site.remove("sw.js");
+        page.reload();
+        comes_with(page, &new);
+        is_kept(page);
+        site.go_offline();
+        page.reload();
+        page.leader_within(10.0);
+        assert_eq!(build_of(page), new);
+    });
+}
+
+/// The host loses a file of its new build, so that build can never be stored completely.
+#[test]
+fn without_a_network_the_newest_complete_build_opens() {
+    let site = Site::copied("incomplete");
+    drive_site(&site, "?nodes=1", |page| {
+        is_kept(page);
+        let old = build_of(page);
+        let new = site.deploy();
+        site.remove(&format!("build-{new}/paper-code.txt"));
+        page.reload();
+        comes_with(page, &new);
+        eventually(20.0, "the new build is begun", || {
+            kept(page).contains(&new).then_some(())
+        });
+        site.go_offline();
+        page.reload();
+        page.leader_within(10.0);
+        assert_eq!(build_of(page), old);
     });
 }
 

@@ -21,7 +21,7 @@ fn a_sub_path_and_then_no_network() {
         page.leader_within(5.0);
         let qid = page.value_of("create_queue 7");
         page.value_of(&format!("push {qid} 42"));
-        page.eval("await navigator.serviceWorker.ready");
+        crate::delivery::is_kept(page);
         let scope = page.eval("return (await navigator.serviceWorker.getRegistration()).scope");
         assert_eq!(scope, page.address());
         site.go_offline();

@@ -38,7 +38,7 @@ const ASKED_AT_ONCE: &str = r#"<link rel="preload" href="start.js" as="script">
   <link rel="modulepreload" href="worker.js">
   <link rel="preload" href="page_bg.wasm" as="fetch" type="application/wasm" crossorigin>"#;
 
-/// Registers the service worker.
+/// Has the service worker store the build.
 const OFFLINE: &str = r#"<script type="module" src="offline.js" async></script>"#;
 
 /// Returns the folder that [`crate::make`] lays the site out in.
@@ -75,7 +75,6 @@ pub fn lay_out(www: &Path, audience: Audience, out: &Path) -> Result<()> {
             copy(&www.join("sw-retired.js"), &out.join("sw.js"))
         }
         Audience::Visitors => {
-            copy(&www.join("offline.js"), &out.join("offline.js"))?;
             for path in list(out)? {
                 if path.extension().is_some_and(|extension| extension == "js") {
                     write(&out.join(&path), &without_comments(&read(&out.join(&path))?))?;
@@ -122,8 +121,9 @@ fn name_build(out: &Path) -> Result<String> {
     Ok(build)
 }
 
-/// Prepares the site for a static host: moves the build's files into a folder of their own, and writes the service worker with their list, and the headers.
+/// Prepares the site for a static host: moves the build's files into a folder of their own, and writes their list, the service worker and the headers.
 fn make_offline(www: &Path, out: &Path) -> Result<()> {
+    write_offline_script(www, out)?;
     let index = out.join("index.html");
     write(
         &index,
@@ -132,28 +132,33 @@ fn make_offline(www: &Path, out: &Path) -> Result<()> {
     let build = name_build(out)?;
     let pieces = format!("{PIECES}{build}");
     let mut html = read(&index)?;
-    let mut kept = Vec::new();
-    for path in list(out)? {
+    for path in list(out)?.into_iter().filter(|path| !stays(path)) {
         let name = slashed(&path);
-        if STAYS.iter().any(|stays| path.starts_with(stays)) {
-            // Some hosts redirect a request for index.html to the folder.
-            kept.push(if name == "index.html" { "./".to_owned() } else { name });
-            continue;
-        }
         let moved = format!("{pieces}/{name}");
         html = html.replace(&format!("=\"{name}\""), &format!("=\"{moved}\""));
         copy(&out.join(&path), &out.join(&moved))?;
         fs::remove_file(out.join(&path)).with_context(|| format!("{name} cannot be removed"))?;
-        kept.push(moved);
     }
     write(&index, &html)?;
     write(&out.join("_headers"), &policy::headers_file(&pieces))?;
-    let constants = format!(
-        "const BUILD = {build:?};\nconst FILES = {};\n",
-        serde_json::to_string(&kept)?
-    );
-    let worker = without_comments(&read(&www.join("sw.js"))?);
-    write(&out.join("sw.js"), &(constants + &worker))
+    write(&out.join("sw.js"), &without_comments(&read(&www.join("sw.js"))?))
+}
+
+/// Writes `offline.js` with the list of the files to store, as it will see them from the build's folder.
+fn write_offline_script(www: &Path, out: &Path) -> Result<()> {
+    let mut files = vec!["offline.js".to_owned()];
+    // The service worker stores the page by the address of its folder, because some hosts redirect index.html there.
+    for path in list(out)?.iter().filter(|path| *path != Path::new("index.html")) {
+        files.push(format!("{}{}", if stays(path) { "../" } else { "" }, slashed(path)));
+    }
+    let script = without_comments(&read(&www.join("offline.js"))?);
+    let files = serde_json::to_string(&files)?;
+    write(&out.join("offline.js"), &format!("const FILES = {files};\n{script}"))
+}
+
+/// Reports whether a file keeps its address in every build.
+fn stays(path: &Path) -> bool {
+    STAYS.iter().any(|stays| path.starts_with(stays))
 }
 
 /// Returns a path of the site with slashes, as in its address.
@@ -274,8 +279,8 @@ mod tests {
         let folder = Folder::new("version");
         let version = |site: &Path| {
             make_offline(&www, site).unwrap();
-            let text = fs::read_to_string(site.join("sw.js")).unwrap();
-            text.lines().next().unwrap().to_string()
+            let html = read(&site.join("index.html")).unwrap();
+            html.split_once("data-build=\"").unwrap().1[..16].to_owned()
         };
         let site = |name: &str, style: &str| {
             let site = folder.site(name, style);
@@ -292,6 +297,7 @@ mod tests {
         let folder = Folder::new("pieces");
         let site = folder.site("site", "a");
         fs::remove_file(site.join("sw.js")).unwrap();
+        copy(&site.join("style.css"), &site.join("icons/icon.svg")).unwrap();
         make_offline(&Workspace::find().unwrap().root.join("www"), &site).unwrap();
         let html = read(&site.join("index.html")).unwrap();
         let (_, rest) = html.split_once("data-build=\"").unwrap();
@@ -299,10 +305,11 @@ mod tests {
         assert!(html.contains(&format!("<link href=\"{pieces}/style.css\">")), "{html}");
         assert!(site.join(&pieces).join("page_bg.wasm").is_file());
         assert!(!site.join("page_bg.wasm").exists());
+        let script = read(&site.join(&pieces).join("offline.js")).unwrap();
+        let files = r#"const FILES = ["offline.js","../icons/icon.svg","page_bg.wasm","style.css"];"#;
+        assert_eq!(script.lines().next(), Some(files));
         let worker = read(&site.join("sw.js")).unwrap();
-        for file in [&format!("{pieces}/page_bg.wasm"), &format!("{pieces}/style.css"), "./"] {
-            assert!(worker.contains(&format!("{file:?}")), "{file} in {worker}");
-        }
+        assert!(!worker.contains(&rest[..16]), "a new build needs no new service worker");
     }
 
     #[test]

@@ -71,6 +71,7 @@ const IN_FIREFOX: &[&str] = &[
     "rollback::two_pushes_at_once_after_going_back_are_two",
     "causes::a_leader_that_crashes_before_the_recorder_runs_is_recorded",
     "causes::no_effect_stands_before_its_cause",
+    "delivery::a_new_build_is_stored_without_a_new_service_worker",
     "delivery::an_open_page_goes_on_with_its_own_build_after_a_deploy",
     "delivery::what_is_not_the_site_is_not_taken_for_it",
     "delivery::without_a_service_worker_a_deploy_is_told_and_the_cluster_goes_on",
