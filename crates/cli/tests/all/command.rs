@@ -5,7 +5,7 @@ use std::process::{Command, Output};
 
 use serde_json::Value;
 
-fn ftq(arguments: &[&str]) -> Output {
+pub(crate) fn ftq(arguments: &[&str]) -> Output {
     let program = env!("CARGO_BIN_EXE_ftq");
     Command::new(program)
         .args(arguments)

@@ -1,9 +1,10 @@
 //! Tests that the saved runs in `tests/kept` still have the same results. The browser tests check the same for the page.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
 
 use serde_json::Value;
+
+use crate::command::ftq;
 
 /// The advice for a run with another result.
 const ADVICE: &str =
@@ -11,14 +12,6 @@ const ADVICE: &str =
 
 fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/kept")
-}
-
-fn ftq(arguments: &[&str]) -> Output {
-    let program = env!("CARGO_BIN_EXE_ftq");
-    Command::new(program)
-        .args(arguments)
-        .output()
-        .expect("the command was built")
 }
 
 fn kept_runs() -> Vec<Value> {

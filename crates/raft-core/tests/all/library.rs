@@ -15,16 +15,21 @@ fn boot(disk: Recovered<String>, out: &mut Out) -> Core {
     Raft::new(settings, disk, Journal::default(), Instant(0), out).unwrap()
 }
 
-#[test]
-fn by_default_a_node_with_an_empty_disk_gives_no_vote_in_a_cluster_with_data() {
-    let mut out = Out::default();
-    let mut node = boot(Recovered::default(), &mut out);
+/// Node 2, which has entries, asks for a vote in term 3.
+fn ask_for_vote(node: &mut Core, out: &mut Out) {
     let request = RequestVote { term: Term(3), last_log_index: LogIndex(5), last_log_term: Term(2) };
     node.step(
         Instant(0),
         Input::Receive { from: NodeId(2), message: Message::RequestVote(request) },
-        &mut out,
+        out,
     );
+}
+
+#[test]
+fn by_default_a_node_with_an_empty_disk_gives_no_vote_in_a_cluster_with_data() {
+    let mut out = Out::default();
+    let mut node = boot(Recovered::default(), &mut out);
+    ask_for_vote(&mut node, &mut out);
     assert_eq!((node.view().term, node.view().voted_for), (Term(3), None));
     assert_eq!(out.events, []);
 }
@@ -40,12 +45,7 @@ fn other_features_and_priorities_leave_an_empty_disk_without_a_vote() {
         (node.options().features.pre_vote, node.options().priority(NodeId(2))),
         (false, 0)
     );
-    let request = RequestVote { term: Term(3), last_log_index: LogIndex(5), last_log_term: Term(2) };
-    node.step(
-        Instant(0),
-        Input::Receive { from: NodeId(2), message: Message::RequestVote(request) },
-        &mut out,
-    );
+    ask_for_vote(&mut node, &mut out);
     assert_eq!((node.view().term, node.view().voted_for), (Term(3), None));
 }
 
