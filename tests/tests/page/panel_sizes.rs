@@ -1,7 +1,7 @@
 //! Only a person changes the size of a panel.
 
 use serde_json::Value;
-use tests::{Page, drive, eventually};
+use tests::{Page, Site, drive, eventually};
 
 use crate::opening::recorder_is_there;
 use crate::time::{back_to_now, look, now_us, presses};
@@ -70,17 +70,43 @@ fn nothing_jumps_while_the_page_opens() {
             page.reload();
             page.leader_within(10.0);
             recorder_is_there(page);
-            let shift = page.eval(
-                "if (!PerformanceObserver.supportedEntryTypes.includes('layout-shift')) return 0;
-                 const shifts = await new Promise((resolve) => {
-                   new PerformanceObserver((list) => resolve(list.getEntries())).observe({ type: 'layout-shift', buffered: true });
-                   setTimeout(() => resolve([]), 500);
-                 });
-                 return shifts.filter((shift) => !shift.hadRecentInput).reduce((sum, { value }) => sum + value, 0);",
+            let shifts = page.eval(
+                "if (!PerformanceObserver.supportedEntryTypes.includes('layout-shift')) return { sum: 0 };
+                 const observer = new PerformanceObserver(() => {});
+                 observer.observe({ type: 'layout-shift', buffered: true });
+                 const shifts = observer.takeRecords().filter((shift) => !shift.hadRecentInput);
+                 const move = ({ node, previousRect: from, currentRect: to }) => `${node?.className || node?.nodeName} by ${to.x - from.x}, ${to.y - from.y}`;
+                 return { sum: shifts.reduce((sum, { value }) => sum + value, 0), moved: shifts.flatMap(({ sources }) => sources.map(move)) };",
             );
-            assert!(shift.as_f64() < Some(0.02), "{shift} at {width} × {height}");
+            assert!(shifts["sum"].as_f64() < Some(0.02), "{shifts} at {width} × {height}");
         });
     }
+}
+
+/// A browser may paint at any point while it reads the document. On a busy machine, Chromium sometimes does.
+#[test]
+fn a_part_of_the_document_shows_nothing_that_will_move() {
+    let without_views = Site::without("only-the-frame", "start.js");
+    drive("?nodes=1&start=none", |page| {
+        for (width, height, layout) in [(380, 800, "workbench"), (1440, 900, "workbench"), (380, 800, "simple")] {
+            page.resize(width, height);
+            page.load(&without_views.address());
+            let moved = page.eval(&format!(
+                "document.documentElement.dataset.view = '{layout}';
+                 const elements = [...document.body.querySelectorAll('*')];
+                 const place = (element) => element.getBoundingClientRect().x + ', ' + element.getBoundingClientRect().y;
+                 const isSeen = (element) => element.checkVisibility({{ visibilityProperty: true }});
+                 if (!isSeen(document.querySelector('canvas'))) return ['the whole document shows no ring'];
+                 const places = elements.map(place), moved = new Set();
+                 while (elements.length) {{
+                   elements.pop().remove();
+                   elements.forEach((it, index) => isSeen(it) && place(it) !== places[index] && moved.add(it.className || it.nodeName));
+                 }}
+                 return [...moved];"
+            ));
+            assert_eq!(moved, serde_json::json!([]), "{layout} at {width} × {height}");
+        }
+    });
 }
 
 /// On a busy machine, a second badge says how far the checks are behind.
