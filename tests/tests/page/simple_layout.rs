@@ -157,6 +157,9 @@ fn nothing_is_small_cut_or_in_the_way_at_any_size() {
                         (page.eval(copies) == if has_room { nodes } else { 1 }).then_some(())
                     });
                     assert_eq!(flaws(page), [""; 0], "{what}");
+                    let top =
+                        |name: &str| page.eval(&format!("return document.querySelector('.top > .{name}').offsetTop"));
+                    assert_eq!(top("layout-button"), top("learn"), "the top line wraps: {what}");
                 }
             },
         );
