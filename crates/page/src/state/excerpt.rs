@@ -1,6 +1,8 @@
 //! Reads the functions of the core that the site has for the lines of the paper. The package `site` writes their file.
 
-/// The function that carries out a line of the paper.
+use std::str::Lines;
+
+/// A function that carries out a line of the paper.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Excerpt {
     /// Its file, from the root of the repository.
@@ -23,11 +25,16 @@ pub struct CodeLine {
 }
 
 impl Excerpt {
-    /// Returns the excerpt for the line of the paper with this name, if the file has a sound one.
-    pub fn find(excerpts: &str, name: &str) -> Option<Excerpt> {
+    /// Returns the functions for the line of the paper with this name. The most important one is first.
+    pub fn find_all(excerpts: &str, name: &str) -> Vec<Excerpt> {
         let start = format!("= {name} | ");
         let mut rows = excerpts.lines();
-        let mut head = rows.find_map(|row| row.strip_prefix(&start))?.split(" | ");
+        std::iter::from_fn(|| Excerpt::read(rows.find_map(|row| row.strip_prefix(&start))?, rows.clone())).collect()
+    }
+
+    /// Reads an excerpt from its head and the rows after that.
+    fn read(head: &str, rows: Lines) -> Option<Excerpt> {
+        let mut head = head.split(" | ");
         let (file, function) = (head.next()?.to_owned(), head.next()?.to_owned());
         let first: u32 = head.next()?.parse().ok()?;
         let line = |(offset, row): (usize, &str)| {
@@ -46,11 +53,12 @@ impl Excerpt {
 mod tests {
     use super::*;
 
-    const FILE: &str = "= log-end | a.rs | f | 1\n|fn f() {}\n= log | b.rs | g | 7\n|fn g() {\n>    // §5\n|\n|}\n= x | c.rs | h | 1\n";
+    const FILE: &str = "= log-end | a.rs | f | 1\n|fn f() {}\n= log | b.rs | g | 7\n|fn g() {\n>    // §5\n|\n|}\n= x | c.rs | h | 1\n= log | a.rs | e | 3\n>fn e() {}\n";
 
     #[test]
     fn an_excerpt_has_its_own_lines_with_their_numbers() {
-        let excerpt = Excerpt::find(FILE, "log").unwrap();
+        let [excerpt, second] = <[Excerpt; 2]>::try_from(Excerpt::find_all(FILE, "log")).unwrap();
+        assert_eq!((&*second.function, second.lines.len()), ("e", 1));
         assert_eq!((&*excerpt.file, &*excerpt.function), ("b.rs", "g"));
         let lines = excerpt.lines.iter().map(|it| (it.number, &*it.text, it.is_marked));
         let expected = [
@@ -65,8 +73,9 @@ mod tests {
     #[test]
     fn a_file_that_is_cut_anywhere_gives_no_other_function() {
         for (cut, _) in FILE.char_indices() {
-            assert!(Excerpt::find(&FILE[..cut], "log").is_none_or(|excerpt| excerpt.function == "g"));
+            let found = Excerpt::find_all(&FILE[..cut], "log");
+            assert!(found.iter().zip(["g", "e"]).all(|(it, name)| it.function == name));
         }
-        assert_eq!(Excerpt::find("<html>", "log"), None);
+        assert_eq!(Excerpt::find_all("<html>", "log"), []);
     }
 }

@@ -23,8 +23,11 @@ pub(super) fn code_of(chosen: RwSignal<Option<Line>>) -> impl IntoView {
             });
         }
     });
-    let excerpt = Memo::new(move |_| excerpts.with(|file| Excerpt::find(file.as_ref()?, &chosen.get()?.name)));
-    let about = move |say: fn(&Excerpt) -> String| move || excerpt.with(|it| it.as_ref().map(say).unwrap_or_default());
+    let functions = Memo::new(move |_| {
+        let found = excerpts.with(|file| Some(Excerpt::find_all(file.as_ref()?, &chosen.get()?.name)));
+        found.unwrap_or_default()
+    });
+    let first_name = move || functions.with(|all| all.first().map(|it| it.function.clone()).unwrap_or_default());
     let label = text(move |_| {
         let label = if has_failed.get() {
             "The code did not arrive. Choose the line again."
@@ -37,25 +40,23 @@ pub(super) fn code_of(chosen: RwSignal<Option<Line>>) -> impl IntoView {
         dialog::open(DIALOG);
         scroll_to_mark();
     });
-    let lines = move || {
-        excerpt
-            .get()
-            .map(|it| it.lines.into_iter().map(code_line).collect_view())
-    };
     view! {
-        <button class="paper-code" data-do="show-code" aria-haspopup="dialog" disabled=flag(move |_| excerpt.with(Option::is_none)) on:click=show>
-            <span>{label}</span>" "<code data-own-text="" translate="no">{about(|it| it.function.clone())}</code>
+        <button class="paper-code" data-do="show-code" aria-haspopup="dialog" disabled=flag(move |_| functions.with(Vec::is_empty)) on:click=show>
+            <span>{label}</span>" "<code data-own-text="" translate="no">{first_name}</code>
         </button>
         <dialog id=DIALOG aria-labelledby="code-title">
             <h2 id="code-title" data-own-text="">{move || chosen.get().map(|line| line.sentence).unwrap_or_default()}</h2>
-            <p class="hint"><span>"The nodes on this page run this code. The marked lines carry out the rule."</span>" "
-                <code data-own-text="" translate="no">{about(|it| it.file.clone())}</code></p>
+            <p class="hint">"The nodes on this page run this code. The marked lines carry out the rule."</p>
             <div class="source" role="group" aria-label="Source code" tabindex="0" autofocus>
-                <pre lang="en" translate="no" data-own-text="">{lines}</pre>
+                <div lang="en" translate="no" data-own-text="">{move || functions.get().into_iter().map(function).collect_view()}</div>
             </div>
             <div class="dialog-buttons"><button on:click=act(|| dialog::close(DIALOG))>"Close"</button></div>
         </dialog>
     }
+}
+
+fn function(Excerpt { file, lines, .. }: Excerpt) -> impl IntoView {
+    view! { <p class="file">{file}</p><pre>{lines.into_iter().map(code_line).collect_view()}</pre> }
 }
 
 fn code_line(

@@ -37,9 +37,10 @@ pub(crate) fn cut_all(www: &Path) -> Result<String> {
         };
         excerpts += &format!("= {line} | {file} | {function} | {}\n", range.start + 1);
         let code = &source[range];
-        let marked = find_part(code, words).unwrap_or_default();
+        let parts: Vec<_> = words.split(" + ").filter_map(|words| find_part(code, words)).collect();
         for (number, text) in code.iter().enumerate() {
-            let sign = if marked.contains(&number) { '>' } else { '|' };
+            let is_marked = parts.iter().any(|part| part.contains(&number));
+            let sign = if is_marked { '>' } else { '|' };
             excerpts += &format!("{sign}{}\n", text.get(indentation(code[0])..).unwrap_or_default());
         }
     }
@@ -73,6 +74,8 @@ fn indentation(line: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
     use crate::workspace::Workspace;
 
@@ -107,20 +110,25 @@ mod tests {
         let excerpts = format!("\n{}", cut_all(&www).unwrap());
         let paper = read(&www.join("texts/en/paper.txt")).unwrap();
         let rules = paper.lines().filter(|row| row.starts_with(char::is_alphabetic));
-        let names: Vec<&str> = rules.map(|row| row.split_once(':').unwrap().0).collect();
-        assert_eq!(
-            excerpts.matches("\n= ").count(),
-            names.len(),
-            "www/{FILE} is out of date"
-        );
-        for name in names {
-            let mut all = excerpts.split("\n= ");
-            let excerpt = all.find(|excerpt| excerpt.starts_with(&format!("{name} |")));
-            let is_marked_code = |line: &str| line.starts_with('>') && !line.contains("//");
+        let names: BTreeSet<&str> = rules.map(|row| row.split_once(':').unwrap().0).collect();
+        let list = read(&www.join(FILE)).unwrap();
+        let rows: Vec<&str> = list
+            .lines()
+            .filter(|row| row.starts_with(char::is_alphabetic))
+            .collect();
+        let listed: BTreeSet<&str> = rows.iter().map(|row| row.split_once(" |").unwrap().0).collect();
+        assert_eq!(listed, names, "www/{FILE} is out of date");
+        let excerpts: Vec<&str> = excerpts.split("\n= ").skip(1).collect();
+        assert_eq!(excerpts.len(), rows.len(), "a function of www/{FILE} is gone");
+        for (row, excerpt) in rows.iter().zip(excerpts) {
+            let marked: Vec<&str> = excerpt.lines().filter(|line| line.starts_with('>')).collect();
             assert!(
-                excerpt.is_some_and(|excerpt| excerpt.lines().any(is_marked_code)),
-                "the row {name} of www/{FILE} marks no code"
+                marked.iter().any(|line| !line.contains("//")),
+                "no code is marked: {row}"
             );
+            for words in row.rsplit_once("| ").unwrap().1.split(" + ") {
+                assert!(marked.iter().any(|line| line.contains(words)), "{words} is gone: {row}");
+            }
         }
     }
 }
