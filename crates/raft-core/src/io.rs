@@ -122,7 +122,8 @@ pub struct HardState {
 /// The answer to a proposal or a read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome<O> {
-    /// The proposal is in the leader's log, but not yet committed. Another outcome follows.
+    /// The proposal is in the leader's log, but not yet committed. Another outcome follows, but a leader that is cut off may never
+    /// learn it. So a client needs a timeout of its own.
     Accepted {
         /// The index of its entry.
         index: LogIndex,
@@ -146,8 +147,8 @@ pub enum Outcome<O> {
         /// The leader, if this node knows it.
         leader: Option<NodeId>,
     },
-    /// Another leader's entry or snapshot replaced the proposal, or this node stopped being leader before it could answer the
-    /// read. The command may still have been committed. The client should try again.
+    /// Another leader's entry or snapshot replaced the proposal, or this node stopped being leader before it could answer.
+    /// The command may still have been committed. The client should try again.
     Lost {
         /// The new leader, if this node knows it.
         leader: Option<NodeId>,

@@ -154,18 +154,19 @@
 //! # If no leader is elected
 //!
 //! - Report each finished write with [`Input::Persisted`]. A node neither asks for votes nor gives one before that.
-//! - List every founder in [`NodeSettings::founders`], the node itself too.
-//! - Give each node another seed.
+//! - List every founder in [`NodeSettings::founders`], the node itself too. Otherwise it waits, without any event, until a leader
+//!   adds it.
 //! - Switch on [`NodeSettings::reports_events`]: the events give the reason for each decision.
 //!
 //! # Types that grow
 //!
-//! A new feature can add variants to [`Payload`], [`Message`], [`Input`], [`Outcome`], [`EmptyDisk`], [`Role`], [`Event`], and to the enums
-//! of reasons, rules and errors. So give each `match` on them a `_` arm. They are not marked `#[non_exhaustive]`, because this would break the
+//! A new feature can add variants to [`Payload`], [`Message`], [`Input`], [`Outcome`], [`EmptyDisk`], [`Role`], [`Event`], [`Feature`], [`Revision`],
+//! and to the enums of reasons, rules and errors. So give each `match` on them a `_` arm. They are not marked `#[non_exhaustive]`, because this would break the
 //! programs that match them completely today.
 //!
 //! [`Config`], [`Options`], [`Recovered`] and [`Timing`] get no further fields, so a program can write them as literals. New settings go into
-//! [`NodeSettings`]. [`Rules`], [`Features`] and [`View`] can get fields.
+//! [`NodeSettings`]. [`Rules`], [`Features`] and [`View`] can get fields, so end their literals with `..Default::default()` and their
+//! patterns with `..`.
 //!
 //! # Caveats
 //!

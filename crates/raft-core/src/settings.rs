@@ -11,8 +11,7 @@ pub struct NodeSettings {
     /// The first voters of the cluster, in ascending order. Give all nodes the same list at every boot, also those that join later.
     /// A founder must be in its own list: a node that is not waits until a leader adds it.
     pub founders: Vec<NodeId>,
-    /// The seed of the node's random numbers. Give each node another one at each boot. Nodes with the same seed time out together, and
-    /// split their votes.
+    /// The seed of the node's random numbers. Give it another one at each boot. All nodes may get the same: each mixes its id into it.
     pub seed: u64,
     /// The election timeouts and the heartbeat interval. By default they are 150 to 300 ms, and 50 ms. Write other
     /// values with [`crate::Duration::from_millis`]: the plain number is in microseconds.

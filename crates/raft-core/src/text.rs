@@ -80,7 +80,9 @@ impl Display for Role {
 impl Display for BootError {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            BootError::Members => "the list of members is empty, too long, not in ascending order, or lacks this node",
+            BootError::Members => {
+                "the list of first members is empty, too long or not in ascending order, has an id twice or the id 0, or lacks this node"
+            }
             BootError::Timing(error) => return write!(f, "{error}"),
             BootError::Log => "the terms in the log decrease, are 0, or exceed the node's own term",
             BootError::Snapshot => "the snapshot contains no valid state",

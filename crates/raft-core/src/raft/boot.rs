@@ -2,14 +2,14 @@
 
 use super::{Raft, SNAPSHOT_INDEX_MAX, snapshots};
 use crate::{
-    Config, Configuration, Entry, Instant, LogIndex, MEMBERS_MAX, Machine, NodeSettings, Options, Outbox, Recovered,
-    Rules, Term, TimingError,
+    Config, Configuration, Entry, Instant, LogIndex, MEMBERS_MAX, Machine, NodeId, NodeSettings, Options, Outbox,
+    Recovered, Rules, Term, TimingError,
 };
 
 /// The reason why a node cannot boot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BootError {
-    /// The list of members is empty, too long, not in ascending order, or lacks this node.
+    /// The list of first members (the founders) is empty, too long or not in ascending order, has an id twice or the id 0, or lacks this node.
     Members,
     /// With these timers, the cluster cannot elect a leader.
     Timing(TimingError),
@@ -33,11 +33,15 @@ impl<M: Machine> Raft<M> {
         now: Instant,
         out: &mut Outbox<M::Command, M::Output>,
     ) -> Result<Raft<M>, BootError> {
+        if settings.id == NodeId::NOBODY || settings.founders.contains(&NodeId::NOBODY) {
+            return Err(BootError::Members);
+        }
         let config = Config {
             id: settings.id,
             members: settings.founders,
             timing: settings.timing,
-            seed: settings.seed,
+            // Nodes with equal seeds would time out together, and split their votes again and again.
+            seed: settings.seed ^ u64::from(settings.id.0).rotate_right(8),
             rules: Rules::default(),
             compact_after: settings.compact_after,
         };

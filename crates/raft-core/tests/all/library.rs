@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use raft_core::{
-    EmptyDisk, Entry, Features, HardState, Input, Instant, LogIndex, Message, NodeId, NodeSettings, Payload, Persist,
-    PersistId, Raft, Recovered, RequestVote, Role, Snapshot, Term, Ticket,
+    BootError, EmptyDisk, Entry, Features, HardState, Input, Instant, LogIndex, Message, NodeId, NodeSettings, Payload,
+    Persist, PersistId, Raft, Recovered, RequestVote, Role, Snapshot, Term, Ticket,
 };
 
 use crate::support::schedule::{extended_actions, play_extended};
@@ -56,6 +56,35 @@ fn by_default_a_timeout_starts_a_pre_vote() {
     let mut node = boot(Recovered { hard_state, ..Recovered::default() }, &mut out);
     node.step(node.deadline(), Input::Tick, &mut out);
     assert_eq!((node.view().role, node.view().term), (Role::PreCandidate, Term(2)));
+}
+
+fn boot_empty(id: u8, founders: [u8; 3]) -> Result<Core, BootError> {
+    let settings = NodeSettings::new(NodeId(id), founders.map(NodeId), 7);
+    Raft::new(
+        settings,
+        Recovered::default(),
+        Journal::default(),
+        Instant(0),
+        &mut Out::default(),
+    )
+}
+
+#[test]
+fn nodes_with_one_seed_have_different_timeouts() {
+    let [one, two, three] = [1, 2, 3].map(|id| boot_empty(id, [1, 2, 3]).unwrap().deadline());
+    assert!(one != two && two != three && one != three, "{one} {two} {three}");
+}
+
+/// On a disk, a vote for node 0 means that the node has lost its data.
+#[test]
+fn no_node_has_the_id_0() {
+    for (id, founders) in [(0, [0, 1, 2]), (1, [0, 1, 2]), (0, [1, 2, 3])] {
+        assert_eq!(
+            boot_empty(id, founders).err(),
+            Some(BootError::Members),
+            "{id} of {founders:?}"
+        );
+    }
 }
 
 #[test]
