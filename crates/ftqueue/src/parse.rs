@@ -10,7 +10,7 @@ use crate::{COMMAND_BYTES_MAX, ITEMS_AT_ONCE_MAX, LABEL_MAX, LABEL_MIN, Label, O
 /// Most characters of a wrong word that an error shows.
 const WORD_LETTERS_MAX: usize = 60;
 
-/// An operation without its arguments. Decoders match on it, so that the compiler names each one that lacks a new operation.
+/// An operation without its arguments. The parser matches on it, so the compiler notices if it lacks a new operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OperationKind {
     /// `create_queue`

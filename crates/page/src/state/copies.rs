@@ -1,10 +1,11 @@
 //! What the simple layout shows beside each node: the end of its log, and its copy of one queue.
 
 use cluster::protocol::QueueSummary;
-use ftqueue::{Command, Label, QueueId, Write};
+use ftqueue::{Command, Label, QueueId};
 use raft_core::{LogIndex, Payload, Term};
 
 use super::cluster::{Cluster, EntryMark, Node};
+use super::write_words;
 
 /// The number of entries that are shown of each log.
 const ENTRIES_SHOWN: u64 = 6;
@@ -73,12 +74,7 @@ pub fn log_end(cluster: &Cluster, node: &Node) -> Vec<Slot> {
 
 fn sign(payload: &Payload<Command>) -> String {
     match payload {
-        Payload::Command(Command::Write { write, .. }) => match write {
-            Write::Push { item, .. } if (-9..100).contains(item) => item.to_string(),
-            Write::Push { .. } | Write::PushAll { .. } => "+".to_owned(),
-            Write::Pop { .. } => "−".to_owned(),
-            Write::CreateQueue { .. } => String::new(),
-        },
+        Payload::Command(Command::Write { write, .. }) => write_words::sign(write),
         _ => String::new(),
     }
 }

@@ -4,11 +4,12 @@
 //! until the message arrives.
 
 use cluster::protocol::MessageSummary;
-use ftqueue::{Command, Write};
+use ftqueue::Command;
 use raft_core::{Instant, LogIndex, Payload};
 
 use super::cluster::{Cluster, Node};
 use super::flights::Flight;
+use super::write_words;
 
 /// How much a message means.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -115,12 +116,7 @@ fn append(sender: &Node, first: LogIndex, last: LogIndex) -> Meaning {
         (0, _) => return Meaning::Bookkeeping,
         (1, Some(Payload::NoOp)) => "I lead".to_owned(),
         (1, Some(Payload::Configuration(_))) => "new members".to_owned(),
-        (1, Some(Payload::Command(Command::Write { write, .. }))) => match write {
-            Write::CreateQueue { .. } => "new queue".to_owned(),
-            Write::Push { item, .. } if item.unsigned_abs() < 1_000_000 => format!("store {item}"),
-            Write::Push { .. } | Write::PushAll { .. } => "store a push".to_owned(),
-            Write::Pop { .. } => "store a pop".to_owned(),
-        },
+        (1, Some(Payload::Command(Command::Write { write, .. }))) => write_words::on_message(write),
         _ if first == last => "store an entry".to_owned(),
         _ => format!("store {} entries", last.0 - first.0 + 1),
     })

@@ -9,8 +9,8 @@ use super::panel_tabs::{self, PanelTab};
 use super::widgets::{self, Text, act, clock, item, list, pressed};
 use crate::control::app::app;
 use crate::control::browser;
-use crate::control::futures::Searches;
-use crate::state::futures::{self, GOALS, Inquiry};
+use crate::control::fault_search::Searches;
+use crate::state::fault_search::{self, GOALS, Inquiry};
 
 const KINDS: [(FutureFault, &str, &str); 4] = [
     (FutureFault::Crash, "crash", "A node crashes, and may restart"),
@@ -53,7 +53,7 @@ pub(crate) fn AskTheFuture() -> impl IntoView {
 }
 
 fn goals() -> Vec<(String, String)> {
-    futures::goals(app().signals.shown_members.get())
+    fault_search::goals(app().signals.shown_members.get())
 }
 
 fn name_of(goal: &str) -> Option<String> {

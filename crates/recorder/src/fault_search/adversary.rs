@@ -126,7 +126,7 @@ pub(super) struct Adversary<'a> {
     /// The longest election timeout, in microseconds. All times are drawn in proportion to it.
     timeout_us: u64,
     /// The latest comes first.
-    agenda: Vec<(Instant, Due)>,
+    planned: Vec<(Instant, Due)>,
     /// The faults that wait for a cue.
     armed: Vec<(Cue, Harm)>,
     /// The number of operations that wait until two nodes lead.
@@ -149,7 +149,7 @@ impl<'a> Adversary<'a> {
             workload,
             random: ChaCha8Rng::seed_from_u64(seed),
             timeout_us: trial.world.settings().timing.election_max.0,
-            agenda: Vec::new(),
+            planned: Vec::new(),
             armed: Vec::new(),
             probes: 0,
             groups: 0,
@@ -167,7 +167,7 @@ impl<'a> Adversary<'a> {
     /// Runs a future to its end.
     pub(super) fn play(mut self, trial: &mut Trial) {
         while !trial.is_over() {
-            trial.advance(self.agenda.last().map_or(Instant::NEVER, |(at, _)| *at));
+            trial.advance(self.planned.last().map_or(Instant::NEVER, |(at, _)| *at));
             self.probe_two_leaders(trial);
             let cued = trial.cues.iter().find_map(|(cue, node)| {
                 let position = self.armed.iter().position(|(awaited, _)| awaited == cue)?;
@@ -180,7 +180,7 @@ impl<'a> Adversary<'a> {
                 let (_, harm) = self.armed.remove(position);
                 self.hit(trial, node, harm);
             }
-            while let Some((_, due)) = self.agenda.pop_if(|(at, _)| *at <= trial.now()) {
+            while let Some((_, due)) = self.planned.pop_if(|(at, _)| *at <= trial.now()) {
                 self.carry_out(trial, due);
             }
         }
@@ -401,8 +401,8 @@ impl<'a> Adversary<'a> {
     }
 
     fn schedule(&mut self, at: Instant, due: Due) {
-        let position = self.agenda.partition_point(|(other, _)| *other > at);
-        self.agenda.insert(position, (at, due));
+        let position = self.planned.partition_point(|(other, _)| *other > at);
+        self.planned.insert(position, (at, due));
     }
 
     fn new_group(&mut self) -> u32 {

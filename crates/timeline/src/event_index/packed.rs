@@ -2,7 +2,7 @@
 //! Unusual ones are stored as they are.
 
 use cluster::protocol::{MessageId, MessageSummary};
-use ftqueue::{Answer, Label, Operation, OperationKind, QueueError, QueueId, Read, Write};
+use ftqueue::{Answer, Label, Operation, QueueError, QueueId, Read, Write};
 use raft_core::{Instant, LogIndex, NodeId, Term};
 
 use super::compact_list::{Cell, CompactItem, Packed};
@@ -109,7 +109,8 @@ impl CompactItem for Flight {
                 last: b,
                 leader_commit: c,
             },
-            _ => MessageSummary::Matched { term, match_index: a },
+            2 => MessageSummary::Matched { term, match_index: a },
+            kind => unreachable!("no message is packed as kind {kind}"),
         };
         Flight {
             id: MessageId { number, ..first },
@@ -185,7 +186,8 @@ impl CompactItem for Mark {
                     last: LogIndex(first + cell.get(2)),
                 }
             }
-            _ => MarkKind::Synced { bytes: cell.get(5) },
+            3 => MarkKind::Synced { bytes: cell.get(5) },
+            kind => unreachable!("no mark is packed as kind {kind}"),
         };
         Mark {
             at,
@@ -195,73 +197,61 @@ impl CompactItem for Mark {
     }
 }
 
-/// Returns the kind of operation, its label or queue, and the pushed item; `None` for a push of several items.
+/// Returns the operations that can be packed, with this label or queue and this item. A cell stores the position in this list.
+fn operations(about: u64, item: u64) -> [Operation; 6] {
+    let (label, qid) = (Label(about as i64), QueueId(about));
+    [
+        Operation::Write(Write::Push { qid, item: item as i64 }),
+        Operation::Write(Write::Pop { qid }),
+        Operation::Write(Write::CreateQueue { label }),
+        Operation::Read(Read::GetQid { label }),
+        Operation::Read(Read::Top { qid }),
+        Operation::Read(Read::Qsize { qid }),
+    ]
+}
+
+/// Returns the position of an operation in [`operations`], its label or queue, and the pushed item; `None` if the list lacks it.
 fn packed_operation(operation: &Operation) -> Option<(u64, u64, u64)> {
     let (about, item) = match *operation {
-        Operation::Write(Write::CreateQueue { label }) => (label.0 as u64, 0),
         Operation::Write(Write::Push { qid, item }) => (qid.0, item as u64),
-        Operation::Write(Write::Pop { qid }) => (qid.0, 0),
-        Operation::Read(Read::GetQid { label }) => (label.0 as u64, 0),
-        Operation::Read(Read::Top { qid }) => (qid.0, 0),
-        Operation::Read(Read::Qsize { qid }) => (qid.0, 0),
-        Operation::Write(Write::PushAll { .. }) => return None,
+        Operation::Write(Write::Pop { qid }) | Operation::Read(Read::Top { qid } | Read::Qsize { qid }) => (qid.0, 0),
+        Operation::Write(Write::CreateQueue { label }) | Operation::Read(Read::GetQid { label }) => (label.0 as u64, 0),
+        _ => return None,
     };
-    Some((operation.help().kind as u64, about, item))
+    let kind = operations(about, item).iter().position(|known| known == operation)?;
+    Some((kind as u64, about, item))
 }
 
-fn operation(kind: u64, about: u64, item: u64) -> Operation {
-    let (label, qid) = (Label(about as i64), QueueId(about));
-    let help = Operation::HELP.iter().find(|help| help.kind as u64 == kind);
-    match help.expect("every operation has its help").kind {
-        OperationKind::CreateQueue => Operation::Write(Write::CreateQueue { label }),
-        OperationKind::Push => Operation::Write(Write::Push { qid, item: item as i64 }),
-        OperationKind::Pop => Operation::Write(Write::Pop { qid }),
-        OperationKind::GetQid => Operation::Read(Read::GetQid { label }),
-        OperationKind::Top => Operation::Read(Read::Top { qid }),
-        OperationKind::Qsize => Operation::Read(Read::Qsize { qid }),
-    }
-}
-
-/// Returns the kind of outcome, and the number that belongs to it.
-fn packed_outcome(outcome: CallOutcome) -> (u64, u64) {
-    match outcome {
-        CallOutcome::Waits => (0, 0),
-        CallOutcome::GivenUp => (1, 0),
-        CallOutcome::Unknown => (2, 0),
-        CallOutcome::Answered(Ok(answer)) => match answer {
-            Answer::Pushed => (3, 0),
-            Answer::Qid(qid) => (4, qid.0),
-            Answer::Item(item) => (5, item as u64),
-            Answer::Size(size) => (6, size),
-        },
-        CallOutcome::Answered(Err(error)) => match error {
-            QueueError::LabelTaken { qid } => (7, qid.0),
-            QueueError::LabelOutOfRange => (8, 0),
-            QueueError::NoSuchLabel => (9, 0),
-            QueueError::NoSuchQueue => (10, 0),
-            QueueError::Empty => (11, 0),
-            QueueError::Full => (12, 0),
-        },
-    }
-}
-
-fn outcome(kind: u64, number: u64) -> CallOutcome {
+/// Returns the outcomes that can be packed, with this number. A cell stores the position in this list.
+fn outcomes(number: u64) -> [CallOutcome; 13] {
     let qid = QueueId(number);
-    match kind {
-        0 => CallOutcome::Waits,
-        1 => CallOutcome::GivenUp,
-        2 => CallOutcome::Unknown,
-        3 => CallOutcome::Answered(Ok(Answer::Pushed)),
-        4 => CallOutcome::Answered(Ok(Answer::Qid(qid))),
-        5 => CallOutcome::Answered(Ok(Answer::Item(number as i64))),
-        6 => CallOutcome::Answered(Ok(Answer::Size(number))),
-        7 => CallOutcome::Answered(Err(QueueError::LabelTaken { qid })),
-        8 => CallOutcome::Answered(Err(QueueError::LabelOutOfRange)),
-        9 => CallOutcome::Answered(Err(QueueError::NoSuchLabel)),
-        10 => CallOutcome::Answered(Err(QueueError::NoSuchQueue)),
-        11 => CallOutcome::Answered(Err(QueueError::Empty)),
-        _ => CallOutcome::Answered(Err(QueueError::Full)),
-    }
+    [
+        CallOutcome::Answered(Ok(Answer::Pushed)),
+        CallOutcome::Answered(Ok(Answer::Item(number as i64))),
+        CallOutcome::Answered(Ok(Answer::Qid(qid))),
+        CallOutcome::Answered(Ok(Answer::Size(number))),
+        CallOutcome::Answered(Err(QueueError::Empty)),
+        CallOutcome::Answered(Err(QueueError::LabelTaken { qid })),
+        CallOutcome::Answered(Err(QueueError::LabelOutOfRange)),
+        CallOutcome::Answered(Err(QueueError::NoSuchLabel)),
+        CallOutcome::Answered(Err(QueueError::NoSuchQueue)),
+        CallOutcome::Answered(Err(QueueError::Full)),
+        CallOutcome::Waits,
+        CallOutcome::GivenUp,
+        CallOutcome::Unknown,
+    ]
+}
+
+/// Returns the position of an outcome in [`outcomes`], and its number; `None` if the list lacks it.
+fn packed_outcome(outcome: CallOutcome) -> Option<(u64, u64)> {
+    let number = match outcome {
+        CallOutcome::Answered(Ok(Answer::Qid(qid)) | Err(QueueError::LabelTaken { qid })) => qid.0,
+        CallOutcome::Answered(Ok(Answer::Item(item))) => item as u64,
+        CallOutcome::Answered(Ok(Answer::Size(size))) => size,
+        _ => 0,
+    };
+    let kind = outcomes(number).iter().position(|known| *known == outcome)?;
+    Some((kind as u64, number))
 }
 
 impl CompactItem for ClientOperation {
@@ -277,7 +267,7 @@ impl CompactItem for ClientOperation {
 
     fn pack(&self, (): &(), cell: &mut Cell<'_>) -> Option<()> {
         let (kind, about, item) = packed_operation(&self.operation)?;
-        let (end, number) = packed_outcome(self.outcome);
+        let (end, number) = packed_outcome(self.outcome)?;
         // There is room for one number only: the pushed item or the one in the answer. No operation has both.
         if item != 0 && number != 0 {
             return None;
@@ -299,8 +289,8 @@ impl CompactItem for ClientOperation {
             client,
             invoked,
             returned: Some(returned),
-            operation: operation(kinds & 15, about, number),
-            outcome: outcome(kinds >> 4, number),
+            operation: operations(about, number)[(kinds & 15) as usize].clone(),
+            outcome: outcomes(number)[(kinds >> 4) as usize],
         }
     }
 }
@@ -421,23 +411,24 @@ mod tests {
     #[test]
     fn operations_are_packed_without_loss() {
         let numbers = [0, 1, 4_000_000_000, u64::MAX, 1 << 63];
-        let mut operations = Vec::new();
-        for kind in 0..Operation::HELP.len() as u64 {
-            for end in 0..13 {
-                for about in numbers {
-                    for number in numbers {
-                        operations.push(ClientOperation {
+        let mut calls = Vec::new();
+        for about in numbers {
+            for number in numbers {
+                let not_listed = "push 1 2 3".parse().unwrap();
+                for operation in operations(about, number).into_iter().chain([not_listed]) {
+                    for outcome in outcomes(number) {
+                        calls.push(ClientOperation {
                             client: 65_535,
                             invoked: Instant(number),
                             returned: Some(Instant(0)),
-                            operation: operation(kind, about, number),
-                            outcome: outcome(end, number),
+                            operation: operation.clone(),
+                            outcome,
                         });
                     }
                 }
             }
         }
-        are_read_as_written(&operations, |operation, us| {
+        are_read_as_written(&calls, |operation, us| {
             let us = us + 90_000_000;
             ClientOperation {
                 invoked: Instant(us - operation.invoked.0 % 30_000_000),

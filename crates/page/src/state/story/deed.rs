@@ -1,12 +1,13 @@
 //! What a person does, and its names.
 
 use cluster::protocol::AdminRequest;
-use ftqueue::{Operation, Write};
+use ftqueue::Operation;
 use raft_core::{NodeId, Standing};
 
 use super::wording::{name, named};
 use crate::state::cluster::Cluster;
 use crate::state::members::goals;
+use crate::state::write_words;
 
 /// An action of a person on the live cluster.
 #[derive(Clone, Debug, PartialEq)]
@@ -139,10 +140,7 @@ impl Gesture {
             Deed::Call(operation) => {
                 let name = name(operation);
                 match operation {
-                    Operation::Write(Write::CreateQueue { .. }) => own("new queue", "You asked for a new queue"),
-                    Operation::Write(Write::Push { item, .. }) => (name, format!("You pushed {item}")),
-                    Operation::Write(Write::PushAll { .. }) => own(&name, "You pushed several items"),
-                    Operation::Write(Write::Pop { .. }) => own(&name, "You asked to take the first item"),
+                    Operation::Write(write) => write_words::episode(write, name),
                     Operation::Read(_) => own(&name, "You asked a question"),
                 }
             }

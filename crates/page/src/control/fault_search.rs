@@ -13,7 +13,7 @@ use web_sys::{Event, Worker, WorkerOptions, WorkerType};
 
 use super::app::app;
 use super::{announcer, browser};
-use crate::state::futures::{self, Inquiry};
+use crate::state::fault_search::{self, Inquiry};
 
 /// The most searches that are listed. Each holds a copy of the cluster.
 const INQUIRIES_MAX: usize = 20;
@@ -84,7 +84,7 @@ impl Searches {
     }
 
     fn search(self, number: u32, question: FutureQuestion, name: Option<String>, start: Arc<FutureStart>) {
-        let workers = futures::workers(browser::window().navigator().hardware_concurrency() as u32);
+        let workers = fault_search::workers(browser::window().navigator().hardware_concurrency() as u32);
         let state = Uint8Array::from(start.state.as_slice());
         let inquiry = Inquiry {
             number,

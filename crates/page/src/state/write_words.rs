@@ -1,0 +1,42 @@
+//! What the page calls each write to a queue.
+
+use ftqueue::Write;
+
+/// Returns its sign in a node's log in the simple layout.
+pub(super) fn sign(write: &Write) -> String {
+    match write {
+        Write::Push { item, .. } if (-9..100).contains(item) => item.to_string(),
+        Write::Push { .. } | Write::PushAll { .. } => "+".to_owned(),
+        Write::Pop { .. } => "−".to_owned(),
+        Write::CreateQueue { .. } => String::new(),
+    }
+}
+
+/// Returns the words on the message that carries it to a follower.
+pub(super) fn on_message(write: &Write) -> String {
+    match write {
+        Write::CreateQueue { .. } => "new queue".to_owned(),
+        Write::Push { item, .. } if item.unsigned_abs() < 1_000_000 => format!("store {item}"),
+        Write::Push { .. } | Write::PushAll { .. } => "store a push".to_owned(),
+        Write::Pop { .. } => "store a pop".to_owned(),
+    }
+}
+
+/// Returns the title and the heading of its episode in the story. `name` is how the story names the call.
+pub(super) fn episode(write: &Write, name: String) -> (String, String) {
+    match write {
+        Write::CreateQueue { .. } => ("new queue".to_owned(), "You asked for a new queue".to_owned()),
+        Write::Push { item, .. } => (name, format!("You pushed {item}")),
+        Write::PushAll { .. } => (name, "You pushed several items".to_owned()),
+        Write::Pop { .. } => (name, "You asked to take the first item".to_owned()),
+    }
+}
+
+/// Returns the word of the glossary that explains it.
+pub(super) fn in_glossary(write: &Write) -> &'static str {
+    match write {
+        Write::CreateQueue { .. } => "label",
+        Write::Push { .. } | Write::PushAll { .. } => "push",
+        Write::Pop { .. } => "pop",
+    }
+}
