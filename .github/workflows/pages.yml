@@ -22,7 +22,7 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup update stable
-      - run: cargo xtask dist
+      - run: cargo xtask dist --licenses
       - uses: actions/upload-pages-artifact@v5
         with:
           path: dist

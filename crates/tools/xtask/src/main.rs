@@ -158,6 +158,9 @@ struct Dist {
     /// The folder to write; an older site in it is replaced
     #[arg(long, default_value = "dist")]
     out: PathBuf,
+    /// Adds the folder `licenses`, which a public site needs; installs cargo-deny if it is missing
+    #[arg(long)]
+    licenses: bool,
 }
 
 #[derive(Args)]
@@ -372,6 +375,9 @@ fn dist(task: &Dist) -> Result<ExitCode> {
         .arg(&task.out)
         .status()?
         .success();
+    if task.licenses {
+        package::licences::write(&workspace, &task.out.join("licenses"))?;
+    }
     println!("the site is in {}", task.out.display());
     Ok(if is_within_budget {
         ExitCode::SUCCESS

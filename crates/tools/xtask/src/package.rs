@@ -3,7 +3,7 @@
 //! The first two have the same tree (`bin`, `share`). The archive is unpacked into `~/.local` or `/usr/local`; the package into `/usr`.
 
 mod debian;
-mod licences;
+pub mod licences;
 
 use std::env;
 use std::fs;

@@ -54,7 +54,7 @@ const NOT_CRATES: [[&str; 3]; 4] = [
 ///
 /// # Errors
 /// A crate has a licence that `deny.toml` does not allow, or no text of its licence is known.
-pub(super) fn write(workspace: &Workspace, folder: &Path) -> Result<()> {
+pub fn write(workspace: &Workspace, folder: &Path) -> Result<()> {
     for name in OWN {
         files::copy(&workspace.root.join(name), &folder.join(name))?;
     }
