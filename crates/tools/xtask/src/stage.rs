@@ -18,9 +18,15 @@ pub struct Tally {
     pub failed: usize,
     /// The names of the failed tests.
     pub failures: Vec<String>,
+    /// The first lines of each panic that failed a test.
+    pub panics: Vec<Vec<String>>,
     /// The time of each test in seconds, and its name.
     pub times: Vec<(f64, String)>,
 }
+
+/// The summary shows so many lines of a panic, with so many characters each. A CI service may keep only the end of a log.
+const PANIC_LINES: usize = 4;
+const PANIC_CHARACTERS: usize = 500;
 
 /// The number of slowest tests in the summary.
 const SLOWEST_SHOWN: usize = 10;
@@ -46,26 +52,26 @@ impl<'a> Plan<'a> {
         let names: Vec<_> = self.stages.iter().map(|(name, _)| *name).collect();
         let started = Instant::now();
         let mut stages = Stages::default();
-        for (place, (name, work)) in self.stages.into_iter().enumerate() {
-            println!("\n{}", heading(&names, place, started.elapsed()));
+        for (position, (name, work)) in self.stages.into_iter().enumerate() {
+            println!("\n{}", heading(&names, position, started.elapsed()));
             stages.run(name, work);
         }
         stages
     }
 }
 
-/// Returns the heading of the stage at `place`: its name, and the stages that remain.
-fn heading(names: &[&str], place: usize, elapsed: Duration) -> String {
-    let remaining = match &names[place + 1..] {
+/// Returns the heading of the stage at `position`: its name, and the stages that remain.
+fn heading(names: &[&str], position: usize, elapsed: Duration) -> String {
+    let remaining = match &names[position + 1..] {
         [] => "this is the last stage".to_owned(),
         [last] => format!("1 stage remains: {last}"),
         rest => format!("{} stages remain: {}", rest.len(), rest.join(", ")),
     };
     format!(
         "=== stage {} of {}: {}\n{} min so far; {remaining}",
-        place + 1,
+        position + 1,
         names.len(),
-        names[place],
+        names[position],
         elapsed.as_secs() / 60
     )
 }
@@ -127,6 +133,9 @@ impl fmt::Display for Stages {
             for failure in &tally.failures {
                 writeln!(f, "{:width$}  failed: {failure}", "")?;
             }
+            for line in tally.panics.iter().flatten().filter(|line| !line.is_empty()) {
+                writeln!(f, "{:width$}  {line}", "")?;
+            }
             if let Some(error) = error {
                 writeln!(f, "{:width$}  {}", "", error.lines().next().unwrap_or_default())?;
             }
@@ -182,6 +191,12 @@ impl Tally {
         if let Some((test, seconds)) = timed(line) {
             self.times.push((seconds, test.to_owned()));
         }
+        if line.starts_with("thread '") && line.contains(" panicked at ") {
+            self.panics.push(Vec::new());
+        }
+        if let Some(panic) = self.panics.last_mut().filter(|panic| panic.len() < PANIC_LINES) {
+            panic.push(line.chars().take(PANIC_CHARACTERS).collect());
+        }
         if let Some(result) = line.strip_prefix("test result: ") {
             self.passed += number_before(result, " passed");
             self.failed += number_before(result, " failed");
@@ -230,7 +245,7 @@ mod tests {
     #[test]
     fn a_heading_names_the_stage_and_those_that_remain() {
         let names = ["clippy", "native tests", "simulation"];
-        let headings = [0, 1, 2].map(|place| heading(&names, place, Duration::from_secs(100 * place as u64)));
+        let headings = [0, 1, 2].map(|position| heading(&names, position, Duration::from_secs(100 * position as u64)));
         assert_eq!(
             headings,
             [
@@ -257,6 +272,19 @@ mod tests {
     }
 
     #[test]
+    fn the_summary_repeats_the_beginning_of_a_panic() {
+        let output = "before\nthread 'a' (7) panicked at a.rs:1:2:\nassertion failed\n  left: 1\n right: 2\nafter";
+        let mut plan = Plan::default();
+        plan.add("tests", |tally| {
+            output.lines().for_each(|line| tally.count(line));
+            bail!("it broke")
+        });
+        let summary = plan.run().to_string();
+        let shown: Vec<_> = output.lines().map(|line| summary.contains(line.trim())).collect();
+        assert_eq!(shown, [false, true, true, true, true, false], "{summary}");
+    }
+
+    #[test]
     fn results_are_read_from_the_output_of_test_runners() {
         let mut tally = Tally::default();
         for line in [
@@ -275,6 +303,7 @@ mod tests {
                 passed: 48,
                 failed: 1,
                 failures,
+                panics: Vec::new(),
                 times: vec![(1.25, "ring::tests::angles".to_string())],
             }
         );
