@@ -2,6 +2,7 @@
 
 use std::io::{BufRead, BufReader};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -72,8 +73,9 @@ impl Driver {
         self.engine
     }
 
-    pub(crate) async fn browser(&self, manners: Manners) -> WebDriver {
-        let browser = WebDriver::new(&self.address, capabilities(self.engine, manners))
+    /// Starts a browser, or Chromium's headless `shell`.
+    pub(crate) async fn browser(&self, manners: Manners, shell: Option<&Path>) -> WebDriver {
+        let browser = WebDriver::new(&self.address, capabilities(self.engine, manners, shell))
             .await
             .unwrap_or_else(|error| panic!("{} starts no browser: {error}", self.engine.driver()));
         browser
@@ -173,13 +175,13 @@ pub(crate) enum Manners {
     LargeFont,
 }
 
-fn capabilities(engine: Engine, manners: Manners) -> Capabilities {
+fn capabilities(engine: Engine, manners: Manners, shell: Option<&Path>) -> Capabilities {
     const BLOCKED: u8 = 2;
     const ALLOWED: u8 = 1;
     const FIREFOX_ALLOWED: u8 = 5;
     const SPARING: &str = "--enable-features=IntensiveWakeUpThrottling:grace_period_seconds/5";
     let blocks = manners == Manners::KeepsNothing;
-    let asked = match engine {
+    let mut asked = match engine {
         Engine::Chromium => json!({
             "browserName": "chrome",
             "goog:chromeOptions": { "args": [
@@ -205,6 +207,8 @@ fn capabilities(engine: Engine, manners: Manners) -> Capabilities {
             // Chromium's internal pages discard tabs only with this setting.
             "localState": { "internal_only_uis_enabled": true },
             "prefs": {
+                // The headless shell would save downloads in the current folder.
+                "download.default_directory": std::env::temp_dir().join("ftqueue-downloads"),
                 "profile.default_content_setting_values.cookies": if blocks { BLOCKED } else { ALLOWED },
                 "webkit.webprefs.minimum_font_size": if manners == Manners::LargeFont { 18 } else { 0 },
             } },
@@ -228,6 +232,9 @@ fn capabilities(engine: Engine, manners: Manners) -> Capabilities {
             "webkitgtk:browserOptions": { "binary": engine.browser(), "args": ["--automation"] },
         }),
     };
+    if let Some(shell) = shell {
+        asked["goog:chromeOptions"]["binary"] = json!(shell);
+    }
     let Value::Object(asked) = asked else {
         unreachable!("an object")
     };

@@ -7,6 +7,7 @@ mod browser;
 mod browsers;
 mod layout;
 mod page;
+mod shell;
 mod site;
 mod slow_line;
 
@@ -72,8 +73,11 @@ fn drive_in(manners: Manners, site: &Site, query: &str, test: impl FnOnce(&Page)
     let left = turn.open.take();
     if manners == Manners::Usual {
         let page = match left {
-            Some(page) => page.again(site, query),
-            None => Page::open(manners, site, query),
+            Some(page) if page.suits_this_test() => page.again(site, query),
+            other => {
+                other.into_iter().for_each(Page::close);
+                Page::open(manners, site, query)
+            }
         };
         let page = carry_out(page, test);
         if page.can_be_left() {

@@ -1,6 +1,6 @@
 //! The page, used as by a person and by a script.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -12,6 +12,7 @@ use xtask::engines::Engine;
 use crate::browser::{Driver, Manners};
 use crate::eventually;
 use crate::layout;
+use crate::shell;
 use crate::site::Site;
 
 /// A page with its cluster. Every method waits until its effect is there, and panics if it does not appear.
@@ -20,6 +21,8 @@ pub struct Page {
     runtime: Runtime,
     driver: Driver,
     browser: WebDriver,
+    /// Chromium's headless shell, if it runs in place of the whole browser.
+    shell: Option<PathBuf>,
     address: String,
 }
 
@@ -122,11 +125,13 @@ impl Page {
             .build()
             .expect("a runtime");
         let driver = Driver::start(Engine::of_environment());
-        let browser = runtime.block_on(driver.browser(manners));
+        let shell = shell::for_this_test().filter(|_| manners == Manners::Usual);
+        let browser = runtime.block_on(driver.browser(manners, shell.as_deref()));
         let page = Page {
             runtime,
             driver,
             browser,
+            shell,
             address,
         };
         page.go(query);
@@ -136,6 +141,11 @@ impl Page {
     /// Reports whether the browser can stay open for the next test, because it ends with this process.
     pub(crate) fn can_be_left(&self) -> bool {
         self.driver.ends_with_us()
+    }
+
+    /// Reports whether this is the kind of browser that the running test uses.
+    pub(crate) fn suits_this_test(&self) -> bool {
+        self.shell == shell::for_this_test()
     }
 
     /// Prepares the browser for the next test: one new tab, and none of the old ones.
@@ -278,6 +288,21 @@ impl Page {
     pub fn status(&self) -> Status {
         let status = self.eval("return await ftqueue.status()");
         serde_json::from_value(status.clone()).unwrap_or_else(|error| panic!("{error} in {status}"))
+    }
+
+    /// Waits until so much virtual time has passed. Returns its speed in that time, by the browser's own clock.
+    #[track_caller]
+    pub fn speed_during(&self, virtual_ms: f64) -> f64 {
+        let clocks = || {
+            let both = self.eval("return [(await ftqueue.status()).now_ms, performance.now()]");
+            serde_json::from_value::<(f64, f64)>(both).expect("two times")
+        };
+        let (virtual_start, wall_start) = clocks();
+        eventually(20.0, "virtual time passes", || {
+            let (virtual_now, wall_now) = clocks();
+            let passed_ms = virtual_now - virtual_start;
+            (passed_ms >= virtual_ms).then(|| passed_ms / (wall_now - wall_start))
+        })
     }
 
     /// Runs a command.

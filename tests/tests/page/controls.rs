@@ -117,9 +117,8 @@ fn time_stands_steps_and_runs_slowly() {
             )
         });
         page.click_named("Play");
-        let (before, wall) = (page.status(), std::time::Instant::now());
-        std::thread::sleep(std::time::Duration::from_secs(2));
-        let rate = (page.status().now_ms - before.now_ms) / wall.elapsed().as_secs_f64() / 1000.0;
+        let before = page.status();
+        let rate = page.speed_during(200.0);
         assert!((0.08..0.12).contains(&rate), "a tenth of real time, not {rate:.3}");
         assert_eq!(
             page.status().term,
@@ -180,10 +179,24 @@ fn load_is_served_and_stopped() {
             (page.status().commit_index > committed + 100).then_some(())
         });
         page.click_text("button", "Stop load");
-        std::thread::sleep(std::time::Duration::from_millis(1_500));
-        let stopped = page.status().commit_index;
+        eventually(10.0, "no operation waits", || {
+            let has_stopped = page.text(".load-row").contains("Start load");
+            (has_stopped && page.text(".tabs .num").is_empty()).then_some(())
+        });
+        let term = page.status().term;
+        // The leader has answered all operations, so this entry is the last one.
+        page.value_of("create_queue 7");
+        let stopped = eventually(10.0, "all nodes have applied it", || {
+            let status = page.status();
+            let has_it = |node: &tests::Node| node.queues.iter().any(|queue| queue.label == 7);
+            status.nodes.iter().all(has_it).then_some(status)
+        });
         throughout(1.0, || {
-            assert_eq!(page.status().commit_index, stopped, "a stopped load is stopped")
+            // Each new leader writes one entry of its own.
+            let now = page.status();
+            let elections = now.nodes.iter().map(|node| node.term.saturating_sub(term)).max();
+            let new_entries = now.commit_index.saturating_sub(stopped.commit_index);
+            assert!(Some(new_entries) <= elections, "a stopped load is stopped: {now:?}");
         });
         assert!(page.status().nodes.iter().all(|node| node.error.is_none()));
     });
@@ -406,9 +419,7 @@ fn defaults_change_the_speed_of_the_clock() {
         page.click_text("button", "Settings");
         page.click_text("dialog[open] button", "Defaults");
         assert_eq!(page.status().rate, 1.0);
-        let (before_ms, wall) = (page.status().now_ms, std::time::Instant::now());
-        std::thread::sleep(std::time::Duration::from_secs(2));
-        let rate = (page.status().now_ms - before_ms) / wall.elapsed().as_secs_f64() / 1000.0;
+        let rate = page.speed_during(500.0);
         assert!((0.5..1.5).contains(&rate), "time runs at {rate:.2} ×");
     });
 }

@@ -16,6 +16,8 @@ fn six_operations() {
         let least = page.submit(&format!("pop {qid}"));
         assert_eq!(least.value, json!("-9223372036854775808"));
         assert_eq!(least.text, "-9223372036854775808");
+        assert!(page.submit(&format!("push {qid} 4 5 6")).ok);
+        assert_eq!(page.pop_all(qid), [4, 5, 6]);
     });
 }
 
@@ -76,19 +78,6 @@ fn bad_input_is_named_and_changes_nothing() {
     });
 }
 
-/// The items come out in order.
-#[test]
-fn several_items_are_pushed_as_one() {
-    drive("?nodes=3", |page| {
-        let qid = page.value_of("create_queue 7");
-        assert!(page.submit(&format!("push {qid} 4 5 6")).ok);
-        assert_eq!(page.value_of(&format!("qsize {qid}")), 3);
-        for item in 4..=6 {
-            assert_eq!(page.value_of(&format!("pop {qid}")), item);
-        }
-    });
-}
-
 #[test]
 fn typed_commands_stay_among_the_results() {
     const ENTER: char = '\u{e007}';
@@ -142,7 +131,9 @@ fn a_command_waits_for_a_majority() {
         page.crash(3);
         page.eval(&format!("window.late = ftqueue.submit('push {qid} 5')"));
         page.restart(1);
-        std::thread::sleep(std::time::Duration::from_secs(1));
+        eventually(5.0, "the node finds no leader", || {
+            page.status().node(1).role.contains("candidate").then_some(())
+        });
         assert_eq!(
             page.eval("return await Promise.race([window.late, 'under way'])"),
             "under way"

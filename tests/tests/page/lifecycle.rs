@@ -326,14 +326,8 @@ fn nodes_do_not_stop_when_the_page_comes_to_itself() {
                 "const began = performance.now(); for (let n = 0; n < 20; n += 1) await ftqueue.submit('qsize 1'); return performance.now() - began",
             );
             println!("20 reads in {took_ms} ms");
-            let (now, since) = (page.status().now_ms, std::time::Instant::now());
-            std::thread::sleep(std::time::Duration::from_secs(2));
-            let ran_ms = page.status().now_ms - now;
-            let wall_ms = since.elapsed().as_secs_f64() * 1000.0;
-            assert!(
-                ran_ms > 0.9 * wall_ms,
-                "{ran_ms:.0} ms of virtual time passed in {wall_ms:.0} ms"
-            );
+            let speed = page.speed_during(2_000.0);
+            assert!(speed > 0.9, "virtual time runs at {speed:.2} ×");
         }
         // On a busy computer there may be elections, but every guarantee holds.
         is_judged_safe(page);

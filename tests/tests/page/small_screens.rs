@@ -93,7 +93,14 @@ fn picture_for_the_docs() {
             page.value_of(&format!("push {other} {item}"));
         }
         page.value_of(&format!("pop {qid}"));
-        std::thread::sleep(std::time::Duration::from_millis(300));
+        eventually(10.0, "all running nodes have applied the pop", || {
+            let status = page.status();
+            status
+                .up()
+                .all(|node| node.commit_index == status.commit_index)
+                .then_some(())
+        });
+        page.eval("for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);");
         page.picture(&picture);
         let bytes = std::fs::metadata(&picture).expect("a picture").len();
         assert!(bytes > 20_000, "a picture of {bytes} bytes shows nothing");

@@ -489,11 +489,10 @@ mod tests {
             let [said] = refused.as_slice() else {
                 panic!("{query}: {refused:?}")
             };
-            assert!(said.starts_with(&format!("{query}: ")), "{said}");
-            assert!(said.contains(range), "{said}");
-            assert!(said.ends_with(&format!("; {holds} is used.")), "{said}");
             let name = query.split('=').next().unwrap_or_default();
             let known = NUMBERS.iter().find(|known| known.name == name).unwrap();
+            let label = known.range.label;
+            assert_eq!(*said, format!("{query}: {label} must be {range}; {holds} is used."));
             assert_eq!((known.read)(&settings).to_string(), holds, "{query}");
         }
     }

@@ -23,6 +23,9 @@ pub enum Engine {
 /// The environment variable that chooses the engine for the tests of the page.
 pub const ENGINE_VARIABLE: &str = "FTQUEUE_ENGINE";
 
+/// Debian's program and package with Chromium's headless shell.
+const SHELL: &str = "chromium-headless-shell";
+
 /// All engines.
 pub const ENGINES: [Engine; 3] = [Engine::Chromium, Engine::Firefox, Engine::WebKit];
 
@@ -77,6 +80,11 @@ impl Engine {
         names.iter().find_map(|name| find(name))
     }
 
+    /// Returns the path of a program with this engine but without a browser's window, if there is one on this machine.
+    pub fn shell(self) -> Option<PathBuf> {
+        find(SHELL).filter(|_| self == Engine::Chromium)
+    }
+
     /// Returns the name of the WebDriver program that controls the browser.
     pub fn driver(self) -> &'static str {
         match self {
@@ -107,7 +115,13 @@ impl Engine {
         }
         match self {
             Engine::Firefox => tools::ensure_geckodriver(workspace),
-            Engine::Chromium | Engine::WebKit => Ok(Vec::new()),
+            Engine::Chromium => {
+                if packages::ensure(SHELL).is_err() {
+                    println!("the tests of the page will take longer without {SHELL}, which Debian has as a package");
+                }
+                Ok(Vec::new())
+            }
+            Engine::WebKit => Ok(Vec::new()),
         }
     }
 

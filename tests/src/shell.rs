@@ -1,0 +1,54 @@
+//! Chooses the tests that run in Chromium's headless shell.
+//!
+//! The shell has the same engine as the browser, but no window and no tab strip. So it needs far less processor time. It never hides,
+//! freezes or discards a page. Tests about that, about what a browser stores, and all benchmarks use the whole browser.
+
+use std::path::PathBuf;
+
+use xtask::engines::Engine;
+
+/// The files of `tests/page` whose tests need only a page that is shown.
+const FILES: &[&str] = &[
+    "accessible",
+    "controls",
+    "deleting",
+    "explanations",
+    "extensions",
+    "fitting",
+    "future",
+    "german",
+    "input",
+    "keys",
+    "lazy_loading",
+    "learning",
+    "links",
+    "long",
+    "losses",
+    "members",
+    "messages",
+    "opening",
+    "panel_sizes",
+    "paper",
+    "promises",
+    "reload",
+    "rollback",
+    "rules",
+    "servers",
+    "simple_layout",
+    "slow_motion",
+    "small_screens",
+    "tab_order",
+    "teaching",
+    "time",
+    "translated",
+    "typing",
+    "words",
+];
+
+/// Returns the shell, if the running test may use it and this machine has it.
+pub(crate) fn for_this_test() -> Option<PathBuf> {
+    // Rust's test harness names each thread after its test.
+    let thread = std::thread::current();
+    let (file, _) = thread.name()?.split_once("::")?;
+    Engine::of_environment().shell().filter(|_| FILES.contains(&file))
+}
