@@ -183,20 +183,15 @@ fn load_is_served_and_stopped() {
             let has_stopped = page.text(".load-row").contains("Start load");
             (has_stopped && page.text(".tabs .num").is_empty()).then_some(())
         });
-        let term = page.status().term;
         // The leader has answered all operations, so this entry is the last one.
         page.value_of("create_queue 7");
         let stopped = eventually(10.0, "all nodes have applied it", || {
             let status = page.status();
             let has_it = |node: &tests::Node| node.queues.iter().any(|queue| queue.label == 7);
-            status.nodes.iter().all(has_it).then_some(status)
+            status.nodes.iter().all(has_it).then_some(status.commit_index)
         });
         throughout(1.0, || {
-            // Each new leader writes one entry of its own.
-            let now = page.status();
-            let elections = now.nodes.iter().map(|node| node.term.saturating_sub(term)).max();
-            let new_entries = now.commit_index.saturating_sub(stopped.commit_index);
-            assert!(Some(new_entries) <= elections, "a stopped load is stopped: {now:?}");
+            assert_eq!(page.status().commit_index, stopped, "a stopped load is stopped")
         });
         assert!(page.status().nodes.iter().all(|node| node.error.is_none()));
     });

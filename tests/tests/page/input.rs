@@ -1,7 +1,7 @@
 //! Operations that a person or a script submits, with valid and with invalid input.
 
 use serde_json::json;
-use tests::{drive, eventually};
+use tests::{drive, eventually, throughout};
 
 #[test]
 fn six_operations() {
@@ -17,6 +17,7 @@ fn six_operations() {
         assert_eq!(least.value, json!("-9223372036854775808"));
         assert_eq!(least.text, "-9223372036854775808");
         assert!(page.submit(&format!("push {qid} 4 5 6")).ok);
+        assert_eq!(page.value_of(&format!("qsize {qid}")), 3);
         assert_eq!(page.pop_all(qid), [4, 5, 6]);
     });
 }
@@ -134,10 +135,10 @@ fn a_command_waits_for_a_majority() {
         eventually(5.0, "the node finds no leader", || {
             page.status().node(1).role.contains("candidate").then_some(())
         });
-        assert_eq!(
-            page.eval("return await Promise.race([window.late, 'under way'])"),
-            "under way"
-        );
+        throughout(1.0, || {
+            let late = page.eval("return await Promise.race([window.late, 'under way'])");
+            assert_eq!(late, "under way");
+        });
         page.restart(2);
         let outcome = page.eval("return await window.late");
         assert_eq!(outcome["ok"], true, "{outcome}");

@@ -1,13 +1,12 @@
 //! Names the marks of the page by their keys in the glossary. A test looks up every text of this file there.
 
-use ftqueue::Command;
+use ftqueue::{Command, Write};
 use raft_core::{LogIndex, Payload, Role, Standing};
 use trace::protocol::LIVE;
 
 use super::cluster::{Cluster, EntryMark, Node};
 use super::entry::repeated;
 use super::why::Copy;
-use super::write_words;
 
 /// The arc around a node.
 pub const TIMER: &str = "timer";
@@ -60,7 +59,11 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: EntryPart) 
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. }) => "session",
         Payload::Command(Command::RaiseQueueLimit) => "queue",
         Payload::Command(Command::NameHistory { .. }) => "log",
-        Payload::Command(Command::Write { write, .. }) => write_words::in_glossary(write),
+        Payload::Command(Command::Write { write, .. }) => match write {
+            Write::CreateQueue { .. } => "label",
+            Write::Push { .. } | Write::PushAll { .. } => "push",
+            Write::Pop { .. } => "pop",
+        },
     };
     let state = match cluster.mark(node, index) {
         Some(EntryMark::Applied) if part == EntryPart::Bottom => "applied",

@@ -31,12 +31,3 @@ pub(super) fn episode(write: &Write, name: String) -> (String, String) {
         Write::Pop { .. } => (name, "You asked to take the first item".to_owned()),
     }
 }
-
-/// Returns the word of the glossary that explains it.
-pub(super) fn in_glossary(write: &Write) -> &'static str {
-    match write {
-        Write::CreateQueue { .. } => "label",
-        Write::Push { .. } | Write::PushAll { .. } => "push",
-        Write::Pop { .. } => "pop",
-    }
-}
