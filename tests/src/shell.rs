@@ -1,7 +1,8 @@
 //! Chooses the tests that run in Chromium's headless shell.
 //!
 //! The shell has the same engine as the browser, but no window and no tab strip. So it needs far less processor time. It never hides,
-//! freezes or discards a page. Tests about that, about what a browser stores, and all benchmarks use the whole browser.
+//! freezes or discards a page. Tests about that, about several tabs, about quotas and failures of the storage, and all benchmarks
+//! use the whole browser.
 
 use std::path::PathBuf;
 

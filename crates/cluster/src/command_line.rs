@@ -256,6 +256,26 @@ mod tests {
     }
 
     #[test]
+    fn the_refusal_of_a_malformed_operation_names_its_cause() {
+        for (command, named) in [
+            ("", ""),
+            ("psh 1 42", "psh"),
+            ("push", "push"),
+            ("push 1", "push"),
+            ("push 1 2 x", "x"),
+            ("pop 1 2", "pop"),
+            ("push 1 forty-two", "forty-two"),
+            ("push 1 9223372036854775808", "9223372036854775808"),
+            ("create_queue -99999999999999999999", "-99999999999999999999"),
+            ("pop 1; pop 1", "1;"),
+            ("<b>push</b>", "<b>push</b>"),
+        ] {
+            let error = parse(command).expect_err(command);
+            assert!(!error.is_empty() && error.contains(named), "{command:?}: {error}");
+        }
+    }
+
+    #[test]
     fn the_minus_of_documents_is_a_minus() {
         assert_eq!(parse("push 1 −5"), "push 1 -5".parse().map_err(|_| String::new()));
         assert!(parse("push 1 5−").is_err());

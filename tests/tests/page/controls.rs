@@ -197,45 +197,33 @@ fn load_is_served_and_stopped() {
     });
 }
 
-#[test]
-fn settings_warn_when_a_round_trip_outlives_the_timer() {
-    drive("", |page| {
-        page.leader_within(5.0);
-        page.click_text("button", "Settings");
-        assert_eq!(page.text(".settings-warning"), "");
-        set(page, "Delay", 200);
-        let warning = eventually(2.0, "a warning", || {
-            Some(page.text(".settings-warning")).filter(|text| !text.is_empty())
-        });
-        assert!(warning.contains("round trip"), "{warning}");
-        set(page, "Delay", 8);
-        eventually(2.0, "the warning goes", || {
-            page.text(".settings-warning").is_empty().then_some(())
-        });
-    });
-}
-
 /// The page corrects timers with which no leader could ever be elected, from the address and from the dialog, and says
-/// so.
+/// so. It warns of timers that are too short for the links. `state::settings` tests the other sentences.
 #[test]
-fn timers_that_never_elect_are_changed_and_the_page_says_so() {
-    drive("?election_min=150&election_max=150", |page| {
+fn timers_that_never_elect_are_changed_and_doubtful_ones_get_a_warning() {
+    drive("?nodes=3&election_min=150&election_max=150", |page| {
         let notice = page.text(".notices");
         assert!(notice.contains("every election timeout is 150 ms"), "{notice}");
         assert!(notice.contains("150 to 300 ms"), "{notice}");
         page.leader_within(5.0);
         page.click_text("button", "Settings");
+        assert_eq!(page.text(".settings-warning"), "");
+        let warning = || {
+            eventually(2.0, "a warning", || {
+                Some(page.text(".settings-warning")).filter(|text| !text.is_empty())
+            })
+        };
+        set(page, "Delay", 200);
+        assert!(warning().contains("round trip"), "{}", warning());
+        set(page, "Delay", 8);
+        eventually(2.0, "the warning goes", || {
+            page.text(".settings-warning").is_empty().then_some(())
+        });
         set(page, "Heartbeat", 400);
-        let warning = eventually(2.0, "a warning", || {
-            Some(page.text(".settings-warning")).filter(|text| !text.is_empty())
-        });
-        assert!(warning.contains("a heartbeat comes every 400 ms"), "{warning}");
-        assert!(warning.contains("a heartbeat every 50 ms"), "{warning}");
+        assert!(warning().contains("a heartbeat comes every 400 ms"), "{}", warning());
+        assert!(warning().contains("a heartbeat every 50 ms"), "{}", warning());
         set(page, "Longest election timeout", 151);
-        let warning = eventually(2.0, "another warning", || {
-            Some(page.text(".settings-warning")).filter(|text| text.contains("151 ms"))
-        });
-        assert!(warning.contains("split the votes"), "{warning}");
+        eventually(2.0, "another warning", || warning().contains("151 ms").then_some(()));
     });
 }
 

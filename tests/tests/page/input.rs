@@ -29,20 +29,8 @@ fn bad_input_is_named_and_changes_nothing() {
         page.value_of(&format!("push {qid} 1"));
         let before = page.status();
 
-        // Malformed operations are explained and not sent.
-        for (command, named) in [
-            ("", ""),
-            ("psh 1 42", "psh"),
-            ("push", "push"),
-            ("push 1", "push"),
-            ("push 1 2 x", "x"),
-            ("pop 1 2", "pop"),
-            ("push 1 forty-two", "forty-two"),
-            ("push 1 9223372036854775808", "9223372036854775808"),
-            ("create_queue -99999999999999999999", "-99999999999999999999"),
-            ("pop 1; pop 1", "1;"),
-            ("<b>push</b>", "<b>push</b>"),
-        ] {
+        // Malformed operations are explained and not sent. `cluster::command_line` tests more of them.
+        for (command, named) in [("", ""), ("psh 1 42", "psh"), ("<b>push</b>", "<b>push</b>")] {
             let outcome = page.submit(command);
             assert!(!outcome.ok && outcome.tries == 0, "{command:?}: {outcome:?}");
             let error = outcome.error.unwrap_or_default();

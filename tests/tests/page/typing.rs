@@ -147,39 +147,28 @@ fn the_command_line_and_the_speed_are_left_to_who_is_in_them() {
     });
 }
 
+/// `state::settings` tests the sentences for the other settings.
 #[test]
 fn an_address_that_asks_for_too_much_is_told_what_holds() {
-    drive(
-        "?nodes=99&speed=1e99&snapshot=0&loss=150&elction_min=100&start=al&delay=quick&cluster=mine",
-        |page| {
-            let notice = eventually(5.0, "a notice", || {
-                Some(page.text(".notices")).filter(|text| !text.is_empty())
-            });
-            for said in [
-                "nodes=99: Nodes must be a whole number from 1 to 15; 15 is used.",
-                "speed=1e99: Speed must be a number from 0.001 to 10; 10 is used.",
-                "snapshot=0: Snapshot after must be a whole number from 1 to 1000000 entries; 1 is used.",
-                "loss=150: Loss must be a number from 0 to 100 %; 100 is used.",
-                "elction_min=100: there is no such setting; the settings are nodes, election_min,",
-                "start=al: it must be all or none.",
-                "delay=quick: Delay must be a number from 0 to 10000 ms; 8 is used.",
-                "cluster: this browser has no such cluster, so the page shows your own.",
-            ] {
-                assert!(notice.contains(said), "{said} is not in {notice}");
-            }
-            assert_eq!(page.status().nodes.len(), 15);
-            assert_eq!(page.status().rate, 10.0);
+    let query = "?nodes=0&speed=1e99&election_min=500&election_max=100&cluster=mine";
+    drive(query, |page| {
+        let notice = eventually(5.0, "a notice", || {
+            Some(page.text(".notices")).filter(|text| !text.is_empty())
+        });
+        for said in [
+            "nodes=0: Nodes must be a whole number from 1 to 15; 1 is used.",
+            "speed=1e99: Speed must be a number from 0.001 to 10; 10 is used.",
+            "the longest election timeout, 100 ms, is shorter than the shortest, 500 ms",
+            "500 to 1000 ms",
+            "cluster: this browser has no such cluster, so the page shows your own.",
+        ] {
+            assert!(notice.contains(said), "{said} is not in {notice}");
+        }
+        assert_eq!(page.status().nodes.len(), 1);
+        assert_eq!(page.status().rate, 10.0);
 
-            page.go("?nodes=3&speed=1&snapshot=4096&loss=0&election_min=500&election_max=100");
-            let notice = page.text(".notices");
-            assert!(
-                notice.contains("the longest election timeout, 100 ms, is shorter than the shortest, 500 ms"),
-                "{notice}"
-            );
-            assert!(notice.contains("500 to 1000 ms"), "{notice}");
-            page.go("?nodes=3&election_min=150&election_max=300&heartbeat=50&theme=dark&keys=on&start=all");
-            page.leader_within(10.0);
-            assert_eq!(page.text(".notices"), "", "valid settings cause no notice");
-        },
-    );
+        page.go("?nodes=3&speed=1&election_min=150&election_max=300&heartbeat=50&theme=dark&keys=on&start=all");
+        page.leader_within(10.0);
+        assert_eq!(page.text(".notices"), "", "valid settings cause no notice");
+    });
 }

@@ -497,6 +497,41 @@ mod tests {
         }
     }
 
+    #[test]
+    fn an_address_with_many_mistakes_gets_a_sentence_for_each() {
+        let (settings, refused) =
+            parse_address("nodes=99&speed=1e99&snapshot=0&loss=150&elction_min=100&start=al&delay=quick");
+        let expected = [
+            "nodes=99: Nodes must be a whole number from 1 to 15; 15 is used.",
+            "speed=1e99: Speed must be a number from 0.001 to 10; 10 is used.",
+            "snapshot=0: Snapshot after must be a whole number from 1 to 1000000 entries; 1 is used.",
+            "loss=150: Loss must be a number from 0 to 100 %; 100 is used.",
+            "elction_min=100: there is no such setting; the settings are nodes, election_min,",
+            "start=al: it must be all or none.",
+            "delay=quick: Delay must be a number from 0 to 10000 ms; 8 is used.",
+        ];
+        assert_eq!(refused.len(), expected.len(), "{refused:?}");
+        for said in expected {
+            assert!(refused.iter().any(|sentence| sentence.starts_with(said)), "{said}");
+        }
+        assert_eq!((settings.nodes, settings.rate), (15, 10.0));
+    }
+
+    #[test]
+    fn timers_that_are_too_short_for_the_links_get_a_warning() {
+        let warning = |query| parse_address(query).0.warning();
+        assert_eq!(warning("delay=8"), None);
+        for (query, said) in [
+            ("delay=200", "A round trip takes up to 408 ms"),
+            ("heartbeat=140", "The next heartbeat may arrive only after 152 ms"),
+            ("election_max=151", "150 ms to 151 ms"),
+            ("election_max=151", "split the votes"),
+        ] {
+            let warning = warning(query).unwrap_or_default();
+            assert!(warning.contains(said), "{query}: {warning}");
+        }
+    }
+
     /// The address comes from `cluster.toml`, so these are the values that the processes use.
     #[test]
     fn the_timers_of_server_processes_stay_as_they_are() {
