@@ -58,3 +58,20 @@ fn lines_of_the_paper_light_up_and_lead_to_their_instants() {
         says("[role=tab][aria-selected=true]", "Inspector");
     });
 }
+
+/// On a narrow screen, the panel with the paper is behind a tab.
+#[test]
+fn a_dialog_whose_panel_a_narrow_window_hides_does_not_block_the_page() {
+    drive("?nodes=3", |page| {
+        page.leader_within(20.0);
+        page.click("[aria-controls=paper]");
+        let has = |selector: &str| page.eval(&format!("return !!document.querySelector({selector:?})")) == true;
+        eventually(30.0, "the lines", || has("[data-line=snapshot-save]").then_some(()));
+        page.click("[data-line=snapshot-save]");
+        eventually(30.0, "the code", || has("[data-do=show-code]:enabled").then_some(()));
+        page.click("[data-do=show-code]");
+        eventually(5.0, "the dialog", || has("#code-dialog[open]").then_some(()));
+        page.resize(380, 700);
+        eventually(5.0, "no open dialog", || (!has("dialog[open]")).then_some(()));
+    });
+}

@@ -79,7 +79,10 @@ pub(super) fn start() {
         // Canvases may have another size now.
         untrack(|| app().touch());
     });
-    browser::on(&browser::window(), "resize", || app().touch());
+    browser::on(&browser::window(), "resize", || {
+        app().touch();
+        super::dialog::close_if_hidden();
+    });
     // A click may crash a node, which must have reported its last heartbeats by then.
     browser::on(&browser::window(), "pointerdown", || app().touch());
     // A teacher writes a lesson with all panels at hand.
