@@ -235,6 +235,14 @@ impl SimulatedDisk {
         Ok(last)
     }
 
+    /// Makes the oldest flush due at `now`, and lets all others wait. Returns whether there is one.
+    pub(crate) fn make_only_oldest_due(&mut self, now: Instant) -> bool {
+        for (number, flush) in self.flushes.iter_mut().enumerate() {
+            flush.done_at = if number == 0 { now } else { Instant::NEVER };
+        }
+        !self.flushes.is_empty()
+    }
+
     /// Reports whether a write waits for space.
     pub(crate) fn out_of_space(&self) -> bool {
         self.disk.out_of_space().is_some()

@@ -8,13 +8,14 @@ use cluster::bounded_decode::{BoundedDecodeError, take_within};
 use cluster::protocol::WORKERS_MAX;
 use raft_core::{EmptyDisk, Features, Instant, NodeId, PRIORITY_MAX, Revision, TimingError};
 
+use crate::moves::{MOVES_MAX, Move};
 use crate::scenario::{FaultSpec, Scenario, TAIL_US_MAX, nodes_in};
 use crate::settings::{Histories, RATE_MAX, SECONDS_MAX, Wipes, skewed};
 
 /// The first bytes of every file.
 pub const MAGIC: [u8; 8] = *b"ftqrun\r\n";
-/// The version of the format that this build writes.
-pub const VERSION: u8 = 7;
+/// The latest version of the format. Only a run with moves needs it; this build writes others in the version before.
+pub const VERSION: u8 = 8;
 /// The oldest version that this build reads. Its nodes use no extension, and all of them are founders.
 const VERSION_MIN: u8 = 3;
 /// The first version that says when disks are wiped. In earlier ones, nodes without data guess.
@@ -73,7 +74,13 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
     let extensions = (settings.features, &settings.priorities, settings.spares);
     let hosts = (settings.wipes, settings.lost_disk, settings.connections_close);
     let checks = (settings.histories, settings.checks_liveness, settings.revision);
-    let body = postcard::to_allocvec(&(scenario, extensions, hosts, checks)).map_err(|error| error.to_string())?;
+    let without_moves = (scenario, extensions, hosts, checks);
+    let (version, body) = if scenario.moves.is_empty() {
+        (VERSION_WITH_HISTORIES, postcard::to_allocvec(&without_moves))
+    } else {
+        (VERSION, postcard::to_allocvec(&(without_moves, &scenario.moves)))
+    };
+    let body = body.map_err(|error| error.to_string())?;
     if body.len() + HEAD_BYTES > FILE_BYTES_MAX {
         return Err(format!(
             "the run takes {} bytes, and a file can hold {FILE_BYTES_MAX}: make it shorter",
@@ -81,7 +88,7 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
         ));
     }
     let mut bytes = MAGIC.to_vec();
-    bytes.push(VERSION);
+    bytes.push(version);
     bytes.extend_from_slice(&crc32fast::hash(&body).to_le_bytes());
     bytes.extend_from_slice(&body);
     Ok(bytes)
@@ -121,6 +128,11 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
         VERSION_WITH_HISTORIES.. => take_within(rest, EXTENSIONS_BYTES_MAX).map_err(|_| FileError::Damaged)?,
         _ => ((Histories::One, false, Revision::SmallSnapshotParts), rest),
     };
+    let (moves, rest) = match *version {
+        VERSION => take_within(rest, MEMORY_BYTES_MAX).map_err(refusal)?,
+        _ => (Vec::new(), rest),
+    };
+    scenario.moves = moves;
     let settings = &mut scenario.settings;
     (settings.histories, settings.checks_liveness, settings.revision) = checks;
     (settings.wipes, settings.lost_disk, settings.connections_close) = hosts;
@@ -129,7 +141,33 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
         return Err(FileError::Damaged);
     }
     check(&scenario)?;
+    check_moves(&scenario)?;
     Ok(scenario)
+}
+
+fn check_moves(scenario: &Scenario) -> Result<(), FileError> {
+    let (moves, settings) = (&scenario.moves, &scenario.settings);
+    let (Some((begin, first)), Some((end, _))) = (moves.first(), moves.last()) else {
+        return Ok(());
+    };
+    let is_possible = |next: Move| {
+        let names_members = next.nodes().iter().all(|node| (1..=settings.nodes).contains(&node.0));
+        names_members
+            && match next {
+                Move::TakeOver(_, lost_disk) => matches!(lost_disk, EmptyDisk::Wiped | EmptyDisk::WipedGuessing),
+                _ => true,
+            }
+    };
+    let is_in_time = begin.0 <= settings.duration.0
+        && end.since(*begin).0 <= ELECTION_US_MAX
+        && moves.is_sorted_by_key(|(at, _)| *at);
+    if moves.len() > MOVES_MAX || !is_in_time || !matches!(first, Move::TakeOver(..)) {
+        return Err(FileError::Absurd("its moves are too many, or out of order"));
+    }
+    if !moves.iter().all(|(_, next)| is_possible(*next)) {
+        return Err(FileError::Absurd("one of its moves is impossible"));
+    }
+    Ok(())
 }
 
 fn check(scenario: &Scenario) -> Result<(), FileError> {
@@ -334,6 +372,35 @@ mod tests {
             read(&write(&absurd).unwrap()),
             Err(FileError::Absurd("the number of nodes is out of range"))
         );
+    }
+
+    #[test]
+    fn only_a_run_with_moves_needs_the_latest_version() {
+        let options = ScenarioOptions {
+            nodes: Some(3),
+            seconds: Some(2),
+            ..ScenarioOptions::default()
+        };
+        let mut scenario = Scenario::drawn(3, options);
+        assert_eq!(write(&scenario).unwrap()[MAGIC.len()], 7);
+        let take_over = (Instant(5), Move::TakeOver(scenario.settings.rules, EmptyDisk::Wiped));
+        let fire = |at, node| (Instant(at), Move::FireTimer(NodeId(node)));
+        scenario.moves = vec![take_over, fire(6, 3)];
+        let bytes = write(&scenario).unwrap();
+        assert_eq!((bytes[MAGIC.len()], read(&bytes)), (8, Ok(scenario.clone())));
+
+        for wrong in [
+            vec![fire(6, 3)],
+            vec![take_over, fire(4, 3)],
+            vec![take_over, fire(6, 4)],
+            vec![take_over, fire(6, 0)],
+            vec![take_over, fire(u64::MAX, 3)],
+            vec![(Instant(2_000_001), take_over.1)],
+            vec![take_over; MOVES_MAX + 1],
+        ] {
+            scenario.moves = wrong;
+            assert!(matches!(read(&write(&scenario).unwrap()), Err(FileError::Absurd(_))));
+        }
     }
 
     /// Timers that work can become too close to each other on a clock that runs too fast or too slow.

@@ -36,6 +36,7 @@ mod healthy_set;
 pub mod joins;
 mod leader_time;
 mod lineages;
+mod moves;
 mod run;
 mod scenario;
 mod settings;
@@ -48,6 +49,7 @@ pub use coverage::Coverage;
 pub use disk::{UnflushedTail, WriteCountFault};
 pub use healthy_set::HealthySet;
 pub use leader_time::LeaderTime;
+pub use moves::{MOVES_MAX, Move, SLOW_TIMING};
 pub use run::{
     Progress, RunOutcome, run, run_observed, run_observed_async, run_recorded, run_recorded_async, run_up_to,
 };

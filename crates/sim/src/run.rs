@@ -5,6 +5,8 @@
 //! 3. Everything is repaired. The cluster must elect a leader, agree, and answer every client.
 //! 4. Every queue is emptied. All nodes must hold what the log produces.
 //! 5. The clients' answers are checked for linearizability, and every item is accounted for.
+//!
+//! A scenario with [moves](crate::Move) ends with these, after the first step.
 
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
@@ -35,6 +37,9 @@ const ANSWERS_WITHIN: Duration = Duration::from_millis(2_000);
 const TRIPS_MAX: u64 = 4;
 /// Virtual time between two reports of progress.
 const PROGRESS_EVERY: Duration = Duration::from_millis(1_000);
+
+/// Why a run with moves has no verdict on answers and agreement.
+const ENDS_WITH_MOVES: &str = "the run ends with the last step of a search";
 
 /// How far a run has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -259,14 +264,19 @@ async fn phases<'a>(
     outcome: &mut RunOutcome,
     mut progress: impl AsyncFnMut(&mut World<'a>) -> bool,
 ) -> Result<(), Cut> {
-    let end = Instant(world.settings().duration.0);
+    let end = world.first_move().unwrap_or(Instant(world.settings().duration.0));
     while world.now() < end {
         let until = (world.now() + PROGRESS_EVERY).min(end);
         world.run_until(until, |_| false)?;
         settle_answers(world)?;
-        if !progress(world).await || world.has_ended() {
+        if !progress(world).await || (world.has_ended() && world.first_move() != Some(world.now())) {
             return Err(Cut::Stopped);
         }
+    }
+    if world.first_move().is_some() {
+        outcome.unjudged = Some(ENDS_WITH_MOVES.to_owned());
+        outcome.convergence_unjudged.clone_from(&outcome.unjudged);
+        return Ok(world.carry_out_moves()?);
     }
     if world.settings().checks_liveness {
         outcome.commit_time = world.check_liveness()?;

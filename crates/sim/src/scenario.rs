@@ -7,10 +7,11 @@ mod draw;
 use std::fmt;
 
 use ftqueue::Operation;
-use raft_core::{Duration, Instant, NodeId};
+use raft_core::{Duration, Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
 use crate::disk::{UnflushedTail, WriteCountFault};
+use crate::moves::Move;
 use crate::settings::{ScenarioOptions, Settings};
 pub(crate) use cuts::joins;
 
@@ -35,6 +36,10 @@ pub struct Scenario {
     pub faults: Vec<Fault>,
     /// The client operations, ordered by time: when, which client, and what.
     pub operations: Vec<(Instant, u16, Operation)>,
+    /// The moves with which the run ends, ordered by time. From the first on, no further fault or operation begins. Only a run that a
+    /// search has found has moves. [`mod@crate::file`] stores them separately.
+    #[serde(skip)]
+    pub moves: Vec<(Instant, Move)>,
 }
 
 /// A fault, with its time.
@@ -294,6 +299,16 @@ impl Scenario {
             settings,
             faults,
             operations,
+            moves: Vec::new(),
         }
+    }
+
+    /// Returns the rules that the nodes follow at the end of the run.
+    pub fn last_rules(&self) -> Rules {
+        let set_by_move = self.moves.iter().rev().find_map(|(_, earlier)| match earlier {
+            Move::TakeOver(rules, _) => Some(*rules),
+            _ => None,
+        });
+        set_by_move.unwrap_or(self.settings.rules)
     }
 }

@@ -334,6 +334,7 @@ impl Scenario {
             settings,
             faults,
             operations,
+            ..
         } = self;
         let operations: &[(Instant, u16, Operation)] = operations;
         (

@@ -24,6 +24,7 @@ mod in_progress;
 mod leadership;
 mod liveness;
 mod members;
+mod moves;
 mod nodes;
 mod recovery;
 mod reports;
@@ -97,6 +98,8 @@ pub struct World<'a> {
     remembers_frames: bool,
     /// The thousandths of messages that are delayed very long, and the shortest delay in microseconds.
     heavy_tail: Option<(u16, u64)>,
+    /// The messages since the scenario's moves have begun.
+    held_frames: Option<Box<moves::HeldFrames>>,
     callers: Vec<SimClient>,
     /// The client that changes the members or the leader.
     admin: Admin,
@@ -254,6 +257,7 @@ impl<'a> World<'a> {
             old_frames: Vec::new(),
             remembers_frames: settings.faults.has(FaultKind::OldMessages),
             heavy_tail: None,
+            held_frames: None,
             callers: (clients_from..clients_from + clients).map(caller).collect(),
             admin: Admin::new(seed),
             admin_results: Vec::new(),

@@ -98,6 +98,7 @@ pub(super) fn run_of(scenario: &Scenario, lasts: Duration, seed: u64) -> sim::Sc
         },
         faults: crash.into_iter().collect(),
         operations: creations.chain(sessions).chain(pushes).collect(),
+        moves: Vec::new(),
     }
 }
 

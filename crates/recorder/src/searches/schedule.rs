@@ -9,7 +9,7 @@ use std::rc::Rc;
 use cluster::node::{Node, NodeInput, Step};
 use cluster::protocol::Request;
 use raft_core::{Duration, Instant, NodeId, Options, Rule, Rules};
-use sim::Scenario;
+use sim::{Move, Scenario};
 use trace::protocol::RunId;
 use trace::tape::{InFlightFrame, NodeSegment, Origin, TapeSegment};
 use trace::{ClientEvent, InProgress, UserAction};
@@ -123,6 +123,11 @@ pub(super) fn repeat(
     let (scenario, mut first) = match start {
         Start::Scenario(name, mut scenario) => {
             scenario.settings.rules = restore(scenario.settings.rules);
+            for (_, next) in &mut scenario.moves {
+                if let Move::TakeOver(rules, _) = next {
+                    *rules = restore(*rules);
+                }
+            }
             (Some((name, scenario)), None)
         }
         Start::Run(id, frames, in_progress) => {

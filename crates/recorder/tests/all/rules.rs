@@ -2,15 +2,17 @@
 
 use cluster::node::{Node, NodeConfig, NodeOutbox};
 use netem::LinkSettings;
-use raft_core::{COMPACT_AFTER_ENTRIES, Config, Features, Instant, NodeId, Options, Role, Rule, Rules, Timing};
-use sim::{World, ablations, file};
+use raft_core::{
+    COMPACT_AFTER_ENTRIES, Config, EmptyDisk, Features, Instant, NodeId, Options, Role, Rule, Rules, Timing,
+};
+use sim::{Move, World, ablations, file};
 use trace::UserAction;
 use trace::protocol::{
     Ablation, ConfirmableAction, ExportKind, FromRecorder, LIVE, Request, RunId, RunSummary, ToRecorder,
 };
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape, TapeSegment};
 
-use crate::page::{Page, files, members, notices, shown};
+use crate::page::{Page, files, members, notices, scenario, shown};
 
 const LABEL: &str = "ablated: without “store the vote on disk”";
 const FINDING: &str = "The rule “store the vote on disk” (Raft §5.2, figure 2) would have prevented this violation.";
@@ -328,6 +330,43 @@ fn a_scenario_is_labelled_and_repeated() {
             .1
             .ends_with("the lower run keeps all guarantees")
     );
+}
+
+/// `ftq explore` saves such runs. Here a node votes for two candidates.
+#[test]
+fn a_run_of_single_moves_opens_at_its_violation_and_is_repeated() {
+    let [one, two, three] = [1, 2, 3].map(NodeId);
+    let asks = |from| {
+        [
+            Move::FireTimer(from),
+            Move::Flush(from),
+            Move::Deliver {
+                from,
+                to: three,
+                number: 0,
+            },
+        ]
+    };
+    let take_over = Move::TakeOver(Rules::without(Rule::VoteOnce), EmptyDisk::Wiped);
+    let moves = [&[take_over][..], &asks(one), &asks(two)].concat();
+    let mut scenario = scenario(3, 1);
+    scenario.settings.features = Features::NONE;
+    scenario.moves = (1..).map(|step| Instant(step * 20_000)).zip(moves).collect();
+
+    let mut page = Page::after(1);
+    page.open("failure.ftq", file::write(&scenario).unwrap());
+    assert_eq!(shown(&page.frame()).unwrap().at, Instant(140_000));
+    let finding = ablation(&page).finding.unwrap();
+    assert!(
+        finding.contains("Raft §5.2") && finding.contains("would have prevented"),
+        "{finding}"
+    );
+    let (_, outcome) = with_and_without(&mut page);
+    assert!(
+        outcome.starts_with("the upper run violates One Vote a Term"),
+        "{outcome}"
+    );
+    assert!(outcome.ends_with("the lower run keeps all guarantees"), "{outcome}");
 }
 
 #[test]

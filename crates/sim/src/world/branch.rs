@@ -85,6 +85,7 @@ impl World<'static> {
             settings: settings(seed, ids.len() as u8, known.flatten().next()),
             faults: Vec::new(),
             operations: Vec::new(),
+            moves: Vec::new(),
         };
         let mut world = World::without_nodes(Cow::Owned(scenario), CLIENTS_FROM);
         world.now = now;

@@ -32,7 +32,7 @@ pub(super) struct HistoryWatch {
 
 impl World<'_> {
     /// Reports whether the nodes have data of more than one history.
-    pub(crate) fn has_two_histories(&self) -> bool {
+    pub fn has_two_histories(&self) -> bool {
         self.history_watch.as_ref().is_some_and(|watch| watch.has_two)
     }
 

@@ -375,6 +375,9 @@ impl World<'_> {
         if !(1..=self.slots.len()).contains(&usize::from(to.0)) {
             return Fate::Cut; // A node from an altered file may have peers that are not members.
         }
+        if let Some(held) = &mut self.held_frames {
+            return held.hold(from, to, bytes);
+        }
         let link = link_position(self.slots.len(), from, to);
         let mut fate = self.links[link].send(self.now.0);
         self.count_on_link(from, to, fate);

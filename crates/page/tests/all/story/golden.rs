@@ -44,6 +44,7 @@ pub(super) fn calm(nodes: u8, features: Features) -> Scenario {
         settings,
         faults: Vec::new(),
         operations: Vec::new(),
+        moves: Vec::new(),
     }
 }
 

@@ -1,0 +1,69 @@
+//! The end of a run that a search has found: single moves, each at its instant. Nothing else happens between them.
+
+use raft_core::{Duration, EmptyDisk, NodeId, Rules, Standing, Timing};
+use serde::{Deserialize, Serialize};
+
+/// The most moves of a run.
+pub const MOVES_MAX: usize = 2_000;
+
+/// The timers of nodes between two moves. They are so long that none ends by itself.
+pub const SLOW_TIMING: Timing = Timing {
+    heartbeat: Duration::from_millis(40_000),
+    election_min: Duration::from_millis(50_000),
+    election_max: Duration::from_millis(60_000),
+};
+
+/// One thing that happens in the cluster. An impossible move has no effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Move {
+    /// All faults end, all writes finish, and all messages in flight are lost. From now on, the nodes have [`SLOW_TIMING`] and these
+    /// rules, and wiped nodes boot with this [`EmptyDisk`]. This is always the first move.
+    TakeOver(Rules, EmptyDisk),
+    /// A node gets other timers.
+    SetTiming(NodeId, Timing),
+    /// The timer of a node ends.
+    FireTimer(NodeId),
+    /// A message arrives. It can arrive again later.
+    Deliver {
+        /// The sender.
+        from: NodeId,
+        /// The receiver.
+        to: NodeId,
+        /// Counts the messages from this sender to this receiver since the last [`Move::TakeOver`], from 0.
+        number: u32,
+    },
+    /// The oldest unfinished write of a node finishes.
+    Flush(NodeId),
+    /// A node crashes, loses its unfinished writes, and starts again.
+    Restart(NodeId),
+    /// A node crashes, and starts again with an empty disk.
+    Wipe(NodeId),
+    /// A node is asked for a command: it opens a session with this nonce.
+    Propose(NodeId, u64),
+    /// The first node is asked to make the second one leader.
+    Transfer(NodeId, NodeId),
+    /// The first node is asked to give the second one this place among the members.
+    Change(NodeId, NodeId, Standing),
+}
+
+impl Move {
+    /// Returns the nodes that the move names.
+    pub(crate) fn nodes(self) -> Vec<NodeId> {
+        match self {
+            Move::TakeOver(..) => Vec::new(),
+            Move::SetTiming(node, _)
+            | Move::FireTimer(node)
+            | Move::Flush(node)
+            | Move::Restart(node)
+            | Move::Wipe(node)
+            | Move::Propose(node, _) => vec![node],
+            Move::Deliver {
+                from: one, to: other, ..
+            }
+            | Move::Transfer(one, other)
+            | Move::Change(one, other, _) => {
+                vec![one, other]
+            }
+        }
+    }
+}
