@@ -310,6 +310,11 @@ impl Node {
         self.raft.view()
     }
 
+    /// Returns the core itself, for a search that continues from its state.
+    pub fn core(&self) -> &Raft<Replica> {
+        &self.raft
+    }
+
     /// Returns how long the last write took, or how long the oldest unfinished write has taken by `now`, whichever is longer.
     #[inline]
     pub fn write_takes(&self, now: Instant) -> Duration {

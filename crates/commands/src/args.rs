@@ -15,17 +15,12 @@ use sim::{FaultKind, FaultKinds, RATE_MAX, SECONDS_MAX, ScenarioOptions, file};
 use trace::export::Format;
 
 use crate::extension_flags::ExtensionFlags;
+use crate::flag_values::{JOBS_MAX, instant, minutes, rule};
 use crate::seed_range::{RangePart, SeedRange};
-use crate::{client, configure, controller, help, manual, open, servers, store};
+use crate::{client, configure, controller, explore, help, manual, open, servers, store};
 
-/// The maximum number of threads.
-const JOBS_MAX: i64 = 256;
 /// The longest flush, in milliseconds.
 const FLUSH_MS_MAX: u64 = file::FLUSH_US_MAX / 1000;
-/// The maximum of `--minutes`: a year.
-const MINUTES_MAX: f64 = 525_600.0;
-/// The latest instant for `--at`, in seconds.
-const INSTANT_MAX: f64 = 1e9;
 
 /// Runs FTQueue, a Raft cluster: in the browser, on servers and in a simulator
 ///
@@ -45,6 +40,7 @@ const INSTANT_MAX: f64 = 1e9;
 ///   ftq fuzz --seeds 0..1000      saves a run that violates a guarantee
 ///   ftq replay failure.ftq --until violation
 ///                                 prints what led to the violation
+///   ftq explore                   tries every order of events in a small cluster
 ///
 /// `ftq COMMAND --help` explains a command and all of its flags.
 #[derive(Debug, Parser)]
@@ -60,7 +56,8 @@ const EXIT_CODES: &str = "Exit codes:
                  its job
   2              nothing was done: wrong arguments, an unreadable file,
                  a full disk
-  3              `ftq client` only: the outcome is unknown
+  3              `ftq client`: the outcome is unknown; `ftq explore`: a
+                 limit has stopped the search
   129, 130, 143  SIGHUP, Ctrl-C or SIGTERM ended the command before it
                  found anything
 
@@ -116,11 +113,19 @@ pub(crate) enum Command {
     /// This shows what a rule is for, and that the checkers can fail. For each rule with a switch, seeds are
     /// tried from 0 on. Exit code 1: without some rule, no run violated a guarantee.
     Ablations(Ablations),
+    /// Visits every state of a small cluster, and checks the guarantees in each
+    ///
+    /// A seed tries one order of events. This tries all, within bounds: each timer can end at any step, and each
+    /// message can be lost, late or repeated. The nodes run the real core.
+    ///
+    /// The answer is "complete", "stopped" at a limit, or a shortest run to a violation. That run is saved for
+    /// `ftq replay` and `ftq open`.
+    Explore(explore::Explore),
     /// Repeats a saved simulation
     ///
     /// The run is the same as before, to the last bit. Without flags, the command prints its result.
     Replay(Replay),
-    /// Writes the events of a saved simulation for other programs
+    /// Writes the events of a saved run for other programs
     Export(Export),
     /// Measures FTQueue next to other programs
     Bench(Bench),
@@ -359,7 +364,7 @@ pub(crate) struct Ablations {
   ftq replay failure.ftq --until violation
   ftq replay failure.ftq --at 12.5    prints the state of each node after 12.5 s")]
 pub(crate) struct Replay {
-    /// A run that `ftq sim --trace` or `ftq fuzz` saved
+    /// A run that `ftq sim --trace`, `ftq fuzz` or `ftq explore` saved
     pub(crate) file: PathBuf,
     /// Stops at this time and prints the state of every node, in seconds of virtual time
     #[arg(long, value_name = "SECONDS", allow_negative_numbers = true, value_parser = instant, conflicts_with = "until")]
@@ -377,21 +382,22 @@ pub(crate) struct Replay {
 #[derive(Debug, clap::Args)]
 #[command(after_help = FORMATS)]
 pub(crate) struct Export {
-    /// A run that `ftq sim --trace` or `ftq fuzz` saved
+    /// A saved simulation, or a run that the page or `ftq cluster` has recorded
     pub(crate) file: PathBuf,
     /// The format
-    #[arg(long, value_name = "jsonl|shiviz|chrome|perfetto|history")]
+    #[arg(long, value_name = "jsonl|shiviz|chrome|perfetto|history|tla")]
     pub(crate) to: To,
     /// The file to write (default: standard output)
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
 }
 
-/// The format of an export: one that the page writes, too, or Perfetto's own.
+/// The format of an export: one that the page writes, too, Perfetto's own, or a module of TLA+.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum To {
     Text(Format),
     Perfetto,
+    Tla,
 }
 
 impl FromStr for To {
@@ -400,10 +406,11 @@ impl FromStr for To {
     fn from_str(text: &str) -> Result<To, String> {
         match text {
             "perfetto" => Ok(To::Perfetto),
+            "tla" => Ok(To::Tla),
             text => text
                 .parse()
                 .map(To::Text)
-                .map_err(|why: String| format!("{why}, perfetto")),
+                .map_err(|why: String| format!("{why}, perfetto, tla")),
         }
     }
 }
@@ -417,6 +424,8 @@ const FORMATS: &str = "Formats:
             than chrome
   history   the calls of clients and their answers, for checkers of
             linearizability (Jepsen's EDN)
+  tla       the steps of all nodes as a module of TLA+, which `cargo xtask spec`
+            holds against the specification
 
 Example:
   ftq export failure.ftq --to perfetto --out failure.pftrace
@@ -479,32 +488,6 @@ pub(crate) struct BenchServers {
     /// Prints one JSON object
     #[arg(long)]
     pub(crate) json: bool,
-}
-
-/// Parses a number of minutes, of wall time.
-fn minutes(text: &str) -> Result<f64, String> {
-    match text.parse() {
-        Ok(minutes) if minutes > 0.0 && minutes <= MINUTES_MAX => Ok(minutes),
-        _ => Err(format!(
-            "use a number of minutes, more than 0 and at most {MINUTES_MAX}"
-        )),
-    }
-}
-
-/// Parses an instant of a run, in seconds of virtual time.
-fn instant(text: &str) -> Result<f64, String> {
-    match text.parse() {
-        Ok(seconds) if (0.0..=INSTANT_MAX).contains(&seconds) => Ok(seconds),
-        _ => Err(format!("use a time in seconds, 0 to {INSTANT_MAX}")),
-    }
-}
-
-fn rule(text: &str) -> Result<Rule, String> {
-    let found = Rule::ALL.iter().copied().find(|rule| rule.name() == text);
-    found.ok_or_else(|| {
-        let names: Vec<&str> = Rule::ALL.iter().map(|rule| rule.name()).collect();
-        format!("there is no rule {text:?}: use one of {}", names.join(", "))
-    })
 }
 
 /// Returns a help text with the names of all faults after it.

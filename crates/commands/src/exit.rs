@@ -9,7 +9,7 @@ pub(crate) enum Exit {
     Violation,
     /// Nothing was done. Exit code 2.
     Refused,
-    /// The outcome of an operation is unknown. Exit code 3.
+    /// The outcome of an operation is unknown, or a limit has stopped a search. Exit code 3.
     Unknown,
     /// A signal ended the command before it found anything. The exit code is 128 plus the number of the signal, as shells have it.
     Interrupted(u8),

@@ -55,7 +55,8 @@ pub(crate) fn list(words: &[String]) -> String {
     }
 }
 
-fn features(text: &str) -> Result<Features, String> {
+/// Parses a list of features.
+pub(crate) fn features(text: &str) -> Result<Features, String> {
     if text == "none" {
         return Ok(Features::NONE);
     }

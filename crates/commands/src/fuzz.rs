@@ -194,7 +194,7 @@ impl Found<'_> {
         let path = |path: &Option<std::path::PathBuf>| path.as_ref().map(|path| path.to_string_lossy().into_owned());
         object["seed"] = self.failure.scenario.settings.seed.to_string().into();
         object["violations"] = json!([violation.to_string()]);
-        object["violation"] = crate::sim::violation_to_json(violation);
+        object["violation"] = out::violation_to_json(violation);
         object["trace_hash"] = format!("{:016x}", self.saved.trace_hash).into();
         object["file"] = json!(path(&self.saved.reduced));
         object["repeat"] = self.repeat(args).into();
@@ -208,7 +208,7 @@ impl Found<'_> {
             "cut_short_by": self.saved.stopped_by,
         });
         object["original"] = json!({
-            "violation": crate::sim::violation_to_json(self.violation),
+            "violation": out::violation_to_json(self.violation),
             "trace_hash": format!("{:016x}", self.failure.outcome.trace_hash),
             "file": path(&self.saved.original),
             "repeat": self.sim_command(args),

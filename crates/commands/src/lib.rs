@@ -17,9 +17,11 @@ mod controller;
 #[cfg(feature = "evaluate")]
 mod evaluate;
 mod exit;
+mod explore;
 mod export;
 mod extension_flags;
 mod files;
+mod flag_values;
 mod folder_lock;
 mod fuzz;
 mod help;
@@ -32,6 +34,7 @@ mod page_files;
 mod progress;
 mod replay;
 mod saved_failure;
+mod scenario_file;
 mod seed_range;
 mod seeds;
 mod servers;
@@ -76,6 +79,7 @@ pub fn run(build: &Build) -> ExitCode {
         Command::Fuzz(args) => fuzz::fuzz(&args),
         Command::Merge(args) => merge::merge(&args),
         Command::Ablations(args) => ablations::ablations(&args),
+        Command::Explore(args) => explore::explore(&args),
         #[cfg(feature = "evaluate")]
         Command::Evaluate(args) => evaluate::evaluate(&args, build),
         Command::Bench(args) => bench::bench(&args),

@@ -7,7 +7,8 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_core::Duration;
-use serde_json::{Number, Value};
+use serde_json::{Number, Value, json};
+use sim::check::Violation;
 
 /// The largest whole number that no reader of JSON rounds.
 const EXACT_MAX: u64 = (1 << 53) - 1;
@@ -64,6 +65,16 @@ pub(crate) fn print_json(mut value: Value) -> Result<(), String> {
     large_numbers_to_text(&mut value);
     HAS_PRINTED_JSON.store(true, Ordering::Relaxed);
     print(&format!("{value}\n"))
+}
+
+/// Returns a violation as a JSON object.
+pub(crate) fn violation_to_json(violation: &Violation) -> Value {
+    json!({
+        "property": violation.property.name(),
+        "at": violation.at.0 as f64 / 1e6,
+        "node": violation.node.map(|node| node.0),
+        "detail": violation.detail,
+    })
 }
 
 /// Reports whether this process has printed a JSON object, or a part of one.
@@ -125,8 +136,6 @@ fn is_rounded(number: &Number) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

@@ -1,20 +1,19 @@
 //! `ftq replay`: repeats a saved simulation.
 
 use std::collections::VecDeque;
-use std::path::Path;
 use std::time::Instant as WallInstant;
 
 use raft_core::Instant;
 use serde_json::json;
 use sim::check::{Property, Violation};
-use sim::{Scenario, file, run, run_observed, run_up_to};
+use sim::{Scenario, run, run_observed, run_up_to};
 use trace::{RunEvent, RunEventKind};
 
 use crate::args::Replay;
 use crate::exit::Exit;
 use crate::signals::Signals;
 use crate::sim::to_json;
-use crate::{files, out};
+use crate::{out, scenario_file};
 
 /// The time before a violation whose events are printed, in virtual microseconds.
 const BEFORE_US: u64 = 1_000_000;
@@ -29,7 +28,7 @@ const CALLS_MAX: usize = 1_000;
 /// The file is not a saved simulation, `--at` is after its end, or standard output cannot be written.
 pub(crate) fn replay(args: &Replay) -> Result<Exit, String> {
     // Reads the file before signals are handled: while a pipe sends nothing, Ctrl-C must end the program at once.
-    let scenario = read(&args.file)?;
+    let scenario = scenario_file::read(&args.file)?;
     let signals = Signals::listen()?;
     if let Some(seconds) = args.at {
         return print_state_at(args, &scenario, Instant((seconds * 1e6).round() as u64), &signals);
@@ -64,21 +63,6 @@ pub(crate) fn replay(args: &Replay) -> Result<Exit, String> {
         Some(code) => Exit::Interrupted(code),
         None => Exit::Clean,
     })
-}
-
-/// Reads a saved simulation.
-///
-/// # Errors
-/// The file cannot be read, or is something else. The error names it.
-pub(crate) fn read(file: &Path) -> Result<Scenario, String> {
-    let path = file.display();
-    let bytes = files::read(file, file::FILE_BYTES_MAX).map_err(|error| format!("{path}: {error}"))?;
-    if bytes.starts_with(b"FTQR") {
-        return Err(format!(
-            "{path}: this run was recorded by the page or by `ftq cluster`. Open it with `ftq open`; the Share menu of the page exports it"
-        ));
-    }
-    file::read(&bytes).map_err(|error| format!("{path}: {error}"))
 }
 
 /// Repeats a run, and returns the events of the second before its violation. If the violation is about the answers to clients, the events start a second
@@ -136,7 +120,7 @@ fn print_state_at(args: &Replay, scenario: &Scenario, at: Instant, signals: &Sig
         out::print_json(json!({
             "at": world.now().0 as f64 / 1e6,
             "nodes": nodes,
-            "violations": outcome.violation.as_ref().map(crate::sim::violation_to_json).as_slice(),
+            "violations": outcome.violation.as_ref().map(out::violation_to_json).as_slice(),
             "interrupted": signals.received(),
         }))?;
     } else {

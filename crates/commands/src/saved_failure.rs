@@ -18,7 +18,7 @@ use sim::{RunOutcome, Scenario, file, run};
 
 use crate::files;
 use crate::progress::Line;
-use crate::replay;
+use crate::scenario_file;
 use crate::seeds::Failure;
 use crate::signals::Signals;
 
@@ -80,7 +80,7 @@ pub(crate) fn save(failure: &Failure, violation: &Violation, path: &Path, signal
 impl SavedFailure {
     /// Reads the reduced run back and repeats it. It must have the same violation at the same instant.
     fn repeat(&mut self, path: &Path) {
-        let repeated: Result<RunOutcome, String> = replay::read(path).map(|scenario| run(&scenario, |_| true));
+        let repeated: Result<RunOutcome, String> = scenario_file::read(path).map(|scenario| run(&scenario, |_| true));
         match repeated {
             Ok(outcome) if outcome.violation.as_ref() == Some(&self.violation) => self.trace_hash = outcome.trace_hash,
             Ok(outcome) => self.notes.push(format!(

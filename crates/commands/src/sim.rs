@@ -5,7 +5,6 @@ use std::time::Instant;
 use cluster::slow_disks::SlowMajority;
 use raft_core::Duration;
 use serde_json::{Value, json};
-use sim::check::Violation;
 use sim::{RunOutcome, Scenario, file, run};
 
 use crate::args::Sim;
@@ -72,7 +71,7 @@ pub(crate) fn sim(args: &Sim) -> Result<Exit, String> {
 /// Returns the result of a run as a JSON object.
 pub(crate) fn to_json(scenario: &Scenario, outcome: &RunOutcome, wall_seconds: f64) -> Value {
     let virtual_seconds = outcome.virtual_time.0 as f64 / 1e6;
-    let violations: Vec<Value> = outcome.violation.iter().map(violation_to_json).collect();
+    let violations: Vec<Value> = outcome.violation.iter().map(out::violation_to_json).collect();
     json!({
         "seed": scenario.settings.seed.to_string(),
         "nodes": scenario.settings.nodes,
@@ -81,7 +80,7 @@ pub(crate) fn to_json(scenario: &Scenario, outcome: &RunOutcome, wall_seconds: f
         "priorities": scenario.settings.priorities,
         "leader_time": outcome.leader_time,
         "commit_ms": outcome.commit_time.map(Duration::as_millis_f64),
-        "ablated": scenario.settings.rules.ablated().iter().map(|rule| rule.name()).collect::<Vec<_>>(),
+        "ablated": scenario.last_rules().ablated().iter().map(|rule| rule.name()).collect::<Vec<_>>(),
         "virtual_seconds": virtual_seconds,
         "wall_seconds": wall_seconds,
         "speedup": virtual_seconds / wall_seconds,
@@ -97,16 +96,6 @@ pub(crate) fn to_json(scenario: &Scenario, outcome: &RunOutcome, wall_seconds: f
         "slow_disks": outcome.slow_disks.map(slow_disks_to_json),
         "trace_hash": format!("{:016x}", outcome.trace_hash),
         "state_hash": format!("{:016x}", outcome.state_hash),
-    })
-}
-
-/// Returns a violation as a JSON object.
-pub(crate) fn violation_to_json(violation: &Violation) -> Value {
-    json!({
-        "property": violation.property.name(),
-        "at": violation.at.0 as f64 / 1e6,
-        "node": violation.node.map(|node| node.0),
-        "detail": violation.detail,
     })
 }
 
@@ -129,7 +118,7 @@ pub(crate) fn to_text(scenario: &Scenario, outcome: &RunOutcome, wall_seconds: f
         Some(false) => "no",
         None => "not known: the run ended early",
     };
-    let ablated = scenario.settings.rules.ablated();
+    let ablated = scenario.last_rules().ablated();
     let nodes = counted(scenario.settings.nodes, "node");
     let mut text = format!("seed {}: {nodes}", scenario.settings.seed);
     for rule in &ablated {

@@ -13,7 +13,7 @@ pub(crate) fn ftq(arguments: &[&str]) -> Output {
         .expect("the command was built")
 }
 
-fn json(arguments: &[&str]) -> (i32, Value) {
+pub(crate) fn json(arguments: &[&str]) -> (i32, Value) {
     let output = ftq(arguments);
     let object = serde_json::from_slice(&output.stdout).expect("one object on standard output");
     (output.status.code().expect("it ended by itself"), object)
@@ -21,14 +21,14 @@ fn json(arguments: &[&str]) -> (i32, Value) {
 
 /// Runs a command that must fail with exit code 2 and without any standard output. Returns its standard error.
 #[track_caller]
-fn refused(arguments: &[&str]) -> String {
+pub(crate) fn refused(arguments: &[&str]) -> String {
     let output = ftq(arguments);
     assert_eq!(output.status.code(), Some(2), "{arguments:?}");
     assert!(output.stdout.is_empty(), "{arguments:?}");
     String::from_utf8(output.stderr).expect("errors are text")
 }
 
-fn temporary(name: &str) -> PathBuf {
+pub(crate) fn temporary(name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(name)
 }
 
@@ -256,6 +256,7 @@ fn help_is_printed_for_every_command() {
         &["sim", "--help"],
         &["fuzz", "--help"],
         &["ablations", "--help"],
+        &["explore", "--help"],
         &["replay", "--help"],
         &["export", "--help"],
         &["bench", "core", "--help"],

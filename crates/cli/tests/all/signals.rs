@@ -187,6 +187,19 @@ fn the_result_is_the_same_on_any_number_of_threads() {
     assert_eq!(result_with("7"), one);
 }
 
+#[test]
+fn after_ctrl_c_a_search_of_all_states_says_how_far_it_came() {
+    let child = start(&["explore", "--terms", "9", "--jobs", "1", "--json"]);
+    wait_until_signals_are_handled(&child);
+    send("INT", child.id());
+    let (code, answer) = json(&wait(child));
+    assert_eq!((code, &answer["stopped_by"]), (130, &"signal".into()), "{answer}");
+    assert!(
+        answer["states"].as_u64() > Some(0) && answer["complete"] == false,
+        "{answer}"
+    );
+}
+
 /// The signals are those of a time limit, of a closed terminal and of Ctrl-C.
 #[test]
 fn after_a_signal_the_result_so_far_is_printed() {

@@ -11,7 +11,7 @@ pub(super) struct Candidate {
     /// The nodes that voted for it, in ascending order. The candidate itself is among them as soon as its own vote is durable.
     pub(super) votes: Vec<NodeId>,
     /// The nodes that refused their vote, in ascending order.
-    refusals: Vec<NodeId>,
+    pub(super) refusals: Vec<NodeId>,
 }
 
 impl Candidate {

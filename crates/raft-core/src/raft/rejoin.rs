@@ -35,15 +35,15 @@ const LISTENING_TIMEOUTS: u8 = 4;
 pub(super) struct Rejoining {
     nonce: u64,
     /// The latest answer of each node.
-    answers: Vec<(NodeId, RejoinReply)>,
+    pub(super) answers: Vec<(NodeId, RejoinReply)>,
     /// The term whose leader has admitted this node, and the entry that the node needs.
     admitted: Option<(Term, LogIndex)>,
     /// Whether the node [`guesses`] instead.
     knows_all: bool,
     /// Whether an election timeout has passed since the first answer, in which further members could answer.
-    has_waited: bool,
+    pub(super) has_waited: bool,
     /// How often the node has asked all members since a message from an unknown node. It asks at its boot and at each election timeout.
-    rounds: u8,
+    pub(super) rounds: u8,
 }
 
 impl Rejoining {

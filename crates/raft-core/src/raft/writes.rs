@@ -32,18 +32,18 @@ pub(super) struct DiskState {
     /// The first index at which the log in memory differs from the requested writes.
     changed_from: Option<LogIndex>,
     /// The unfinished writes, oldest first.
-    writes: VecDeque<Write>,
+    pub(super) writes: VecDeque<Write>,
     /// The number of the last requested write.
-    last_sequence: u64,
+    pub(super) last_sequence: u64,
     /// The duration of the last finished write.
     pub(super) last_took: Duration,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-struct Write {
-    id: PersistId,
+pub(super) struct Write {
+    pub(super) id: PersistId,
     /// The instant of the request.
-    asked: Instant,
+    pub(super) asked: Instant,
     hard_state: HardState,
     /// Whether the write replaces the contents of the disk with a snapshot.
     is_snapshot: bool,

@@ -363,7 +363,7 @@ impl RunFiles {
 }
 
 /// Returns the events of a run, including those of the runs that it continues from.
-fn events_of(recording: &Recording, run: &Run) -> EventStream {
+pub(super) fn events_of(recording: &Recording, run: &Run) -> EventStream {
     let sections = recording.lineage(run, Instant::NEVER);
     let mut sections: Vec<_> = sections.map(|(run, until)| run.section(run.left(), until)).collect();
     sections.reverse();

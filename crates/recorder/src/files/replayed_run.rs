@@ -1,12 +1,17 @@
 //! Opens a saved run without a page, for tests and commands.
 
+use std::io::ErrorKind;
+
 use cluster::clock::Clock;
 use raft_core::{Instant, NodeId};
+use trace::RunEvent;
 use trace::protocol::Verdict;
 
+use super::exports::events_of;
 use super::opening::open_saved;
 use crate::recording::{KEPT_BYTES_MAX, Recording};
 use crate::run_file::{self, Head, RunFileError};
+use crate::task::{Yielder, run_to_completion};
 
 /// A saved run that was rebuilt, for tests of it.
 ///
@@ -68,6 +73,14 @@ impl ReplayedRun {
             .values()
             .map(|run| run.checked_run.tape.bytes())
             .sum()
+    }
+
+    /// Passes the events of the run that the file shows to `goes_on`, in order, until it returns false.
+    pub fn each_event(&self, mut goes_on: impl FnMut(&RunEvent) -> bool) {
+        let events = events_of(&self.recording, self.recording.run_shown());
+        let handle = |event: &RunEvent| goes_on(event).then_some(()).ok_or(ErrorKind::Interrupted.into());
+        // The only error is the one that ends the replay.
+        let _ = run_to_completion(events.replay(&Yielder::default(), handle));
     }
 
     /// Returns the verdict that the page shows.

@@ -13,9 +13,9 @@ use crate::{
 pub(crate) struct CatchUp {
     /// The leader's last index at the start of the round.
     target: LogIndex,
-    since: Instant,
+    pub(crate) since: Instant,
     /// The last node that was reported as behind.
-    explained: Option<NodeId>,
+    pub(crate) explained: Option<NodeId>,
 }
 
 impl<M: Machine> Raft<M> {

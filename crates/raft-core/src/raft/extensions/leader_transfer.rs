@@ -21,19 +21,19 @@ const RETRY_TIMEOUTS: u64 = 5;
 /// The transfer in progress, and the requests that wait for the next leader.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct LeaderTransfer {
-    attempt: Option<Attempt>,
+    pub(crate) attempt: Option<Attempt>,
     held: Vec<Ticket>,
     /// The earliest instant for the next transfer away from a stalled disk.
-    retry_at: Instant,
+    pub(crate) retry_at: Instant,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-struct Attempt {
+pub(crate) struct Attempt {
     to: NodeId,
     /// Whether any other successor will do, too.
     is_any: bool,
     term: Term,
-    deadline: Instant,
+    pub(crate) deadline: Instant,
     ticket: Option<Ticket>,
     was_sent: bool,
 }

@@ -16,7 +16,7 @@ pub(crate) struct PreCandidate {
     /// The nodes that would vote for it, in ascending order.
     pub(crate) votes: Vec<NodeId>,
     /// When it became pre-candidate. Answers to earlier questions are about a leader that has come back since.
-    since: Instant,
+    pub(crate) since: Instant,
 }
 
 impl<M: Machine> Raft<M> {

@@ -1,0 +1,298 @@
+//! The search: all states after one step, then all after two, and so on.
+//!
+//! The states of a depth are handled in batches. All threads find the steps of a batch, and only read the tables meanwhile. Then one
+//! thread adds the new states, in a fixed order. So no lock is needed, and the result is the same on any number of threads.
+
+use std::collections::BTreeMap;
+
+use rayon::prelude::*;
+use sim::Scenario;
+
+use crate::bounds::Bounds;
+use crate::guarantees::Breach;
+use crate::milestones::Milestone;
+use crate::path::Path;
+use crate::space::Space;
+use crate::start::Start;
+use crate::visited::{Full, Visited};
+
+/// The most steps between two checks of the limits.
+const BATCH_STEPS_MAX: usize = 1 << 20;
+/// The next states of a batch take at most this part of the allowed memory.
+const BATCHES_IN_MEMORY: usize = 10;
+/// The number of parts into which a batch is divided for the threads. The next states of a part fit into the cache of a processor.
+const TASKS: usize = 128;
+/// The number of questions that the tables learn between two checks of the limits.
+const QUESTIONS_AT_ONCE: usize = 1_024;
+
+/// How far a search has come.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Progress {
+    /// The number of visited states. Of states that differ only in the ids of their nodes, one is visited.
+    pub states: u64,
+    /// The number of states for which these stand.
+    pub represented: u64,
+    /// The number of steps between states.
+    pub transitions: u64,
+    /// All runs of up to this many steps are checked.
+    pub depth: u32,
+    /// The number of distinct states of single nodes.
+    pub node_states: u64,
+    /// The number of steps that the core has taken.
+    pub real_steps: u64,
+    /// The approximate memory of the search.
+    pub bytes: usize,
+}
+
+impl Progress {
+    /// Returns the chance that any two of the states have the same fingerprint. The search would then miss one of them.
+    pub fn collision_chance(&self) -> f64 {
+        let pairs = (self.states as f64).powi(2) / 2.0;
+        -(-pairs / 2_f64.powi(64)).exp_m1()
+    }
+}
+
+/// The result of a search.
+#[derive(Debug)]
+pub struct Report {
+    /// Why the search has ended.
+    pub end: End,
+    /// How far it has come.
+    pub progress: Progress,
+    /// What has happened in some state, and after how many steps at the earliest.
+    pub milestones: BTreeMap<Milestone, u32>,
+}
+
+/// Why a search has ended.
+#[derive(Debug, PartialEq, Eq)]
+pub enum End {
+    /// No state within the bounds violates a guarantee.
+    Complete,
+    /// The memory does not suffice.
+    OutOfMemory,
+    /// The caller has stopped it.
+    Stopped,
+    /// A guarantee is violated.
+    Violated(Box<Counterexample>),
+}
+
+/// A shortest run to a violation.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Counterexample {
+    /// The violation at its end.
+    pub breach: Breach,
+    /// A sentence for each step.
+    pub steps: Vec<String>,
+    /// The same run for the simulator.
+    pub scenario: Scenario,
+}
+
+impl From<Full> for End {
+    fn from(_: Full) -> End {
+        End::OutOfMemory
+    }
+}
+
+/// How the search came to a state.
+#[derive(Clone, Copy)]
+struct Trail {
+    /// The position of the state before it, among those of its depth.
+    parent: u32,
+    /// Half of its fingerprint. That is enough to tell it from the few other states after its parent.
+    mark: u32,
+}
+
+/// The states after some states, as far as they were new when the batch began.
+#[derive(Default)]
+struct Found {
+    states: Vec<u32>,
+    /// For each state: its fingerprint, its parent, and whether its guarantees may differ from the parent's.
+    origins: Vec<(u64, u32, bool)>,
+    transitions: u64,
+    milestones: Vec<Milestone>,
+    /// The first parent that has a step to a violation.
+    violated_after: Option<u32>,
+}
+
+struct Search<'a, F> {
+    start: &'a Start,
+    space: Space,
+    visited: Visited,
+    /// For each depth from 1 on, the trail of each state.
+    trails: Vec<Vec<Trail>>,
+    bytes_max: usize,
+    goes_on: F,
+    progress: Progress,
+    milestones: BTreeMap<Milestone, u32>,
+}
+
+/// Visits all states within the bounds, on the threads of rayon's current pool and in about `bytes_max` of memory.
+///
+/// Calls `goes_on` many times a second. The search stops when it returns false.
+pub fn search(start: &Start, bounds: &Bounds, bytes_max: usize, goes_on: impl FnMut(&Progress) -> bool) -> Report {
+    let mut search = Search {
+        start,
+        space: Space::new(start, bounds),
+        visited: Visited::new(),
+        trails: Vec::new(),
+        bytes_max,
+        goes_on,
+        progress: Progress::default(),
+        milestones: BTreeMap::new(),
+    };
+    Report {
+        end: search.visit_all().err().unwrap_or(End::Complete),
+        progress: search.progress,
+        milestones: search.milestones,
+    }
+}
+
+impl<F: FnMut(&Progress) -> bool> Search<'_, F> {
+    fn visit_all(&mut self) -> Result<(), End> {
+        let (width, mut states) = (self.space.width(), Vec::new());
+        let first = self.space.push_representative(&self.space.first(), &mut states);
+        self.visited.insert(first, usize::MAX)?;
+        (self.progress.states, self.progress.represented) = (1, 1);
+        let bytes_of_step = size_of_val(&states[..]) + size_of::<(u64, u32, bool)>();
+        let batch_steps = BATCH_STEPS_MAX.min(self.bytes_max / BATCHES_IN_MEMORY / bytes_of_step);
+        let batch_states = (batch_steps / self.space.steps_max()).max(1);
+        let task_states = batch_states.div_ceil(TASKS);
+        loop {
+            let (mut next, mut trail) = (Vec::new(), Vec::new());
+            for (number, batch) in states.chunks(batch_states * width).enumerate() {
+                let open_bytes = size_of_val(&states[..]) + size_of_val(&next[..]) + size_of_val(&trail[..]);
+                self.learn_about(batch, open_bytes)?;
+                let (space, visited) = (&self.space, &self.visited);
+                let tasks = batch.par_chunks(task_states * width).enumerate();
+                let first = |task: usize| (number * batch_states + task * task_states) as u32;
+                let found = tasks.map(|(task, parents)| find_next(space, visited, parents, first(task)));
+                for found in found.collect::<Vec<Found>>() {
+                    self.add(&found, &mut next, &mut trail)?;
+                }
+            }
+            self.progress.depth += 1;
+            if next.is_empty() {
+                return Ok(());
+            }
+            trail.shrink_to_fit();
+            self.trails.push(trail);
+            states = next;
+        }
+    }
+
+    /// Fills the tables for a batch. `open_bytes` is the memory of the two depths in progress.
+    fn learn_about(&mut self, batch: &[u32], open_bytes: usize) -> Result<(), End> {
+        let space = &self.space;
+        let states = batch.par_chunks(space.width());
+        let mut questions: Vec<_> = states.flat_map_iter(|state| space.open_questions(state)).collect();
+        questions.sort_unstable();
+        questions.dedup();
+        for questions in questions.chunks(QUESTIONS_AT_ONCE) {
+            self.space.tables.learn(questions);
+            self.check_limits(open_bytes)?;
+        }
+        self.check_limits(open_bytes)
+    }
+
+    fn check_limits(&mut self, open_bytes: usize) -> Result<(), End> {
+        let tables = &self.space.tables;
+        let trails: usize = self.trails.iter().map(|trail| size_of_val(&trail[..])).sum();
+        self.progress.bytes = self.visited.bytes() + tables.bytes() + trails + open_bytes;
+        (self.progress.node_states, self.progress.real_steps) = (tables.distinct_hosts() as u64, tables.real_steps);
+        if self.progress.bytes > self.bytes_max {
+            return Err(End::OutOfMemory);
+        }
+        if (self.goes_on)(&self.progress) {
+            Ok(())
+        } else {
+            Err(End::Stopped)
+        }
+    }
+
+    fn add(&mut self, found: &Found, next: &mut Vec<u32>, trail: &mut Vec<Trail>) -> Result<(), End> {
+        self.progress.transitions += found.transitions;
+        for milestone in &found.milestones {
+            self.milestones.entry(*milestone).or_insert(self.progress.depth + 1);
+        }
+        if let Some(parent) = found.violated_after {
+            return Err(End::Violated(Box::new(self.counterexample(parent))));
+        }
+        let room = (self.bytes_max + self.visited.bytes()).saturating_sub(self.progress.bytes);
+        for (state, &(fingerprint, parent, _)) in found.states.chunks(self.space.width()).zip(&found.origins) {
+            let before = self.visited.bytes();
+            if self.visited.insert(fingerprint, room)? {
+                let mark = fingerprint as u32;
+                trail.push(Trail { parent, mark });
+                next.extend_from_slice(state);
+                self.progress.states += 1;
+                self.progress.represented += self.space.renamings_of(state);
+                self.progress.bytes += self.visited.bytes() - before;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the run to a state of the present depth, and on to the violation after it.
+    fn counterexample(&mut self, mut state: u32) -> Counterexample {
+        let mut marks = Vec::new();
+        for trail in self.trails.iter().rev() {
+            marks.push(trail[state as usize].mark);
+            state = trail[state as usize].parent;
+        }
+        // The search has renamed the nodes after each step. The run must not.
+        let mut path = Path::new(&mut self.space);
+        for mark in marks.into_iter().rev() {
+            let mut steps = path.next_steps().into_iter();
+            let step = steps.find(|step| step.fingerprint as u32 == mark);
+            path.take(step.expect("a renamed state has the renamed steps"));
+        }
+        let violating = path.next_steps().into_iter().find(|step| step.breach.is_some());
+        let last = violating.expect("a renamed state has the same violations");
+        let breach = last.breach.clone().expect("this step has one");
+        path.take(last);
+        Counterexample {
+            breach,
+            steps: path.sentences(),
+            scenario: path.scenario(self.start),
+        }
+    }
+}
+
+/// Returns the states after `parents`. The first parent has the position `first` in its depth.
+fn find_next(space: &Space, visited: &Visited, parents: &[u32], first: u32) -> Found {
+    let (width, mut all, mut pool) = (space.width(), Found::default(), Vec::new());
+    for (state, parent) in parents.chunks(width).zip(first..) {
+        space.each_step(state, &mut pool, |_, effect, next| {
+            let fingerprint = space.push_representative(next, &mut all.states);
+            all.origins.push((fingerprint, parent, effect.changes_summary));
+            for milestone in &effect.milestones {
+                if !all.milestones.contains(milestone) {
+                    all.milestones.push(*milestone);
+                }
+            }
+            if effect.breach.is_some() {
+                all.violated_after.get_or_insert(parent);
+            }
+        });
+    }
+    // In a loop of their own, many of these reads wait for the memory at the same time.
+    let are_known: Vec<bool> = all.origins.iter().map(|origin| visited.contains(origin.0)).collect();
+    let mut new = Found {
+        transitions: all.origins.len() as u64,
+        milestones: all.milestones,
+        violated_after: all.violated_after,
+        ..Found::default()
+    };
+    for ((state, origin), is_known) in all.states.chunks(width).zip(all.origins).zip(are_known) {
+        let (_, parent, may_differ) = origin;
+        if is_known {
+            continue;
+        }
+        if may_differ && space.check(state).is_err() {
+            new.violated_after.get_or_insert(parent);
+        }
+        new.states.extend_from_slice(state);
+        new.origins.push(origin);
+    }
+    new
+}
