@@ -35,7 +35,7 @@ fn exported(format: Format) -> String {
     export(&busy(30), format)
 }
 
-fn export(scenario: &Scenario, format: Format) -> String {
+pub(crate) fn export(scenario: &Scenario, format: Format) -> String {
     let mut out = Vec::new();
     let mut exporter = format.exporter(&mut out);
     run_observed(scenario, |_| true, |event| exporter.write_event(&event).unwrap());

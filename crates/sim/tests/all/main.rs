@@ -11,6 +11,7 @@ mod node_segments;
 mod readers;
 mod reference_checker;
 mod runs;
+mod second_opinion;
 mod storage_loss;
 mod verdicts;
 mod wipes;
