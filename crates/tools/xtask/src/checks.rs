@@ -18,6 +18,7 @@ use crate::image;
 use crate::package;
 use crate::packages;
 use crate::simulation;
+use crate::spec::{self, Extent, Tlc};
 use crate::stage::{Plan, Stages, Tally, run_tests, with_times};
 use crate::static_program::Program;
 use crate::tools;
@@ -31,6 +32,8 @@ pub enum Group {
     Native,
     /// Simulated clusters under every kind of fault.
     Simulation,
+    /// The quick form of `cargo xtask spec`.
+    Spec,
     /// A minute of `cargo xtask endure --servers`.
     Endurance,
     /// The image, and the containers of `deploy/compose.yaml`.
@@ -54,7 +57,9 @@ impl Group {
     /// Returns the browser that the group needs.
     pub fn engine(self) -> Option<Engine> {
         match self {
-            Group::Lint | Group::Native | Group::Simulation | Group::Endurance | Group::Containers => None,
+            Group::Lint | Group::Native | Group::Simulation | Group::Spec | Group::Endurance | Group::Containers => {
+                None
+            }
             Group::Package | Group::Install | Group::Wasm | Group::Browser => Some(Engine::Chromium),
             Group::Firefox => Some(Engine::Firefox),
             Group::WebKit => Some(Engine::WebKit),
@@ -254,8 +259,13 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group]) -> Stages {
                 None => simulation::run_in_foreground(workspace, &compiled_ftq(workspace)?),
             });
         }
+        if wants(Group::Spec) {
+            plan.add("specification", |_| {
+                spec::check(workspace, &Tlc::new(workspace, None)?, Extent::Quick)
+            });
+        }
         if wants(Group::Browser) {
-            // This takes eleven minutes: 200 tests open the page, most of them with five nodes, and keep both processors busy.
+            // This is the longest stage: over 200 tests open the page, most of them with five nodes, and keep both processors busy.
             plan.add("page in Chromium", |tally| {
                 page_tests(workspace, Engine::Chromium, &folders(&chromium)?, &[], tally)
             });

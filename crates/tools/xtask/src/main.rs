@@ -23,9 +23,11 @@ use xtask::engines::Engine;
 use xtask::fixtures;
 use xtask::fuzz_and_mutants;
 use xtask::image;
+use xtask::machine::possible_groups;
 use xtask::package;
 use xtask::performance;
 use xtask::server::{Hosted, SiteServer};
+use xtask::spec::{self, Extent, Tlc};
 use xtask::speed;
 use xtask::static_program::{self, Program};
 
@@ -74,8 +76,8 @@ enum Task {
     /// Runs the tests, including those of the page in real browsers
     ///
     /// Without --only, this runs all groups except `lint` and `install`. It skips `containers`,
-    /// `firefox` and `webkit` if this machine lacks Docker or the browser, and `endurance` if it
-    /// cannot mount disks.
+    /// `firefox` and `webkit` if this machine lacks Docker or the browser, `spec` if it lacks Java,
+    /// and `endurance` if it cannot mount disks.
     ///
     /// The command installs missing browsers on Debian if you are root, and builds missing tools
     /// with cargo. Otherwise, it tells you what to install. Each stage begins with its number and the
@@ -88,6 +90,15 @@ enum Task {
     /// a C++ compiler. The command builds cargo-fuzz if it is missing.
     #[command(verbatim_doc_comment)]
     Fuzz(Fuzz),
+    /// Checks the TLA+ specification, and holds runs of the real code against it
+    ///
+    /// TLC visits every state of a small model of spec/Raft.tla. It then accepts or rejects runs step
+    /// by step: simulated ones under all faults, one of Workers, one of processes, and runs without a
+    /// rule, which it must reject. A rejection names the instant, the node and the action.
+    ///
+    /// TLC needs Java. Without --tlc, pip installs a copy of 2020 that is pinned by its hash.
+    #[command(verbatim_doc_comment)]
+    Spec(Spec),
     /// Writes the kept runs again, after a change to the core, the simulator or a format
     ///
     /// Tests open the saved runs in tests/kept, and the fuzzer starts from the inputs in fuzz/corpus.
@@ -151,6 +162,22 @@ struct Serve {
     /// Serves this folder as it is, and builds nothing
     #[arg(long, value_name = "FOLDER", conflicts_with = "release")]
     dir: Option<PathBuf>,
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:
+  cargo xtask spec               the quick form, as in the tests
+  cargo xtask spec failure.ftq   names the first step of this run that Raft does not allow")]
+struct Spec {
+    /// Checks only these saved runs
+    #[arg(value_name = "RUN")]
+    runs: Vec<PathBuf>,
+    /// Checks all models, many runs and all rules
+    #[arg(long, conflicts_with = "runs")]
+    long: bool,
+    /// The file tla2tools.jar, which contains TLC
+    #[arg(long, value_name = "JAR")]
+    tlc: Option<PathBuf>,
 }
 
 #[derive(Args)]
@@ -256,6 +283,8 @@ enum TestGroup {
     Native,
     /// Simulated clusters: fixed seeds, new seeds, and runs with one rule of Raft off
     Simulation,
+    /// The TLA+ specification: its smallest model, and runs against it; needs Java
+    Spec,
     /// A minute of server processes under load and faults; needs root
     Endurance,
     /// The container image and the compose file; needs Docker
@@ -275,21 +304,6 @@ enum TestGroup {
     WebKit,
 }
 
-/// The groups that `cargo xtask test` runs without `--only`.
-const DEFAULT_GROUPS: &[Group] = &[
-    Group::Native,
-    Group::Simulation,
-    Group::Endurance,
-    Group::Containers,
-    Group::Package,
-    Group::Wasm,
-    Group::Browser,
-    Group::Firefox,
-    Group::WebKit,
-];
-/// The groups that are skipped if their browser is missing and cannot be installed. With `--only`, they fail instead.
-const SKIPPED_WITHOUT_BROWSER: &[Group] = &[Group::Firefox, Group::WebKit];
-
 fn main() -> ExitCode {
     let outcome = run_task(Arguments::parse().task);
     outcome.unwrap_or_else(|error| {
@@ -307,6 +321,7 @@ fn run_task(task: Task) -> Result<ExitCode> {
         Task::Build(task) => build(&task),
         Task::Test(task) => test(&task),
         Task::Fuzz(task) => fuzz(&task),
+        Task::Spec(task) => check_spec(&task),
         Task::KeptRuns => kept_runs(),
         Task::Mutants(task) => {
             fuzz_and_mutants::mutants(&Workspace::find()?, &task.options).map(|()| ExitCode::SUCCESS)
@@ -444,36 +459,6 @@ fn test(task: &Test) -> Result<ExitCode> {
     check(&groups, task.keep_screenshot)
 }
 
-/// Returns the groups of [`DEFAULT_GROUPS`] that this machine can run. Prints a line for each other group, with what to
-/// install.
-fn possible_groups() -> Vec<Group> {
-    let is_possible = |group: &Group| {
-        if *group == Group::Containers
-            && let Some(remedy) = image::to_install()
-        {
-            println!("skipping the tests of containers; to run them, {remedy}");
-            return false;
-        }
-        if *group == Group::Endurance
-            && let Ok(workspace) = Workspace::find()
-            && let Some(remedy) = endurance::to_prepare(&workspace)
-        {
-            println!("skipping the endurance test of servers; to run it, {remedy}");
-            return false;
-        }
-        let engine = group.engine().filter(|_| SKIPPED_WITHOUT_BROWSER.contains(group));
-        let missing = engine.and_then(|engine| Some((engine, engine.to_install()?)));
-        if let Some((engine, remedy)) = &missing {
-            println!(
-                "skipping the tests of the page in {}; to run them, {remedy}",
-                engine.name()
-            );
-        }
-        missing.is_none()
-    };
-    DEFAULT_GROUPS.iter().copied().filter(is_possible).collect()
-}
-
 fn fuzz(task: &Fuzz) -> Result<ExitCode> {
     let only: Vec<&str> = task.target.iter().map(String::as_str).collect();
     let targets = if only.is_empty() {
@@ -482,6 +467,20 @@ fn fuzz(task: &Fuzz) -> Result<ExitCode> {
         &only[..]
     };
     fuzz_and_mutants::fuzz(&Workspace::find()?, targets, task.seconds)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn check_spec(task: &Spec) -> Result<ExitCode> {
+    let workspace = Workspace {
+        unified: true,
+        ..Workspace::find()?
+    };
+    let tlc = Tlc::new(&workspace, task.tlc.as_deref())?;
+    if task.runs.is_empty() {
+        spec::check(&workspace, &tlc, if task.long { Extent::Long } else { Extent::Quick })?;
+    } else {
+        spec::check_runs(&workspace, &tlc, &task.runs)?;
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -542,6 +541,7 @@ impl From<TestGroup> for Group {
             TestGroup::Lint => Group::Lint,
             TestGroup::Native => Group::Native,
             TestGroup::Simulation => Group::Simulation,
+            TestGroup::Spec => Group::Spec,
             TestGroup::Endurance => Group::Endurance,
             TestGroup::Containers => Group::Containers,
             TestGroup::Package => Group::Package,

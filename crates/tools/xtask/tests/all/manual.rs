@@ -13,7 +13,9 @@ const PAGE_BYTES_MAX: usize = 15 * 1024;
 /// The page that may be longer, because it is one generated table.
 const LONG_PAGE: &str = "docs/reference/rules.md";
 /// The folders with texts of the project. Other folders of a clone hold what builds and commands have written.
-const FOLDERS: [&str; 8] = [".ci", ".github", "crates", "deploy", "docs", "fuzz", "tests", "www"];
+const FOLDERS: [&str; 9] = [
+    ".ci", ".github", "crates", "deploy", "docs", "fuzz", "spec", "tests", "www",
+];
 /// The files of earlier releases. They never change, so only their Markdown is checked.
 const RELEASED: &str = "tests/released";
 

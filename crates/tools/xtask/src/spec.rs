@@ -1,0 +1,159 @@
+//! `cargo xtask spec`: checks the TLA+ specification itself, and holds runs of the real code against it.
+
+mod tlc;
+
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, bail, ensure};
+use site::workspace::Workspace;
+
+use tlc::Verdict;
+pub use tlc::{Tlc, to_prepare};
+
+/// How much is checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    /// The smallest model, a few runs and a few rules.
+    Quick,
+    /// All models, many runs and all rules.
+    Long,
+}
+
+/// The model of the quick form, in `spec/models`.
+const QUICK_MODEL: &str = "quick.cfg";
+/// The seeds of the simulated runs, which have all faults.
+const QUICK_SEEDS: Range<u64> = 0..3;
+const LONG_SEEDS: Range<u64> = 0..60;
+/// The size of each simulated run.
+const RUN_FLAGS: [&str; 4] = ["--seconds", "15", "--rate", "10"];
+
+/// A run of Workers, and one of processes.
+const RECORDED_RUNS: [&str; 2] = ["tests/released/e1f0757/page-run.ftqr", "tests/released/e3649d1/run.ftq"];
+
+/// The rules without which a run must be rejected. Each has the actions that can be the first wrong step, and the seed from which such a
+/// run is sought.
+const RULES: &[(&str, &[&str], u64)] = &[
+    ("vote_once", &["Vote"], 0),
+    ("wait_for_fsync", &["Send", "Lead", "Commit"], 0),
+    ("commit_own_term_only", &["Commit"], 0),
+    ("leader_keeps_its_vote", &["Vote"], 53),
+    ("persist_vote", &["Restart", "Send"], 1),
+    ("compare_logs_before_voting", &["Vote", "Send"], 25),
+    ("full_majority", &["Lead", "Campaign"], 1),
+    (
+        "refuse_stale_append",
+        &["Extend", "Truncate", "Learn", "Install", "Send"],
+        26,
+    ),
+    ("check_previous_entry", &["Extend", "Truncate", "Learn", "Send"], 0),
+    ("check_previous_entry_of_heartbeats", &["Learn", "Send"], 25),
+    ("truncate_only_on_conflict", &["Truncate"], 0),
+    ("commit_bounded_by_match", &["Learn"], 4),
+    ("ignore_late_fsync", &["Flush", "Send"], 35),
+    ("pre_vote_keeps_term", &["AdoptTerm"], 0),
+    ("no_vote_while_led", &["Send"], 10),
+    ("commit_by_both_majorities", &["Commit"], 17),
+    ("one_change_at_a_time", &["Change"], 17),
+    ("commit_before_change", &["Change"], 17),
+    ("learners_do_not_count", &["Commit", "Lead", "Campaign"], 17),
+    ("configuration_at_append", &["UseMembers"], 5),
+    ("configuration_in_snapshot", &["Write", "Lead", "UseMembers"], 5),
+    ("removed_nodes_do_not_count", &["Lead", "Campaign"], 51),
+    ("keep_last_voter", &["Change"], 17),
+];
+/// The number of these rules in the quick form.
+const QUICK_RULES: usize = 3;
+/// The most seeds that are tried for a rule.
+const SEEDS_FOR_RULE: u64 = 100;
+
+/// Checks the models, and the project's own runs.
+///
+/// # Errors
+/// A model violates a guarantee, a correct run is rejected, or a run without a rule is not.
+pub fn check(workspace: &Workspace, tlc: &Tlc, extent: Extent) -> Result<()> {
+    let is_quick = extent == Extent::Quick;
+    let ftq = workspace.program("ftq", "ftq")?;
+    for file in RECORDED_RUNS {
+        accept(tlc, &ftq, &workspace.root.join(file), file)?;
+    }
+    for seed in if is_quick { QUICK_SEEDS } else { LONG_SEEDS } {
+        let flags = ["--faults", "all", "--features", "all"];
+        let run = simulate(tlc, &ftq, seed, &flags)?;
+        accept(tlc, &ftq, &run, &format!("seed {seed} with all faults"))?;
+    }
+    for (rule, actions, first) in &RULES[..if is_quick { QUICK_RULES } else { RULES.len() }] {
+        reject_without(tlc, &ftq, rule, actions, *first..first + SEEDS_FOR_RULE)?;
+    }
+    for model in site::files::list(&workspace.root.join("spec").join("models"))? {
+        if !is_quick || model.ends_with(QUICK_MODEL) {
+            println!("{}: {}", model.display(), tlc.check_model(&model)?);
+        }
+    }
+    Ok(())
+}
+
+/// Holds saved runs against the specification.
+///
+/// # Errors
+/// A run cannot be exported, or is rejected.
+pub fn check_runs(workspace: &Workspace, tlc: &Tlc, runs: &[PathBuf]) -> Result<()> {
+    let ftq = workspace.program("ftq", "ftq")?;
+    runs.iter()
+        .try_for_each(|run| accept(tlc, &ftq, run, &run.to_string_lossy()))
+}
+
+fn accept(tlc: &Tlc, ftq: &Path, run: &Path, name: &str) -> Result<()> {
+    let verdict = judge(tlc, ftq, run)?;
+    ensure!(matches!(verdict, Verdict::Accepted { .. }), "{name}: {verdict}");
+    println!("{name}: {verdict}");
+    Ok(())
+}
+
+fn reject_without(tlc: &Tlc, ftq: &Path, rule: &str, actions: &[&str], seeds: Range<u64>) -> Result<()> {
+    for seed in seeds.clone() {
+        let verdict = judge(tlc, ftq, &simulate(tlc, ftq, seed, &["--ablate", rule])?)?;
+        if let Verdict::Rejected { action, .. } = &verdict {
+            let name = format!("seed {seed} without `{rule}`");
+            ensure!(
+                actions.contains(&action.as_str()),
+                "{name} must fail at one of {actions:?}, and is {verdict}"
+            );
+            println!("{name}: {verdict}");
+            return Ok(());
+        }
+    }
+    bail!("without `{rule}`, the specification accepts all of the seeds {seeds:?}")
+}
+
+/// Saves a simulated run, and returns its file.
+fn simulate(tlc: &Tlc, ftq: &Path, seed: u64, flags: &[&str]) -> Result<PathBuf> {
+    let file = tlc.folder().join("run.ftq");
+    let mut command = Command::new(ftq);
+    command
+        .args(["sim", "--seed", &seed.to_string()])
+        .args(RUN_FLAGS)
+        .args(flags);
+    run_ftq(command.arg("--trace").arg(&file))?;
+    Ok(file)
+}
+
+fn judge(tlc: &Tlc, ftq: &Path, run: &Path) -> Result<Verdict> {
+    run_ftq(
+        Command::new(ftq)
+            .args(["export", "--to", "tla", "--out"])
+            .arg(tlc.run_module())
+            .arg("--")
+            .arg(run),
+    )?;
+    tlc.check_run()
+}
+
+/// Runs a command of `ftq`. A violated guarantee is no error here: the specification must find its own.
+fn run_ftq(command: &mut Command) -> Result<()> {
+    let output = command.output().context("`ftq` cannot be started")?;
+    let said = String::from_utf8_lossy(&output.stderr);
+    ensure!(matches!(output.status.code(), Some(0 | 1)), "{}", said.trim());
+    Ok(())
+}
