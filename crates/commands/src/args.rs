@@ -40,7 +40,7 @@ const FLUSH_MS_MAX: u64 = file::FLUSH_US_MAX / 1000;
 ///   ftq fuzz --seeds 0..1000      saves a run that violates a guarantee
 ///   ftq replay failure.ftq --until violation
 ///                                 prints what led to the violation
-///   ftq explore                   tries every order of events in a small cluster
+///   ftq explore                   tries every order of events
 ///
 /// `ftq COMMAND --help` explains a command and all of its flags.
 #[derive(Debug, Parser)]

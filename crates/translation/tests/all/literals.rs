@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 16] = [
+const SHOWN: [&str; 17] = [
     "page/src",
     "recorder/src",
     "timeline/src",
@@ -20,6 +20,7 @@ const SHOWN: [&str; 16] = [
     "sim/src/checked_run",
     "sim/src/checked_run.rs",
     "sim/src/healthy_set.rs",
+    "sim/src/run.rs",
     "sim/src/scenario.rs",
     "sim/src/world",
     "sim/src/disk.rs",
