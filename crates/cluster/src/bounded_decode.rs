@@ -34,7 +34,7 @@ pub fn take_within<'de, T: Deserialize<'de>>(
         spent: Cell::new(false),
     };
     let mut deserializer = postcard::Deserializer::from_bytes(bytes);
-    let metered = Metered {
+    let metered = Bounded {
         inner: &mut deserializer,
         meter: &meter,
     };
@@ -67,7 +67,7 @@ impl Meter {
 }
 
 /// A deserializer, seed or access object of serde, together with the meter.
-struct Metered<'m, T> {
+struct Bounded<'m, T> {
     inner: T,
     meter: &'m Meter,
 }
@@ -80,9 +80,9 @@ struct MeteredVisitor<'m, V> {
     counts: bool,
 }
 
-impl<'m, T> Metered<'m, T> {
-    fn of(inner: T, meter: &'m Meter) -> Metered<'m, T> {
-        Metered { inner, meter }
+impl<'m, T> Bounded<'m, T> {
+    fn of(inner: T, meter: &'m Meter) -> Bounded<'m, T> {
+        Bounded { inner, meter }
     }
 }
 
@@ -103,7 +103,7 @@ macro_rules! entered {
     )* };
 }
 
-impl<'de, D: Deserializer<'de>> Deserializer<'de> for Metered<'_, D> {
+impl<'de, D: Deserializer<'de>> Deserializer<'de> for Bounded<'_, D> {
     type Error = D::Error;
 
     forwarded! {
@@ -180,11 +180,11 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for MeteredVisitor<'_, V> {
     }
 
     fn visit_some<D: Deserializer<'de>>(self, inner: D) -> Result<V::Value, D::Error> {
-        self.inner.visit_some(Metered::of(inner, self.meter))
+        self.inner.visit_some(Bounded::of(inner, self.meter))
     }
 
     fn visit_newtype_struct<D: Deserializer<'de>>(self, inner: D) -> Result<V::Value, D::Error> {
-        self.inner.visit_newtype_struct(Metered::of(inner, self.meter))
+        self.inner.visit_newtype_struct(Bounded::of(inner, self.meter))
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, inner: A) -> Result<V::Value, A::Error> {
@@ -204,7 +204,7 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for MeteredVisitor<'_, V> {
     }
 
     fn visit_enum<A: EnumAccess<'de>>(self, inner: A) -> Result<V::Value, A::Error> {
-        self.inner.visit_enum(Metered::of(inner, self.meter))
+        self.inner.visit_enum(Bounded::of(inner, self.meter))
     }
 }
 
@@ -227,7 +227,7 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Elements<'_, A> {
     type Error = A::Error;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, A::Error> {
-        let element = self.inner.next_element_seed(Metered::of(seed, self.meter))?;
+        let element = self.inner.next_element_seed(Bounded::of(seed, self.meter))?;
         if element.is_some() {
             self.charge::<T::Value, _>()?;
         }
@@ -243,7 +243,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for Elements<'_, A> {
     type Error = A::Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, A::Error> {
-        let key = self.inner.next_key_seed(Metered::of(seed, self.meter))?;
+        let key = self.inner.next_key_seed(Bounded::of(seed, self.meter))?;
         if key.is_some() {
             self.charge::<K::Value, _>()?;
         }
@@ -251,7 +251,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for Elements<'_, A> {
     }
 
     fn next_value_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<T::Value, A::Error> {
-        let value = self.inner.next_value_seed(Metered::of(seed, self.meter))?;
+        let value = self.inner.next_value_seed(Bounded::of(seed, self.meter))?;
         self.charge::<T::Value, _>()?;
         Ok(value)
     }
@@ -261,25 +261,25 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for Elements<'_, A> {
     }
 }
 
-impl<'de, T: DeserializeSeed<'de>> DeserializeSeed<'de> for Metered<'_, T> {
+impl<'de, T: DeserializeSeed<'de>> DeserializeSeed<'de> for Bounded<'_, T> {
     type Value = T::Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<T::Value, D::Error> {
-        self.inner.deserialize(Metered::of(deserializer, self.meter))
+        self.inner.deserialize(Bounded::of(deserializer, self.meter))
     }
 }
 
-impl<'de, 'm, A: EnumAccess<'de>> EnumAccess<'de> for Metered<'m, A> {
+impl<'de, 'm, A: EnumAccess<'de>> EnumAccess<'de> for Bounded<'m, A> {
     type Error = A::Error;
-    type Variant = Metered<'m, A::Variant>;
+    type Variant = Bounded<'m, A::Variant>;
 
     fn variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<(T::Value, Self::Variant), A::Error> {
-        let (value, variant) = self.inner.variant_seed(Metered::of(seed, self.meter))?;
-        Ok((value, Metered::of(variant, self.meter)))
+        let (value, variant) = self.inner.variant_seed(Bounded::of(seed, self.meter))?;
+        Ok((value, Bounded::of(variant, self.meter)))
     }
 }
 
-impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Metered<'_, A> {
+impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Bounded<'_, A> {
     type Error = A::Error;
 
     fn unit_variant(self) -> Result<(), A::Error> {
@@ -287,7 +287,7 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Metered<'_, A> {
     }
 
     fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, A::Error> {
-        self.inner.newtype_variant_seed(Metered::of(seed, self.meter))
+        self.inner.newtype_variant_seed(Bounded::of(seed, self.meter))
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, len: usize, visitor: V) -> Result<V::Value, A::Error> {

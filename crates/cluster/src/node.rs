@@ -8,7 +8,7 @@ mod io;
 mod naming;
 mod outputs;
 mod queue_limit;
-mod saved;
+mod serialize;
 mod spare_frames;
 mod steps;
 
@@ -24,7 +24,7 @@ use crate::codec;
 use crate::history::Naming;
 use crate::inbound_queue::InboundQueue;
 use crate::links::Links;
-use crate::protocol::{Arriving, Description, Fact, QueuesSummary, Recorded, Recovery, Report, Status};
+use crate::protocol::{Arriving, Description, NodeEvent, QueuesSummary, Recorded, Recovery, Report, Status};
 use crate::replica::Replica;
 use crate::report_builder::ReportBuilder;
 use crate::requests::Requests;
@@ -381,7 +381,7 @@ impl Node {
     }
 
     /// Appends the facts since the last report to `facts`, for a host that reads everything else from the node itself.
-    pub fn take_facts(&mut self, facts: &mut Vec<(Instant, Fact)>) {
+    pub fn take_facts(&mut self, facts: &mut Vec<(Instant, NodeEvent)>) {
         self.report_builder.take_facts(facts);
     }
 

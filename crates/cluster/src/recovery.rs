@@ -45,7 +45,7 @@ impl Risk {
 
 /// The recovery of a cluster whose host has all disks, as the page and the simulator do.
 #[derive(Debug)]
-pub struct Plan<'a> {
+pub struct RecoveryPlan<'a> {
     /// The node with the best log.
     pub source: &'a Node,
     /// What this log may lack.
@@ -56,16 +56,16 @@ pub struct Plan<'a> {
     term: Term,
 }
 
-impl<'a> Plan<'a> {
+impl<'a> RecoveryPlan<'a> {
     /// Chooses among nodes that run, or have booted from their disks. Returns `None` if there is none.
-    pub fn of(copies: &[&'a Node]) -> Option<Plan<'a>> {
+    pub fn of(copies: &[&'a Node]) -> Option<RecoveryPlan<'a>> {
         let source = *copies
             .iter()
             .max_by_key(|node| (last_entry(node), Reverse(node.view().id)))?;
         let copy = |id| copies.iter().map(|node| node.view()).find(|view| view.id == id);
         let is_complete = |id| copy(id).is_some_and(|view| !view.is_rejoining && view.last_index() > LogIndex::ZERO);
         let members = source.view().configuration;
-        Some(Plan {
+        Some(RecoveryPlan {
             source,
             risk: Risk::of(members, is_complete),
             is_needed: !members.is_majority(|id| copy(id).is_some_and(|view| !view.is_rejoining)),

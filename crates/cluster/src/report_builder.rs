@@ -2,7 +2,7 @@
 
 use raft_core::{Event, Instant, LogIndex};
 
-use crate::protocol::Fact;
+use crate::protocol::NodeEvent;
 
 /// How many facts are stored between two reports. Later ones are only counted, so that an observer can never slow down a node or
 /// fill its memory.
@@ -30,7 +30,7 @@ impl Default for ReportBuilder {
 /// The contents of the next report.
 #[derive(Debug, Default)]
 pub(crate) struct PendingReport {
-    pub(crate) facts: Vec<(Instant, Fact)>,
+    pub(crate) facts: Vec<(Instant, NodeEvent)>,
     /// The first log index that changed.
     pub(crate) log_changed_from: Option<LogIndex>,
     pub(crate) queues_changed: bool,
@@ -53,19 +53,19 @@ impl ReportBuilder {
     }
 
     /// Adds a fact.
-    pub(crate) fn add(&mut self, at: Instant, fact: Fact) {
+    pub(crate) fn add(&mut self, at: Instant, fact: NodeEvent) {
         match fact {
-            Fact::Raft(Event::Appended { first, .. }) => self.log_changed(first),
-            Fact::Raft(Event::Truncated { from, .. }) => self.log_changed(from),
-            Fact::Raft(Event::SnapshotInstalled { .. }) => {
+            NodeEvent::Raft(Event::Appended { first, .. }) => self.log_changed(first),
+            NodeEvent::Raft(Event::Truncated { from, .. }) => self.log_changed(from),
+            NodeEvent::Raft(Event::SnapshotInstalled { .. }) => {
                 self.log_changed(LogIndex(1));
                 self.pending.queues_changed = true;
             }
-            Fact::Raft(Event::Applied { .. }) => self.pending.queues_changed = true,
+            NodeEvent::Raft(Event::Applied { .. }) => self.pending.queues_changed = true,
             _ => {}
         }
         self.changed = true;
-        self.is_urgent |= !matches!(fact, Fact::Received { .. });
+        self.is_urgent |= !matches!(fact, NodeEvent::Received { .. });
         if self.pending.facts.len() < FACTS_BETWEEN_REPORTS_MAX {
             self.pending.facts.push((at, fact));
         } else {
@@ -90,7 +90,7 @@ impl ReportBuilder {
     pub(crate) fn take_report(&mut self) -> PendingReport {
         let mut pending = std::mem::take(&mut self.pending);
         if let (1.., Some((at, _))) = (self.omitted, pending.facts.last()) {
-            pending.facts.push((*at, Fact::Omitted { count: self.omitted }));
+            pending.facts.push((*at, NodeEvent::Omitted { count: self.omitted }));
         }
         self.omitted = 0;
         (self.changed, self.is_urgent) = (false, false);
@@ -98,7 +98,7 @@ impl ReportBuilder {
     }
 
     /// Appends only the facts since the last report to `facts`, and drops the rest.
-    pub(crate) fn take_facts(&mut self, facts: &mut Vec<(Instant, Fact)>) {
+    pub(crate) fn take_facts(&mut self, facts: &mut Vec<(Instant, NodeEvent)>) {
         if facts.is_empty() {
             std::mem::swap(facts, &mut self.pending.facts);
         } else {
@@ -136,10 +136,10 @@ mod tests {
         let mut builder = ReportBuilder::default();
         assert!(builder.has_urgent_news());
         builder.take_report();
-        builder.add(Instant(1), Fact::Received { message });
+        builder.add(Instant(1), NodeEvent::Received { message });
         assert!(builder.has_news() && !builder.has_urgent_news());
-        builder.add(Instant(1), Fact::Synced { bytes: 1, wall_us: 1 });
-        builder.add(Instant(2), Fact::Received { message });
+        builder.add(Instant(1), NodeEvent::Synced { bytes: 1, wall_us: 1 });
+        builder.add(Instant(2), NodeEvent::Received { message });
         assert!(builder.has_urgent_news());
         assert_eq!(builder.take_report().facts.len(), 3);
     }

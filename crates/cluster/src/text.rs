@@ -6,7 +6,9 @@ use ftqueue::Command;
 use netem::Fate;
 use raft_core::{AppendOutcome, InstallOutcome, Instant, LogIndex, Message, NodeId};
 
-use crate::protocol::{AdminRequest, DropReason, Fact, MessageAction, MessageId, MessageSummary, Reply, RequestId};
+use crate::protocol::{
+    AdminRequest, DropReason, MessageAction, MessageId, MessageSummary, NodeEvent, Reply, RequestId,
+};
 
 /// One line of a node's activity log.
 #[derive(Clone, Copy, Debug)]
@@ -16,7 +18,7 @@ pub struct ActivityLine<'a> {
     /// The node.
     pub node: NodeId,
     /// The event.
-    pub fact: &'a Fact,
+    pub fact: &'a NodeEvent,
 }
 
 /// Writes a number with at most nine decimals. Rust's own code for floating-point numbers would add 6 kB to the first download of the page.
@@ -241,11 +243,11 @@ impl fmt::Display for EntryRange {
     }
 }
 
-impl fmt::Display for Fact {
+impl fmt::Display for NodeEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Fact::Raft(event) => write!(f, "{event}"),
-            Fact::Sent {
+            NodeEvent::Raft(event) => write!(f, "{event}"),
+            NodeEvent::Sent {
                 message,
                 to,
                 summary,
@@ -272,37 +274,37 @@ impl fmt::Display for Fact {
                     Fate::Cut => write!(f, " (the link is cut)"),
                 }
             }
-            Fact::Received { message } => write!(f, "Received {message} from {}", message.from),
-            Fact::Dropped {
+            NodeEvent::Received { message } => write!(f, "Received {message} from {}", message.from),
+            NodeEvent::Dropped {
                 message: Some(message),
                 from,
                 why,
             } => write!(f, "Dropped {message} from {from}: {why}"),
-            Fact::Dropped {
+            NodeEvent::Dropped {
                 message: None,
                 from,
                 why,
             } => write!(f, "Dropped a message from {from}: {why}"),
-            Fact::Requested {
+            NodeEvent::Requested {
                 request,
                 operation: Some(operation),
             } => write!(f, "Received {request}: {}", operation.short()),
-            Fact::Requested {
+            NodeEvent::Requested {
                 request,
                 operation: None,
             } => write!(f, "Received {request}: open a session"),
-            Fact::AdminRequested { request, body } => write!(f, "Received {request}: {body}"),
-            Fact::Replied { request, reply } => write!(f, "Answered {request}: {reply}"),
-            Fact::Altered { message, action } => write!(f, "A person {} {message}", past_tense(*action)),
-            Fact::Synced { bytes, wall_us: 0 } => write!(f, "Flushed {bytes} bytes to disk"),
-            Fact::Synced { bytes, wall_us } => {
+            NodeEvent::AdminRequested { request, body } => write!(f, "Received {request}: {body}"),
+            NodeEvent::Replied { request, reply } => write!(f, "Answered {request}: {reply}"),
+            NodeEvent::Altered { message, action } => write!(f, "A person {} {message}", past_tense(*action)),
+            NodeEvent::Synced { bytes, wall_us: 0 } => write!(f, "Flushed {bytes} bytes to disk"),
+            NodeEvent::Synced { bytes, wall_us } => {
                 write!(
                     f,
                     "Flushed {bytes} bytes to disk in {:.3} ms of wall time",
                     *wall_us as f64 / 1000.0
                 )
             }
-            Fact::Omitted { count } => write!(f, "Omitted {count} events: there were too many for one report"),
+            NodeEvent::Omitted { count } => write!(f, "Omitted {count} events: there were too many for one report"),
         }
     }
 }

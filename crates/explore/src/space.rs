@@ -61,8 +61,8 @@ impl Space {
     }
 
     fn packets(&self, state: &[u32]) -> impl Iterator<Item = Packet> {
-        let places = state[self.nodes..self.nodes + self.messages].iter();
-        places
+        let slots = state[self.nodes..self.nodes + self.messages].iter();
+        slots
             .take_while(|packet| **packet != NONE)
             .map(|packet| Packet(*packet))
     }
@@ -125,7 +125,7 @@ impl Space {
         }
     }
 
-    /// Fills the places for messages from `filled` on with each choice among `pool`.
+    /// Fills the slots for messages from `filled` on with each choice among `pool`.
     fn each_choice(&self, pool: &[u32], next: &mut Row, filled: usize, visit: &mut impl FnMut(&Row)) {
         let after = self.messages - filled - 1;
         for chosen in 0..pool.len() - after {
@@ -162,11 +162,11 @@ impl Space {
         for (target, host) in renamings.targets(renaming).iter().zip(state) {
             renamed[*target] = self.tables.image(*host, renaming);
         }
-        let places = &mut renamed[self.nodes..self.nodes + self.messages];
-        for (place, packet) in places.iter_mut().zip(self.packets(state)) {
-            *place = packet.renamed(|id| renamings.id(renaming, id)).0;
+        let slots = &mut renamed[self.nodes..self.nodes + self.messages];
+        for (slot, packet) in slots.iter_mut().zip(self.packets(state)) {
+            *slot = packet.renamed(|id| renamings.id(renaming, id)).0;
         }
-        places.sort_unstable();
+        slots.sort_unstable();
         renamed[self.width() - 1] = state[self.width() - 1];
         renamed
     }

@@ -18,7 +18,7 @@ use crate::start::Start;
 use crate::step::{Action, Packet, Step};
 use crate::symmetry::{Renamings, SYMMETRIC_NODES_MAX, id_at};
 
-/// The number of a node that never runs again, and of an empty place for a message.
+/// The number of a node that never runs again, and of an empty slot for a message.
 pub(crate) const NONE: u32 = u32::MAX;
 
 /// A question to the tables: the steps of a node that this packet causes, or without a packet all its other steps.
@@ -68,13 +68,13 @@ pub(crate) struct Tables {
     images: Vec<u32>,
     /// For each node, the lowest of these numbers. No renaming changes it.
     kinds: Vec<u32>,
-    /// For each node, its place in `summaries`.
+    /// For each node, its position in `summaries`.
     summary_of: Vec<u32>,
     summaries: IndexSet<Summary>,
     contents: IndexSet<Box<[u8]>>,
     /// For each content, whether it is a pre-vote or its answer, and the same content with an older question.
     outdated: Vec<Option<(Asker, u32)>>,
-    /// For each node, the places in `effects` of its steps without a message.
+    /// For each node, the positions in `effects` of its steps without a message.
     own_steps: Vec<Option<Range<u32>>>,
     /// The same for a node and a message.
     arrivals: HashMap<(u32, Packet), Range<u32>>,
@@ -155,11 +155,11 @@ impl Tables {
     /// Returns the steps that answer a question, unless the tables have yet to [learn](Tables::learn) them.
     #[inline]
     pub(crate) fn effects(&self, (host, packet): Question) -> Option<&[Effect]> {
-        let places = match packet {
+        let positions = match packet {
             Some(packet) => self.arrivals.get(&(host, packet))?,
             None => self.own_steps[host as usize].as_ref()?,
         };
-        Some(&self.effects[places.start as usize..places.end as usize])
+        Some(&self.effects[positions.start as usize..positions.end as usize])
     }
 
     #[inline]
@@ -206,7 +206,7 @@ impl Tables {
 
     /// Returns the approximate memory of the tables.
     pub(crate) fn bytes(&self) -> usize {
-        /// An entry of `hosts` with its hash and its place in the index, and what the allocator adds.
+        /// An entry of `hosts` with its hash and its position in the index, and what the allocator adds.
         const BYTES_FOR_HOST: usize = 64;
         let of_hosts = self.hosts.capacity() * BYTES_FOR_HOST + size_of_val(&self.images[..]);
         self.heap_bytes + of_hosts + self.host_keys.bytes() + self.packet_keys.bytes() + self.arrivals.allocation_size()
@@ -228,11 +228,11 @@ impl Tables {
                     effects.push(effect);
                 }
             }
-            let places = self.effects.len() as u32..(self.effects.len() + effects.len()) as u32;
+            let positions = self.effects.len() as u32..(self.effects.len() + effects.len()) as u32;
             self.effects.extend(effects);
             match packet {
-                Some(packet) => drop(self.arrivals.insert((host, packet), places)),
-                None => self.own_steps[host as usize] = Some(places),
+                Some(packet) => drop(self.arrivals.insert((host, packet), positions)),
+                None => self.own_steps[host as usize] = Some(positions),
             }
         }
     }
@@ -350,8 +350,8 @@ impl Tables {
             if is_new {
                 new.push(renaming);
                 let summary_bytes = summary.bytes();
-                let (place, is_new) = self.summaries.insert_full(summary);
-                self.summary_of.push(place as u32);
+                let (position, is_new) = self.summaries.insert_full(summary);
+                self.summary_of.push(position as u32);
                 self.heap_bytes += length + if is_new { summary_bytes } else { 0 };
             }
         }

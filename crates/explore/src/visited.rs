@@ -1,7 +1,7 @@
 //! The fingerprints of all states that a search has seen.
 //!
 //! The set is far larger than the caches of a processor, so nearly every look-up waits for the memory. A general hash table waits
-//! twice for each, and for one after the other. Here a look-up reads one place, and many of them wait at the same time.
+//! twice for each, and for one after the other. Here a look-up reads one slot, and many of them wait at the same time.
 
 use std::hint::black_box;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -10,7 +10,7 @@ use rayon::prelude::*;
 
 /// The number of tables. Each thread works on its own. A table that grows needs its old and its new memory at once, so each is small.
 const TABLES: usize = 32;
-/// Marks a free place. The fingerprint with this value counts as the next one.
+/// Marks a free slot. The fingerprint with this value counts as the next one.
 const FREE: u64 = 0;
 
 /// A set of fingerprints.
@@ -66,7 +66,7 @@ impl Visited {
     }
 
     pub(crate) fn bytes(&self) -> usize {
-        self.tables.iter().map(|table| size_of_val(&table.places[..])).sum()
+        self.tables.iter().map(|table| size_of_val(&table.slots[..])).sum()
     }
 
     /// Adds fingerprints, and marks the new ones. Of equal fingerprints, it marks the first, on any number of threads.
@@ -83,8 +83,8 @@ impl Visited {
             table.grow_to(sizes[number])?;
             for some in all {
                 let fingerprints = &some.by_table[number];
-                // These reads do not depend on each other, so the processor fetches all their places at once.
-                black_box((fingerprints.iter()).fold(0, |read, (it, _)| read ^ table.places[table.home_of(*it)]));
+                // These reads do not depend on each other, so the processor fetches all their slots at once.
+                black_box((fingerprints.iter()).fold(0, |read, (it, _)| read ^ table.slots[table.home_of(*it)]));
                 for &(fingerprint, position) in fingerprints {
                     if table.insert(fingerprint) {
                         some.are_new[position].store(true, Relaxed);
@@ -96,19 +96,19 @@ impl Visited {
     }
 }
 
-/// A hash table. Each fingerprint stands in the first free place from its home on.
+/// A hash table. Each fingerprint stands in the first free slot from its home on.
 #[derive(Clone, Default)]
 struct Table {
-    places: Vec<u64>,
+    slots: Vec<u64>,
     count: usize,
 }
 
 impl Table {
-    /// Returns the number of places that the table needs for so many further fingerprints. A quarter stays free, so look-ups are short.
+    /// Returns the number of slots that the table needs for so many further fingerprints. A quarter stays free, so look-ups are short.
     fn size_with(&self, further: usize, has_room: bool) -> usize {
         let count = self.count + further;
-        if count * 4 <= self.places.len() * 3 {
-            self.places.len()
+        if count * 4 <= self.slots.len() * 3 {
+            self.slots.len()
         } else if has_room {
             count * 7 / 3
         } else {
@@ -117,37 +117,37 @@ impl Table {
     }
 
     fn grow_to(&mut self, size: usize) -> Result<(), Full> {
-        if size > self.places.len() {
-            let mut places = Vec::new();
-            places.try_reserve_exact(size).map_err(|_| Full)?;
-            places.resize(size, FREE);
-            let old = std::mem::replace(self, Table { places, count: 0 });
-            for fingerprint in old.places.into_iter().filter(|place| *place != FREE) {
+        if size > self.slots.len() {
+            let mut slots = Vec::new();
+            slots.try_reserve_exact(size).map_err(|_| Full)?;
+            slots.resize(size, FREE);
+            let old = std::mem::replace(self, Table { slots, count: 0 });
+            for fingerprint in old.slots.into_iter().filter(|slot| *slot != FREE) {
                 self.insert(fingerprint);
             }
         }
         Ok(())
     }
 
-    /// Scales a fingerprint to a place. This keeps the order, so a table that grows is written from its start to its end.
+    /// Scales a fingerprint to a slot. This keeps the order, so a table that grows is written from its start to its end.
     #[inline]
     fn home_of(&self, fingerprint: u64) -> usize {
-        ((u128::from(fingerprint) * self.places.len() as u128) >> 64) as usize
+        ((u128::from(fingerprint) * self.slots.len() as u128) >> 64) as usize
     }
 
     /// Adds a fingerprint, and returns whether it is new.
     #[inline]
     fn insert(&mut self, fingerprint: u64) -> bool {
-        let mut place = self.home_of(fingerprint);
+        let mut slot = self.home_of(fingerprint);
         loop {
-            match self.places.get(place) {
-                None => place = 0,
+            match self.slots.get(slot) {
+                None => slot = 0,
                 Some(&FREE) => break,
                 Some(known) if *known == fingerprint => return false,
-                Some(_) => place += 1,
+                Some(_) => slot += 1,
             }
         }
-        self.places[place] = fingerprint;
+        self.slots[slot] = fingerprint;
         self.count += 1;
         true
     }
@@ -165,7 +165,7 @@ mod tests {
     #[test]
     fn exactly_the_first_of_equal_fingerprints_is_new() {
         let mut random = ChaCha8Rng::seed_from_u64(1);
-        // The highest values have their home in the last place of a table.
+        // The highest values have their home in the last slot of a table.
         let edges = (0..200).map(|below| u64::MAX - below).chain([FREE]);
         let values: Vec<u64> = edges.chain((0..20_000).map(|_| random.random())).collect();
         let (mut visited, mut known) = (Visited::new(), BTreeSet::new());

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use cluster::Replica;
 use cluster::node::Node;
-use cluster::protocol::{Fact, Reply};
+use cluster::protocol::{NodeEvent, Reply};
 use ftqueue::{Answer, Operation, QueueError};
 use raft_core::{
     CommitHold, Configuration, Event, Features, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Role,
@@ -257,7 +257,7 @@ impl Past {
     /// Adds the next event of the run.
     pub fn note(&mut self, event: &RunEvent) {
         match &event.what {
-            RunEventKind::Fact { node, fact } => self.note_fact(*node, fact),
+            RunEventKind::Reported { node, fact } => self.note_fact(*node, fact),
             RunEventKind::Started { node, recovery, .. } => {
                 self.add(*node, Counted::Started);
                 if recovery.dropped_bytes > 0 {
@@ -292,11 +292,11 @@ impl Past {
     }
 
     /// Adds what a node has reported.
-    pub fn note_fact(&mut self, node: NodeId, fact: &Fact) {
+    pub fn note_fact(&mut self, node: NodeId, fact: &NodeEvent) {
         match fact {
-            Fact::Raft(event) => self.note_decision(node, event),
-            Fact::Requested { operation: Some(_), .. } => self.add(node, Counted::ReceivedOperation),
-            Fact::Replied {
+            NodeEvent::Raft(event) => self.note_decision(node, event),
+            NodeEvent::Requested { operation: Some(_), .. } => self.add(node, Counted::ReceivedOperation),
+            NodeEvent::Replied {
                 reply: Reply::Answered(_),
                 ..
             } => self.add(node, Counted::AnsweredClient),

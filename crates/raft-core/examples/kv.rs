@@ -1,7 +1,7 @@
 //! A replicated key-value store of three nodes, with a crash, a read and a snapshot.
 //!
 //! Run it with `cargo run --example kv`. This program is the *host* of the nodes: it gives them a clock, a network and disks. All three are
-//! simulated here. A real host has the same loop, with sockets and files.
+//! simulated here. A real host has the same loop, with sockets and files. A copy of this file also needs `cargo add postcard --features alloc`.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -97,6 +97,8 @@ pub struct Options {
 /// Choose [`New`](Self::New), [`Wiped`](Self::Wiped), [`Unknown`](Self::Unknown) or [`InMemory`](Self::InMemory). The other values exist to
 /// replay old runs. With them, a node *guesses*: it also votes without a leader's admission, when it believes that all members have answered
 /// it. If the members have ever changed, the belief can be wrong, and nodes with intact data can overwrite committed entries.
+///
+/// The default is [`New`](Self::New), as in the paper. It loses data if the disk was wiped, so [`crate::NodeSettings`] has another one.
 // Recorded runs store the position of a value, so the order is fixed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EmptyDisk {

@@ -23,7 +23,8 @@ pub struct NodeSettings {
     /// The nodes that should lead; see [`crate::Options::priorities`]. By default all nodes are equal.
     pub priorities: Vec<(NodeId, u8)>,
     /// What it means if the disk is empty. By default it is [`EmptyDisk::Unknown`]: empty founders start a cluster, and a node that has lost
-    /// its data votes only after it has caught up.
+    /// its data votes only after it has caught up, if it reaches a node with data. After the first start, [`EmptyDisk::Wiped`] is safer: see
+    /// the [caveats](crate#caveats).
     pub empty_disk: EmptyDisk,
     /// Whether the node explains its decisions in [`crate::Outbox::events`]; by default it does not. If it does, the host must empty that
     /// list.

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use cluster::ActivityLine;
 use cluster::node::Node;
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use raft_core::{Instant, NodeId};
 use serde::Serialize;
 use serde_json::json;
@@ -28,7 +28,7 @@ pub(crate) fn trace_head(kept_from: Instant) -> String {
 
 /// Returns an event that a node reported as JSON, or `None` for any other event.
 pub(crate) fn fact(event: &RunEvent) -> Option<Vec<u8>> {
-    let RunEventKind::Fact { node, fact } = &event.what else {
+    let RunEventKind::Reported { node, fact } = &event.what else {
         return None;
     };
     let line = Line {
@@ -58,7 +58,7 @@ pub(crate) fn state(node: &Node, at: Instant) -> Vec<u8> {
 /// The output cannot be written.
 pub(crate) fn activity(event: &RunEvent, of: NodeId, out: &mut impl Write) -> io::Result<()> {
     match &event.what {
-        RunEventKind::Fact { node, fact } if *node == of => {
+        RunEventKind::Reported { node, fact } if *node == of => {
             let at = event.at;
             writeln!(out, "{}", ActivityLine { at, node: of, fact })
         }
@@ -66,17 +66,17 @@ pub(crate) fn activity(event: &RunEvent, of: NodeId, out: &mut impl Write) -> io
     }
 }
 
-fn kind(fact: &Fact) -> &'static str {
+fn kind(fact: &NodeEvent) -> &'static str {
     match fact {
-        Fact::Raft(_) => "raft",
-        Fact::Sent { .. } => "sent",
-        Fact::Received { .. } => "received",
-        Fact::Dropped { .. } => "dropped",
-        Fact::Requested { .. } => "requested",
-        Fact::Replied { .. } => "replied",
-        Fact::Altered { .. } => "altered",
-        Fact::Synced { .. } => "synced",
-        Fact::AdminRequested { .. } => "admin_requested",
-        Fact::Omitted { .. } => "omitted",
+        NodeEvent::Raft(_) => "raft",
+        NodeEvent::Sent { .. } => "sent",
+        NodeEvent::Received { .. } => "received",
+        NodeEvent::Dropped { .. } => "dropped",
+        NodeEvent::Requested { .. } => "requested",
+        NodeEvent::Replied { .. } => "replied",
+        NodeEvent::Altered { .. } => "altered",
+        NodeEvent::Synced { .. } => "synced",
+        NodeEvent::AdminRequested { .. } => "admin_requested",
+        NodeEvent::Omitted { .. } => "omitted",
     }
 }

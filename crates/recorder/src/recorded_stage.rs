@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::io;
 
 use cluster::node::Node;
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use lessons::{Member, Moment, Past, Stage};
 use raft_core::{Duration, Instant, NodeId};
 use trace::{RunEvent, RunEventKind, UserAction};
@@ -141,8 +141,11 @@ impl Stage for RecordedStage<'_> {
 /// Reports whether conditions count such an event.
 fn matters(event: &RunEvent) -> bool {
     match &event.what {
-        RunEventKind::Fact { fact, .. } => {
-            matches!(fact, Fact::Raft(_) | Fact::Requested { .. } | Fact::Replied { .. })
+        RunEventKind::Reported { fact, .. } => {
+            matches!(
+                fact,
+                NodeEvent::Raft(_) | NodeEvent::Requested { .. } | NodeEvent::Replied { .. }
+            )
         }
         _ => true,
     }

@@ -18,7 +18,7 @@ use raft_core::{LogIndex, NodeId, Role, Term};
 use serde::{Deserialize, Serialize};
 
 use crate::roster::Part;
-use crate::throttle::Pace;
+use crate::throttle::Throttle;
 
 /// The number of reports that wait to be written. Further ones are left out.
 const REPORTS_MAX: usize = 1_024;
@@ -133,7 +133,7 @@ impl Activity {
             state_file: state,
             state: None,
             written: None,
-            pace: Pace::default(),
+            throttle: Throttle::default(),
             log: RotatingLog::open(log)?,
         };
         let (reports, receiver) = sync_channel(REPORTS_MAX);
@@ -177,7 +177,7 @@ struct Writer {
     /// The latest state, and the one in the file.
     state: Option<State>,
     written: Option<State>,
-    pace: Pace,
+    throttle: Throttle,
     log: RotatingLog,
 }
 
@@ -185,7 +185,7 @@ impl Writer {
     fn run(&mut self, reports: &Receiver<Report>) {
         let mut failed = false;
         loop {
-            let due = self.pace.due();
+            let due = self.throttle.due();
             let first = reports.recv_timeout(due.map_or(Duration::MAX, |due| due - Instant::now()));
             let has_ended = matches!(first, Err(RecvTimeoutError::Disconnected));
             // Takes all reports that have arrived meanwhile: only the last state is written.
@@ -212,12 +212,12 @@ impl Writer {
         let now = Instant::now();
         let state = reports.last().map(|report| State::of(self.id, &report.status));
         // After a failed write, each report is a reason to try again.
-        if state.is_some() && (state != self.state || (self.pace.due().is_none() && state != self.written)) {
+        if state.is_some() && (state != self.state || (self.throttle.due().is_none() && state != self.written)) {
             self.state = state;
-            self.pace.changed(now);
+            self.throttle.changed(now);
         }
         let both = self.state.as_ref().zip(self.written.as_ref());
-        self.pace.take_due(now) || !both.is_some_and(|(state, written)| state.only_advances(written))
+        self.throttle.take_due(now) || !both.is_some_and(|(state, written)| state.only_advances(written))
     }
 
     fn write_log(&mut self, reports: &[Report]) -> io::Result<()> {

@@ -11,8 +11,8 @@ use cluster::protocol::{AdminRequest, Reply, Request};
 use raft_core::{NodeId, Refusal, Standing};
 use tokio::time::{sleep, timeout};
 
-pub(crate) use self::discovery::{Inquiry, Search, ask_contact, follow_contacts};
-pub use self::request::{Newcomer, Order, OrderError};
+pub(crate) use self::discovery::{Probe, Search, ask_contact, follow_contacts};
+pub use self::request::{MemberRequest, MemberRequestError, Newcomer};
 use crate::address_book::AddressBook;
 use crate::roster::{Part, Roster};
 use crate::{os, unavailable};
@@ -45,7 +45,7 @@ pub fn run_while<T>(work: impl Future<Output = T>, continues: impl Fn() -> bool)
 ///
 /// # Errors
 /// No node answers.
-pub async fn list(book: &AddressBook, patience: Duration) -> Result<Roster, OrderError> {
+pub async fn list(book: &AddressBook, patience: Duration) -> Result<Roster, MemberRequestError> {
     let mut search = Search::default();
     if let Ok((_, roster)) = timeout(patience, leader(book, &mut search)).await {
         return Ok(roster);
@@ -53,14 +53,18 @@ pub async fn list(book: &AddressBook, patience: Duration) -> Result<Roster, Orde
     let latest = search.rosters.values().max_by_key(|roster| roster.configuration_index);
     latest
         .cloned()
-        .ok_or_else(|| OrderError::Unavailable(no_leader(search)))
+        .ok_or_else(|| MemberRequestError::Unavailable(no_leader(search)))
 }
 
 /// Sends an order to the leader, and retries until the leader has accepted or refused it.
 ///
 /// # Errors
-/// See [`OrderError`].
-pub async fn submit(book: &AddressBook, order: &Order, patience: Duration) -> Result<Goals, OrderError> {
+/// See [`MemberRequestError`].
+pub async fn submit(
+    book: &AddressBook,
+    wanted: &MemberRequest,
+    patience: Duration,
+) -> Result<Goals, MemberRequestError> {
     let mut search = Search::default();
     // A request that may have taken effect. It is repeated as it was: the members that it has removed are no mistake.
     let mut open: Option<AdminRequest> = None;
@@ -70,14 +74,16 @@ pub async fn submit(book: &AddressBook, order: &Order, patience: Duration) -> Re
             let earlier = open.clone();
             let request = earlier
                 .clone()
-                .map_or_else(|| order.request(&book.config, &roster), Ok)?;
+                .map_or_else(|| wanted.request(&book.config, &roster), Ok)?;
             open = Some(request.clone());
             match (leader.request(Request::Admin(Box::new(request.clone()))).await, request) {
                 (Ok(Reply::Admin(Ok(()))), AdminRequest::ChangeMembers(change)) => return Ok(change.goals),
                 (Ok(Reply::Admin(Ok(()))), _) => return Ok(Vec::new()),
                 // Another node has taken the number meanwhile.
-                (Ok(Reply::Admin(Err(Refusal::BadMember(_)))), _) if matches!(order, Order::Add(..)) => open = None,
-                (Ok(Reply::Admin(Err(refusal))), _) => return Err(OrderError::Refused(refusal)),
+                (Ok(Reply::Admin(Err(Refusal::BadMember(_)))), _) if matches!(wanted, MemberRequest::Add(..)) => {
+                    open = None
+                }
+                (Ok(Reply::Admin(Err(refusal))), _) => return Err(MemberRequestError::Refused(refusal)),
                 (Ok(Reply::Busy | Reply::NotLeader { .. }), _) => open = earlier,
                 _ => {}
             }
@@ -86,8 +92,8 @@ pub async fn submit(book: &AddressBook, order: &Order, patience: Duration) -> Re
     };
     let ended = timeout(patience, attempts).await;
     ended.unwrap_or_else(|_| match open {
-        Some(_) => Err(OrderError::Unknown(no_leader(search))),
-        None => Err(OrderError::Unavailable(no_leader(search))),
+        Some(_) => Err(MemberRequestError::Unknown(no_leader(search))),
+        None => Err(MemberRequestError::Unavailable(no_leader(search))),
     })
 }
 
@@ -100,16 +106,16 @@ pub async fn follow(
     goals: &Goals,
     patience: Duration,
     mut progress: impl FnMut(&Roster),
-) -> Result<(Roster, bool), OrderError> {
+) -> Result<(Roster, bool), MemberRequestError> {
     let (mut search, mut last) = (Search::default(), None);
     let watched = async {
-        let (mut inquiry, mut roster) = leader(book, &mut search).await;
+        let (mut probe, mut roster) = leader(book, &mut search).await;
         while !has_reached(&roster, goals)? {
             progress(&roster);
             last = Some(roster);
             sleep(2 * PAUSE).await;
-            (inquiry, roster) = match inquiry.confirmed_roster().await {
-                Some(roster) => (inquiry, roster),
+            (probe, roster) = match probe.confirmed_roster().await {
+                Some(roster) => (probe, roster),
                 None => leader(book, &mut search).await,
             };
         }
@@ -119,18 +125,18 @@ pub async fn follow(
     let ended = timeout(patience, watched).await;
     ended.unwrap_or_else(|_| {
         last.map(|last| (last, false))
-            .ok_or_else(|| OrderError::Unknown(no_leader(search)))
+            .ok_or_else(|| MemberRequestError::Unknown(no_leader(search)))
     })
 }
 
-fn has_reached(roster: &Roster, goals: &Goals) -> Result<bool, OrderError> {
+fn has_reached(roster: &Roster, goals: &Goals) -> Result<bool, MemberRequestError> {
     let mut has_reached = true;
     for &(id, wanted) in goals {
         let (standing, goal) = roster
             .member(id)
             .map_or((Part::Outside, Part::Outside), |node| (node.standing, node.goal));
         if goal != wanted.into() {
-            return Err(OrderError::Conflict(format!(
+            return Err(MemberRequestError::Conflict(format!(
                 "a later change has given {id} another goal"
             )));
         }
@@ -145,7 +151,7 @@ fn has_reached(roster: &Roster, goals: &Goals) -> Result<bool, OrderError> {
 }
 
 /// Searches until it finds the leader.
-async fn leader(book: &AddressBook, search: &mut Search) -> (Inquiry, Roster) {
+async fn leader(book: &AddressBook, search: &mut Search) -> (Probe, Roster) {
     loop {
         match search.find_leader(book).await {
             Some(found) => return found,

@@ -24,7 +24,7 @@ use crate::config::ClusterConfig;
 use crate::handshake::{ConnectionRole, Refusal};
 use crate::roster::WAITS;
 use crate::to_client::ToClient;
-use crate::unavailable::{self, Obstacles};
+use crate::unavailable::{self, UnavailableNodes};
 use crate::{os, peers};
 
 /// The number of operations in progress at once. Others wait.
@@ -51,9 +51,9 @@ pub type Listener = Box<dyn Fn(&ClusterEvent) + Send>;
 pub struct ClusterClient {
     events: Arc<EventSender>,
     book: AddressBook,
-    unreachable: Obstacles,
+    unreachable: UnavailableNodes,
     /// The obstacles that nodes have reported themselves.
-    reported: Obstacles,
+    reported: UnavailableNodes,
 }
 
 /// Sends events to the task of the clients. Ends that task when it is dropped.
@@ -107,7 +107,7 @@ impl ClusterClient {
         let network = network::connect_to_all(book.clone(), move |event| {
             network_events.send(Event::Network(event)).is_ok()
         });
-        let (unreachable, reported) = (Obstacles::default(), Obstacles::default());
+        let (unreachable, reported) = (UnavailableNodes::default(), UnavailableNodes::default());
         let clients = Clients {
             members: Vec::new(),
             seed: u64::from_le_bytes(os::random()?),
@@ -267,9 +267,9 @@ struct Clients {
     leader: Option<(Term, NodeId)>,
     /// The queue of requests for each node.
     nodes: BTreeMap<NodeId, queue::Sender<(RequestId, Request)>>,
-    unreachable: Obstacles,
+    unreachable: UnavailableNodes,
     /// The obstacles that nodes have reported themselves.
-    reported: Obstacles,
+    reported: UnavailableNodes,
     listener: Listener,
 }
 

@@ -17,14 +17,14 @@ use crate::config::Member;
 use crate::handshake::{self, Greeting, Introduction};
 use crate::histories::OwnHistory;
 use crate::roster::{Roster, RosterMember, numbers};
-use crate::unavailable::Obstacles;
+use crate::unavailable::UnavailableNodes;
 
 /// The nodes that one node knows.
 pub(crate) struct Directory {
     pub(crate) me: Member,
     pub(crate) book: AddressBook,
     /// The peers that the node cannot reach.
-    pub(crate) unreachable: Obstacles,
+    pub(crate) unreachable: UnavailableNodes,
     /// Notified when the members, the leader or the version of a peer change.
     pub(crate) news: watch::Sender<()>,
     /// While the node must not boot or must not serve, the reason.
@@ -61,7 +61,7 @@ impl Directory {
         Directory {
             me,
             book,
-            unreachable: Obstacles::default(),
+            unreachable: UnavailableNodes::default(),
             news: watch::Sender::new(()),
             waits: watch::Sender::new(None),
             inner: Mutex::new(inner),

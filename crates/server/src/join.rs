@@ -23,7 +23,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 pub use self::settings::{SECRET_VARIABLE, fetch_config};
 use crate::address_book::AddressBook;
-use crate::admin::{self, Inquiry, Newcomer, Order, OrderError, Search};
+use crate::admin::{self, MemberRequest, MemberRequestError, Newcomer, Probe, Search};
 use crate::call_back::Call;
 use crate::config::{ClusterConfig, DEFAULT_PORT, Member};
 use crate::files::{Files, LOCK};
@@ -219,7 +219,7 @@ impl Join {
             let leader = roster.member(NodeId(roster.answered_by)).map(RosterMember::node);
             let mut failure = String::new();
             for caller in leader.into_iter().chain([self.contact()]) {
-                let called = async { Inquiry::open(config, &caller).await?.0.call_back(&call).await };
+                let called = async { Probe::open(config, &caller).await?.0.call_back(&call).await };
                 match called.await {
                     Ok(None) => return Ok(()),
                     Ok(Some(why)) => {
@@ -250,9 +250,11 @@ impl Join {
             address: Some((node.host.clone(), node.port)),
             priority: self.priority,
         };
-        match admin::submit(book, &Order::Add(vec![newcomer], self.goal), PATIENCE).await {
+        match admin::submit(book, &MemberRequest::Add(vec![newcomer], self.goal), PATIENCE).await {
             Ok(goals) => Ok(goals[0].0),
-            Err(OrderError::Unknown(why)) => Err(self.failed(&format!("{why}. Repeat the command to finish the join"))),
+            Err(MemberRequestError::Unknown(why)) => {
+                Err(self.failed(&format!("{why}. Repeat the command to finish the join")))
+            }
             Err(why) => {
                 Files::REAL.remove(&note)?;
                 Err(self.failed(&why.to_string()))

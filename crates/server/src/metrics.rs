@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicU64;
 
-use cluster::protocol::{Fact, Report};
+use cluster::protocol::{NodeEvent, Report};
 use prometheus_client::encoding::text::encode;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -156,12 +156,12 @@ impl Metrics {
         self.stretch.set(f64::from(status.stretch_tenths) / 10.0);
         for (_, fact) in &report.facts {
             match fact {
-                Fact::Sent { summary, .. } => drop(self.sent.get_or_create(&[("kind", summary.kind())]).inc()),
-                Fact::Received { .. } => drop(self.received.inc()),
-                Fact::Dropped { .. } => drop(self.dropped.inc()),
-                Fact::Synced { .. } => drop(self.flushes.inc()),
-                Fact::Replied { .. } => drop(self.answers.inc()),
-                Fact::Omitted { count } => drop(self.omitted.inc_by(*count)),
+                NodeEvent::Sent { summary, .. } => drop(self.sent.get_or_create(&[("kind", summary.kind())]).inc()),
+                NodeEvent::Received { .. } => drop(self.received.inc()),
+                NodeEvent::Dropped { .. } => drop(self.dropped.inc()),
+                NodeEvent::Synced { .. } => drop(self.flushes.inc()),
+                NodeEvent::Replied { .. } => drop(self.answers.inc()),
+                NodeEvent::Omitted { count } => drop(self.omitted.inc_by(*count)),
                 _ => {}
             }
         }

@@ -59,7 +59,7 @@ use crate::peers::Peers;
 use crate::platform::{Arrival, ProcessPlatform, WallClock, arrivals};
 use crate::shutdown::Shutdown;
 use crate::supervision::{self, Kind, NodeStreamWriter, StreamLevel};
-use crate::throttle::Pace;
+use crate::throttle::Throttle;
 use crate::tls::Identity;
 
 /// The number of messages that wait for the next turn. Further frames are dropped. Each place takes memory from the start.
@@ -361,7 +361,7 @@ impl Process<'_> {
         mut witness: Option<Witness>,
     ) -> Result<(), String> {
         let post = |batch: Batch<FromNode>| self.post(batch);
-        let (mut waiting, mut applied, mut pace) = (Vec::new(), LogIndex::ZERO, Pace::default());
+        let (mut waiting, mut applied, mut pace) = (Vec::new(), LogIndex::ZERO, Throttle::default());
         let directory = &self.context.directory;
         let (mut news, mut published) = (directory.news.subscribe(), None);
         directory.set_history(run_loop.node.history());

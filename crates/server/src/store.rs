@@ -27,7 +27,7 @@ use crate::log_files::owner_of;
 use crate::sqlite;
 
 pub(crate) use damage::Damage;
-pub use recover::{Condition, Finding, Plan, Source, Summary, Survey};
+pub use recover::{Condition, Finding, RecoveryPlan, Source, Summary, Survey};
 pub use restore::Restored;
 
 /// The data of a cluster's nodes on this machine. The nodes must not run, except during [`Store::backup`].

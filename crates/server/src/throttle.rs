@@ -9,14 +9,14 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// The time without a change after which the value is written in any case.
 const QUIET: Duration = Duration::from_millis(100);
 
-/// The pace of one value. Call [`Pace::changed`] for each change, and write the value whenever [`Pace::take_due`] returns true.
+/// The throttle of one value. Call [`Throttle::changed`] for each change, and write the value whenever [`Throttle::take_due`] returns true.
 #[derive(Default)]
-pub(crate) struct Pace {
+pub(crate) struct Throttle {
     written: Option<Instant>,
     due: Option<Instant>,
 }
 
-impl Pace {
+impl Throttle {
     /// Records that the value has changed.
     pub(crate) fn changed(&mut self, now: Instant) {
         let next = self.written.map_or(now, |written| written + INTERVAL);
@@ -44,13 +44,13 @@ mod tests {
 
     #[test]
     fn a_value_is_written_at_once_then_once_a_second_and_when_it_stops_changing() {
-        let (mut pace, start) = (Pace::default(), Instant::now());
+        let (mut throttle, start) = (Throttle::default(), Instant::now());
         let written = (0..4_000).step_by(10).filter(|ms| {
             let now = start + Duration::from_millis(*ms);
             if *ms <= 2_500 && ms % 50 == 0 {
-                pace.changed(now);
+                throttle.changed(now);
             }
-            pace.take_due(now)
+            throttle.take_due(now)
         });
         assert_eq!(written.collect::<Vec<_>>(), [0, 1_000, 2_000, 2_600]);
     }

@@ -7,9 +7,9 @@ use raft_core::NodeId;
 
 /// The current obstacle of each node that has one, as a text for a person. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Obstacles(Arc<Mutex<BTreeMap<NodeId, String>>>);
+pub(crate) struct UnavailableNodes(Arc<Mutex<BTreeMap<NodeId, String>>>);
 
-impl Obstacles {
+impl UnavailableNodes {
     /// Records the obstacle of a node, or that it has none. Reports whether this is a change.
     pub(crate) fn set(&self, node: NodeId, why: Option<&str>) -> bool {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::Epoch;
 use cluster::node::Node;
-use cluster::protocol::{Fact, Recovery};
+use cluster::protocol::{NodeEvent, Recovery};
 use raft_core::{HardState, Instant, LogIndex, NodeId};
 use trace::tape::{BeginError, Durability, Tape, TapeSegment, Turn, TurnKind};
 use trace::{ClientEvent, Membership, RunEvent, RunEventKind};
@@ -61,8 +61,8 @@ pub struct CheckedRun {
     cause: Option<String>,
     lost_writes: LostWrites,
     /// What each node reported since its last flush. The checker gets it with the next flush.
-    unchecked_facts: BTreeMap<NodeId, Vec<(Instant, Fact)>>,
-    facts: Vec<(Instant, Fact)>,
+    unchecked_facts: BTreeMap<NodeId, Vec<(Instant, NodeEvent)>>,
+    facts: Vec<(Instant, NodeEvent)>,
     calls: BTreeMap<u16, CallId>,
     violations: Vec<Violation>,
     /// Whether no violation was found in the clients' answers so far.
@@ -313,7 +313,7 @@ impl CheckedRun {
     }
 
     /// Checks what happened, and passes committed commands to the checker of the clients' answers.
-    fn check_turn(&mut self, turn: &Turn, facts: &mut Vec<(Instant, Fact)>, on_event: &mut impl FnMut(RunEvent)) {
+    fn check_turn(&mut self, turn: &Turn, facts: &mut Vec<(Instant, NodeEvent)>, on_event: &mut impl FnMut(RunEvent)) {
         self.stop_at_gap(turn.at, facts);
         let is_of_clients = |known: &Violation| known.property == Property::Linearizable;
         if self.unjudged.is_some() || !self.violations.iter().all(is_of_clients) {
@@ -377,7 +377,7 @@ impl CheckedRun {
         for (at, fact) in &facts {
             // The checkers would take the votes and acknowledgements of an unknown node for invented. A founder is unknown only
             // while it is down, and its old messages can still arrive.
-            if let Fact::Received { message } = fact
+            if let NodeEvent::Received { message } = fact
                 && self.unjudged.is_none()
                 && self.violations.is_empty()
                 && !self.known.contains(&message.from)
@@ -393,7 +393,7 @@ impl CheckedRun {
             }
             on_event(RunEvent {
                 at: *at,
-                what: RunEventKind::Fact {
+                what: RunEventKind::Reported {
                     node: turn.node,
                     fact: fact.clone(),
                 },
@@ -411,7 +411,7 @@ impl CheckedRun {
         true
     }
 
-    fn check(&mut self, turn: &Turn, facts: &mut Vec<(Instant, Fact)>) -> Result<(), Violation> {
+    fn check(&mut self, turn: &Turn, facts: &mut Vec<(Instant, NodeEvent)>) -> Result<(), Violation> {
         let id = turn.node;
         match turn.what {
             TurnKind::Began {

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::Replica;
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use ftqueue::{Command, SessionId};
 use raft_core::{Entry, Event, Instant, LogIndex, NodeId, Payload, Role, Term, View};
 
@@ -51,10 +51,10 @@ impl Lineages {
         &mut self,
         at: Instant,
         view: &View<'_, Replica>,
-        facts: &[(Instant, Fact)],
+        facts: &[(Instant, NodeEvent)],
     ) -> Result<(), Violation> {
         let appended = facts.iter().filter_map(|(_, fact)| match fact {
-            Fact::Raft(Event::Appended { first, .. }) => Some(*first),
+            NodeEvent::Raft(Event::Appended { first, .. }) => Some(*first),
             _ => None,
         });
         self.check(at, view, appended.min().unwrap_or(view.last_index().next()))

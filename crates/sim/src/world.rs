@@ -37,7 +37,7 @@ use std::borrow::Cow;
 use cluster::Epoch;
 use cluster::admin::Admin;
 use cluster::node::{Node, NodeConfig, NodeOutbox};
-use cluster::protocol::{AdminRequest, Fact, Reply, Request, RequestId};
+use cluster::protocol::{AdminRequest, NodeEvent, Reply, Request, RequestId};
 use cluster::slow_disks::SlowDisks;
 use netem::{Fate, Link, LinkSettings};
 use raft_core::{Config, Duration, EmptyDisk, Instant, LogIndex, NodeId, Options, Refusal};
@@ -129,7 +129,7 @@ pub struct World<'a> {
     random: ChaCha8Rng,
     /// The outbox that all node inputs share; `None` while it is in use.
     outbox: Option<Box<NodeOutbox>>,
-    facts: Vec<(Instant, Fact)>,
+    facts: Vec<(Instant, NodeEvent)>,
     /// The fates of the frames that the last node sent, in their order.
     fates: Vec<Fate>,
     /// Events since the last [`World::take_events`], if the world is watched.
@@ -412,7 +412,7 @@ impl<'a> World<'a> {
     }
 
     /// Returns what the touched node reported about the last event.
-    pub fn facts(&self) -> &[(Instant, Fact)] {
+    pub fn facts(&self) -> &[(Instant, NodeEvent)] {
         &self.facts
     }
 

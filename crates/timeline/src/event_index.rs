@@ -12,7 +12,7 @@ mod packed;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use cluster::protocol::{DropReason, Fact, MessageAction, MessageId, MessageSummary};
+use cluster::protocol::{DropReason, MessageAction, MessageId, MessageSummary, NodeEvent};
 use netem::Fate;
 use raft_core::{Event, Instant, NodeId, Role, Term};
 use trace::{CallNumber, RunEvent, RunEventKind};
@@ -106,7 +106,7 @@ impl EventIndex {
         let at = event.at;
         self.reach(at);
         match &event.what {
-            RunEventKind::Fact { node, fact } => self.add_fact(at, *node, fact),
+            RunEventKind::Reported { node, fact } => self.add_fact(at, *node, fact),
             RunEventKind::Started {
                 node,
                 recovery,
@@ -407,16 +407,16 @@ impl EventIndex {
         })
     }
 
-    fn add_fact(&mut self, at: Instant, node: NodeId, fact: &Fact) {
+    fn add_fact(&mut self, at: Instant, node: NodeId, fact: &NodeEvent) {
         match fact {
-            Fact::Sent {
+            NodeEvent::Sent {
                 message,
                 to,
                 summary,
                 fate,
             } => self.add_message(at, *message, *to, *summary, *fate),
-            Fact::Received { message } => self.end_message(*message, at, FlightEnd::Arrives),
-            Fact::Dropped {
+            NodeEvent::Received { message } => self.end_message(*message, at, FlightEnd::Arrives),
+            NodeEvent::Dropped {
                 message: Some(message),
                 why,
                 ..
@@ -427,13 +427,13 @@ impl EventIndex {
                 };
                 self.end_message(*message, at, end);
             }
-            Fact::Altered { message, action } => match action {
+            NodeEvent::Altered { message, action } => match action {
                 MessageAction::Hold => self.end_message(*message, at, FlightEnd::Held),
                 MessageAction::Release | MessageAction::Deliver => self.end_message(*message, at, FlightEnd::Arrives),
                 MessageAction::Drop | MessageAction::Duplicate => {}
             },
-            Fact::Synced { bytes, .. } => self.add_mark(at, node, MarkKind::Synced { bytes: *bytes }),
-            Fact::Raft(event) => {
+            NodeEvent::Synced { bytes, .. } => self.add_mark(at, node, MarkKind::Synced { bytes: *bytes }),
+            NodeEvent::Raft(event) => {
                 let leads = self.spans.get(&node).and_then(VecDeque::back);
                 let leads = leads.is_some_and(|span| span.until.is_none() && span.role == Role::Leader);
                 if let Some(kind) = mark_of(event, leads) {

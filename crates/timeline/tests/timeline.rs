@@ -2,7 +2,7 @@
 
 use std::time::Instant as WallInstant;
 
-use cluster::protocol::{Fact, MessageId, MessageSummary, Recovery};
+use cluster::protocol::{MessageId, MessageSummary, NodeEvent, Recovery};
 use ftqueue::Answer;
 use netem::Fate;
 use proptest::prelude::*;
@@ -22,8 +22,8 @@ fn ms(ms: u64) -> Instant {
     Instant(ms * 1_000)
 }
 
-fn fact_event(at: Instant, node: NodeId, fact: Fact) -> RunEvent {
-    let what = RunEventKind::Fact { node, fact };
+fn fact_event(at: Instant, node: NodeId, fact: NodeEvent) -> RunEvent {
+    let what = RunEventKind::Reported { node, fact };
     RunEvent { at, what }
 }
 
@@ -32,7 +32,7 @@ fn id(from: NodeId, number: u64) -> MessageId {
 }
 
 fn sent(at: Instant, message: MessageId, to: NodeId, summary: MessageSummary, fate: Fate) -> RunEvent {
-    let fact = Fact::Sent {
+    let fact = NodeEvent::Sent {
         message,
         to,
         summary,
@@ -87,7 +87,7 @@ fn started(at: Instant, node: NodeId) -> RunEvent {
 /// one crashes at 400 ms.
 fn run() -> EventIndex {
     let mut event_index = EventIndex::new(vec![ONE, TWO, THREE]);
-    let raft = |at: u64, node: NodeId, event: Event| fact_event(ms(at), node, Fact::Raft(event));
+    let raft = |at: u64, node: NodeId, event: Event| fact_event(ms(at), node, NodeEvent::Raft(event));
     for event in [
         started(ms(1), ONE),
         started(ms(1), TWO),
@@ -103,9 +103,9 @@ fn run() -> EventIndex {
         ),
         sent(ms(200), id(ONE, 1), TWO, append(1), arrives(ms(210))),
         sent(ms(200), id(ONE, 2), THREE, append(1), Fate::Lost),
-        fact_event(ms(210), TWO, Fact::Received { message: id(ONE, 1) }),
+        fact_event(ms(210), TWO, NodeEvent::Received { message: id(ONE, 1) }),
         sent(ms(212), id(TWO, 1), ONE, matched(1), arrives(ms(222))),
-        fact_event(ms(222), ONE, Fact::Received { message: id(TWO, 1) }),
+        fact_event(ms(222), ONE, NodeEvent::Received { message: id(TWO, 1) }),
         raft(
             222,
             ONE,
@@ -312,7 +312,7 @@ fn a_mark_wins_over_the_arrow_that_begins_on_it() {
     event_index.add_event(&fact_event(
         ms(450),
         TWO,
-        Fact::Raft(Event::BecameCandidate { term: Term(2) }),
+        NodeEvent::Raft(Event::BecameCandidate { term: Term(2) }),
     ));
     event_index.add_event(&sent(ms(450), id(TWO, 9), ONE, append(2), arrives(ms(460))));
     let mut scene = scene(&event_index);
@@ -471,7 +471,7 @@ fn long(events: usize) -> EventIndex {
         term: Term(1),
         votes: members.clone(),
     };
-    event_index.add_event(&fact_event(ms(1), ONE, Fact::Raft(leads)));
+    event_index.add_event(&fact_event(ms(1), ONE, NodeEvent::Raft(leads)));
     let mut number = 0;
     while event_index.len() < events {
         number += 1;
@@ -500,7 +500,7 @@ fn long(events: usize) -> EventIndex {
                 to: LogIndex(number),
                 copies: vec![ONE, TWO, THREE],
             };
-            event_index.add_event(&fact_event(Instant(at.0 + 18_000), ONE, Fact::Raft(commit)));
+            event_index.add_event(&fact_event(Instant(at.0 + 18_000), ONE, NodeEvent::Raft(commit)));
         }
     }
     event_index
@@ -587,7 +587,7 @@ fn a_lane_begins_with_its_node_and_only_voters_form_a_quorum() {
         configuration: Box::new(Configuration::of_voters(&[ONE, four])),
         went_back: false,
     };
-    event_index.add_event(&fact_event(ms(700), four, Fact::Raft(Event::Membership(adopted))));
+    event_index.add_event(&fact_event(ms(700), four, NodeEvent::Raft(Event::Membership(adopted))));
     assert_eq!((event_index.members().len(), event_index.first_of(four)), (4, ms(600)));
     assert_eq!(event_index.until(ms(599)).members(), [ONE, TWO, THREE]);
     assert_eq!(
@@ -622,7 +622,7 @@ fn the_flag_of_the_playhead_covers_no_label_of_the_axis() {
 
 fn elected(at: Instant, node: NodeId, term: u64) -> RunEvent {
     let (term, votes) = (Term(term), vec![ONE, TWO]);
-    fact_event(at, node, Fact::Raft(Event::BecameLeader { term, votes }))
+    fact_event(at, node, NodeEvent::Raft(Event::BecameLeader { term, votes }))
 }
 
 fn crashed(at: Instant, node: NodeId) -> RunEvent {
@@ -668,8 +668,12 @@ fn a_quorum_has_acknowledgements_of_any_age_and_those_that_a_person_delivered_ea
         elected(ms(100), ONE, 1),
         sent(ms(200), id(TWO, 1), ONE, matched(1), arrives(ms(210))),
         sent(ms(5_000), late, ONE, matched(1), arrives(ms(5_010))),
-        fact_event(ms(5_002), ONE, Fact::Received { message: late }),
-        fact_event(ms(5_002), ONE, Fact::Raft(Event::CommitAdvanced { from, to, copies })),
+        fact_event(ms(5_002), ONE, NodeEvent::Received { message: late }),
+        fact_event(
+            ms(5_002),
+            ONE,
+            NodeEvent::Raft(Event::CommitAdvanced { from, to, copies }),
+        ),
     ] {
         event_index.add_event(&event);
     }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use cluster::protocol::{Fact, Recovery};
+use cluster::protocol::{NodeEvent, Recovery};
 use ftqueue::{Answer, Operation, QueueError};
 use raft_core::{Instant, LogIndex, NodeId, Role, Term};
 use serde::Serialize;
@@ -30,11 +30,11 @@ pub struct CallNumber(pub u64);
 pub enum RunEventKind {
     /// A node reported what it did. For a sent message, the fact has what really became of it, which its sender cannot know.
     #[serde(rename = "told")]
-    Fact {
+    Reported {
         /// The node.
         node: NodeId,
         /// What it did.
-        fact: Fact,
+        fact: NodeEvent,
     },
     /// A node has recovered from its disk, or from a stored state, and takes part.
     Started {
@@ -139,7 +139,7 @@ fn as_text<T: fmt::Display, S: serde::Serializer>(value: &T, serializer: S) -> R
 impl fmt::Display for RunEventKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            RunEventKind::Fact { node, fact } => write!(f, "{node}  {fact}"),
+            RunEventKind::Reported { node, fact } => write!(f, "{node}  {fact}"),
             RunEventKind::Started { node, recovery, .. } => write!(
                 f,
                 "{node}  started: {}, log up to {}",

@@ -22,7 +22,7 @@ mod store;
 pub use ablations::Ablations;
 use cluster::codec::{self, DecodeError};
 use cluster::node::{BootError, Node, NodeInput, WriteId};
-use cluster::protocol::{Fact, Recovery};
+use cluster::protocol::{NodeEvent, Recovery};
 use cluster::record::Step;
 pub use cluster::record::{Durability, NodeSegment, Origin, TapeSegment};
 pub use disks::{DiskState, mark_wiped};
@@ -276,7 +276,7 @@ impl Tape {
     /// It takes the member that is furthest behind and whose next input does not come too early: a message must have
     /// been sent on this tape before it is received. Afterwards [`Tape::node`] is that member's node, and `facts` has
     /// what it reported.
-    pub fn replay_next(&mut self, facts: &mut Vec<(Instant, Fact)>) -> Option<Turn> {
+    pub fn replay_next(&mut self, facts: &mut Vec<(Instant, NodeEvent)>) -> Option<Turn> {
         facts.clear();
         let mut next: Option<(Instant, usize)> = None;
         for (position, slot) in self.slots.iter().enumerate() {
@@ -303,7 +303,7 @@ impl Tape {
 
     /// Begins the first incarnation of every member that has one, whatever its time. From now on, no member waits for
     /// messages of members without any segment: those may never start. Nodes that were added later begin in their turn.
-    pub fn start_known_members(&mut self, facts: &mut Vec<(Instant, Fact)>) -> Vec<Turn> {
+    pub fn start_known_members(&mut self, facts: &mut Vec<(Instant, NodeEvent)>) -> Vec<Turn> {
         let mut turns = Vec::new();
         self.is_started = true;
         for slot in self.slots.iter_mut().filter(|slot| slot.added.is_none()) {

@@ -1,6 +1,6 @@
 //! Unusual events in each format.
 
-use cluster::protocol::{DropReason, Fact, MessageId, MessageSummary, Reply, RequestId};
+use cluster::protocol::{DropReason, MessageId, MessageSummary, NodeEvent, Reply, RequestId};
 use ftqueue::{Answer, Label, Operation, QueueError, QueueId, Read, SessionId, Write};
 use netem::Fate;
 use raft_core::{Instant, LogIndex, NodeId, Term};
@@ -23,8 +23,8 @@ fn exported(format: Format, events: &[(u64, RunEventKind)]) -> String {
     String::from_utf8(out).unwrap()
 }
 
-fn fact_event(node: u8, fact: Fact) -> RunEventKind {
-    RunEventKind::Fact {
+fn fact_event(node: u8, fact: NodeEvent) -> RunEventKind {
+    RunEventKind::Reported {
         node: NodeId(node),
         fact,
     }
@@ -46,7 +46,7 @@ fn sent(number: u64, to: u8, fate: Fate) -> RunEventKind {
     };
     fact_event(
         1,
-        Fact::Sent {
+        NodeEvent::Sent {
             message: message(number),
             to: NodeId(to),
             summary,
@@ -65,7 +65,7 @@ fn arrives(at_us: u64) -> Fate {
 fn received(node: u8, number: u64) -> RunEventKind {
     fact_event(
         node,
-        Fact::Received {
+        NodeEvent::Received {
             message: message(number),
         },
     )
@@ -104,7 +104,7 @@ fn every_format_keeps_unusual_text_in_one_line() {
             2,
             fact_event(
                 1,
-                Fact::Dropped {
+                NodeEvent::Dropped {
                     message: None,
                     from: NodeId(2),
                     why: DropReason::BadFrame(ODD.to_owned()),
@@ -156,7 +156,7 @@ fn large_numbers_keep_every_digit() {
             5,
             fact_event(
                 1,
-                Fact::Replied {
+                NodeEvent::Replied {
                     request: RequestId((1 << 53) - 1),
                     reply: Reply::SessionOpened(SessionId {
                         index: 1,
@@ -169,7 +169,7 @@ fn large_numbers_keep_every_digit() {
             6,
             fact_event(
                 1,
-                Fact::Requested {
+                NodeEvent::Requested {
                     request: RequestId(1 << 53),
                     operation: None,
                 },
@@ -283,7 +283,7 @@ fn messages_that_are_never_received_end_on_a_separate_track() {
             (13, sent(4, 2, arrives(30))),
             (30, received(2, 4)),
             (40, RunEventKind::Crashed { node: NodeId(2) }),
-            (50, fact_event(1, Fact::Omitted { count: 1 })),
+            (50, fact_event(1, NodeEvent::Omitted { count: 1 })),
         ],
     );
     let ends = |thread| {

@@ -5,7 +5,7 @@
 
 use cluster::batch::Batch;
 use cluster::clock::LEAP_MS_MAX;
-use cluster::protocol::{Fact, FromNode, MessageSummary, Report, Status};
+use cluster::protocol::{FromNode, MessageSummary, NodeEvent, Report, Status};
 
 /// A report waits until the first one after this time, in wall milliseconds. A hidden page reads its clock only when a
 /// message arrives, and would take a much longer silence for a jump.
@@ -54,10 +54,10 @@ impl Reports {
 
 /// Reports whether a node has only exchanged heartbeats and restarted its timer.
 fn is_routine(report: &Report, before: &Status) -> bool {
-    let is_heartbeat = |fact: &Fact| {
+    let is_heartbeat = |fact: &NodeEvent| {
         matches!(
             fact,
-            Fact::Sent {
+            NodeEvent::Sent {
                 summary: MessageSummary::Heartbeat { .. } | MessageSummary::Matched { .. },
                 ..
             }
@@ -108,7 +108,7 @@ mod tests {
             options: Options::BASIC,
         };
         let (node, _) = Node::boot(config, [&[], &[]], Instant(0), &mut NodeOutbox::default()).unwrap();
-        let sent = Fact::Sent {
+        let sent = NodeEvent::Sent {
             message: MessageId {
                 from: NodeId(1),
                 boot: 1,

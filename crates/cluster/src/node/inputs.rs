@@ -5,7 +5,7 @@ use raft_core::{Input, NodeId, Outcome, PENDING_REQUESTS_MAX};
 
 use super::{Node, NodeInput, NodeOutbox, WriteId};
 use crate::codec;
-use crate::protocol::{AdminRequest, DropReason, Fact, MessageAction, MessageId, Reply, Request, RequestId};
+use crate::protocol::{AdminRequest, DropReason, MessageAction, MessageId, NodeEvent, Reply, Request, RequestId};
 
 impl Node {
     pub(super) fn set_link(&mut self, peer: NodeId, settings: LinkSettings) {
@@ -19,12 +19,12 @@ impl Node {
             return;
         }
         let fact = match action {
-            MessageAction::Drop => Fact::Dropped {
+            MessageAction::Drop => NodeEvent::Dropped {
                 message: Some(message),
                 from: message.from,
                 why: DropReason::ByHand,
             },
-            _ => Fact::Altered { message, action },
+            _ => NodeEvent::Altered { message, action },
         };
         self.report_builder.add(self.now, fact);
     }
@@ -76,7 +76,8 @@ impl Node {
     }
 
     pub(super) fn drop_frame(&mut self, message: Option<MessageId>, from: NodeId, why: DropReason) {
-        self.report_builder.add(self.now, Fact::Dropped { message, from, why });
+        self.report_builder
+            .add(self.now, NodeEvent::Dropped { message, from, why });
     }
 
     pub(super) fn set_paused(&mut self, paused: bool, out: &mut NodeOutbox) {
@@ -118,12 +119,12 @@ impl Node {
                 AdminRequest::TransferLeadership(to) => Input::TransferLeadership { ticket, to },
             };
             self.report_builder
-                .add(self.now, Fact::AdminRequested { request, body });
+                .add(self.now, NodeEvent::AdminRequested { request, body });
             return self.step_core(input, out);
         }
         self.report_builder.add(
             self.now,
-            Fact::Requested {
+            NodeEvent::Requested {
                 request,
                 operation: body.operation(),
             },
@@ -145,7 +146,7 @@ impl Node {
     }
 
     pub(super) fn reply(&mut self, request: RequestId, reply: Reply, out: &mut NodeOutbox) {
-        self.report_builder.add(self.now, Fact::Replied { request, reply });
+        self.report_builder.add(self.now, NodeEvent::Replied { request, reply });
         out.replies.push((request, reply));
     }
 
@@ -162,7 +163,7 @@ impl Node {
         if end > self.synced_bytes {
             self.report_builder.add(
                 self.now,
-                Fact::Synced {
+                NodeEvent::Synced {
                     bytes: end - self.synced_bytes,
                     wall_us,
                 },

@@ -7,7 +7,7 @@ use super::{Node, NodeOutbox};
 use crate::history::restored_with_name::{self, Reaction};
 use crate::history::{self, Mark, Naming, Verdict};
 use crate::inbound_queue::Due;
-use crate::protocol::{DropReason, Fact};
+use crate::protocol::{DropReason, NodeEvent};
 
 impl Node {
     /// Returns the name of the node's history, once the node knows that it is committed.
@@ -78,7 +78,7 @@ impl Node {
             return;
         }
         self.report_builder
-            .add(self.now, Fact::Received { message: due.message });
+            .add(self.now, NodeEvent::Received { message: due.message });
         if ours.is_some() && due.mark.is_some() {
             let view = self.view();
             match restored_with_name::reaction(view.term, view.last_index(), &due.frame) {

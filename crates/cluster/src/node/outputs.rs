@@ -6,7 +6,7 @@ use raft_core::{Event, HardState, Input, Instant, Message, NodeId, Persist, Pers
 
 use super::{Node, NodeOutbox, PendingWrite, WriteId};
 use crate::codec::{self, Envelope};
-use crate::protocol::{Fact, MessageId, MessageSummary};
+use crate::protocol::{MessageId, MessageSummary, NodeEvent};
 
 impl Node {
     /// Gives the core an input and processes its output.
@@ -36,7 +36,7 @@ impl Node {
             if let Event::BecameLeader { term, .. } = event {
                 out.leading = Some(term);
             }
-            self.report_builder.add(self.now, Fact::Raft(event));
+            self.report_builder.add(self.now, NodeEvent::Raft(event));
         }
     }
 
@@ -125,7 +125,7 @@ impl Node {
         let summary = MessageSummary::from(&frame);
         self.report_builder.add(
             self.now,
-            Fact::Sent {
+            NodeEvent::Sent {
                 message,
                 to,
                 summary,

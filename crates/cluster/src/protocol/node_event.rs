@@ -7,10 +7,13 @@ use serde::{Deserialize, Serialize};
 
 use super::{AdminRequest, Reply, RequestId};
 
-impl Fact {
+impl NodeEvent {
     /// Reports whether this event is routine. Activity logs omit such events.
     pub fn is_routine(&self) -> bool {
-        matches!(self, Fact::Sent { .. } | Fact::Received { .. } | Fact::Synced { .. })
+        matches!(
+            self,
+            NodeEvent::Sent { .. } | NodeEvent::Received { .. } | NodeEvent::Synced { .. }
+        )
     }
 
     /// Reports whether the page uses this event for the present. Workers report no others: most events belong to single
@@ -18,10 +21,10 @@ impl Fact {
     pub fn is_shown_live(&self) -> bool {
         matches!(
             self,
-            Fact::Sent { .. }
-                | Fact::Altered { .. }
-                | Fact::Dropped { .. }
-                | Fact::Raft(
+            NodeEvent::Sent { .. }
+                | NodeEvent::Altered { .. }
+                | NodeEvent::Dropped { .. }
+                | NodeEvent::Raft(
                     Event::BecameLeader { .. }
                         | Event::BecameFollower { .. }
                         | Event::CommitAdvanced { .. }
@@ -66,7 +69,7 @@ pub struct MessageId {
 
 /// An event in a node. Reports have its virtual time with it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Fact {
+pub enum NodeEvent {
     /// The core made a decision.
     Raft(Event),
     /// The node sent a message.

@@ -4,7 +4,7 @@ use crate::world::{Unflushed, World};
 use cluster::Epoch;
 use cluster::codec::{self, Envelope};
 use cluster::node::NodeInput;
-use cluster::protocol::{DropReason, Fact, LogPatch, MessageId, PROTOCOL_VERSION, Reply, Request, Status};
+use cluster::protocol::{DropReason, LogPatch, MessageId, NodeEvent, PROTOCOL_VERSION, Reply, Request, Status};
 use cluster::{ActivityLine, FACTS_BETWEEN_REPORTS_MAX, WAITING_BYTES_MAX};
 use ftqueue::{Command, QueueId, Read};
 use raft_core::{
@@ -16,16 +16,16 @@ const SECOND: Duration = Duration::from_millis(1_000);
 const NODE: NodeId = NodeId(1);
 const PEER: NodeId = NodeId(2);
 
-fn facts(world: &mut World, id: NodeId) -> Vec<Fact> {
+fn facts(world: &mut World, id: NodeId) -> Vec<NodeEvent> {
     let now = world.now;
     world.node_mut(id).take_report(now).map_or(Vec::new(), |report| {
         report.facts.into_iter().map(|(_, fact)| fact).collect()
     })
 }
 
-fn dropped(facts: Vec<Fact>) -> Vec<DropReason> {
+fn dropped(facts: Vec<NodeEvent>) -> Vec<DropReason> {
     let reason = |fact| match fact {
-        Fact::Dropped { why, .. } => Some(why),
+        NodeEvent::Dropped { why, .. } => Some(why),
         _ => None,
     };
     facts.into_iter().filter_map(reason).collect()
@@ -157,7 +157,7 @@ fn facts_between_reports_are_limited() {
     }
     let facts = facts(&mut world, NODE);
     assert_eq!(facts.len(), FACTS_BETWEEN_REPORTS_MAX + 1);
-    assert_eq!(facts.last(), Some(&Fact::Omitted { count: 10 }));
+    assert_eq!(facts.last(), Some(&NodeEvent::Omitted { count: 10 }));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use clap::Parser;
 use raft_core::{MEMBERS_MAX, NodeId, PRIORITY_MAX, Standing};
-use server::admin::{self, Newcomer, Order, OrderError};
+use server::admin::{self, MemberRequest, MemberRequestError, Newcomer};
 use server::roster::{Part, Roster, RosterMember};
 
 use super::{Session, how_to_find};
@@ -162,7 +162,7 @@ impl Members {
         Ok(session.signals.received().map_or(exit, Exit::Interrupted))
     }
 
-    fn order(&self) -> Option<Order> {
+    fn wanted(&self) -> Option<MemberRequest> {
         Some(match self.action.as_ref()? {
             Action::List => return None,
             Action::Add {
@@ -174,14 +174,14 @@ impl Members {
                     priority: *priority,
                     ..node.clone()
                 });
-                Order::Add(
+                MemberRequest::Add(
                     nodes.collect(),
                     if *learner { Standing::Learner } else { Standing::Voter },
                 )
             }
-            Action::Remove { nodes } => Order::Remove(nodes.clone()),
-            Action::Promote { nodes } => Order::Promote(nodes.clone()),
-            Action::Transfer { node } => Order::Transfer(*node),
+            Action::Remove { nodes } => MemberRequest::Remove(nodes.clone()),
+            Action::Promote { nodes } => MemberRequest::Promote(nodes.clone()),
+            Action::Transfer { node } => MemberRequest::Transfer(*node),
         })
     }
 
@@ -189,10 +189,10 @@ impl Members {
     fn run(&self, session: &Session, patience: Duration) -> Result<Roster, (String, Exit)> {
         let book = session.client.book();
         let work = async {
-            let Some(order) = self.order() else {
+            let Some(wanted) = self.wanted() else {
                 return Ok((admin::list(book, patience).await?, true));
             };
-            let goals = admin::submit(book, &order, patience).await?;
+            let goals = admin::submit(book, &wanted, patience).await?;
             let (mut said, mut said_at) = (String::new(), Instant::now());
             let mut progress = |roster: &Roster| {
                 let text = format!("the change is committed, and waits{}", waits_for(roster));
@@ -216,16 +216,16 @@ impl Members {
             .signals
             .during(|| admin::run_while(work, || session.signals.received().is_none()));
         let cancelled = || {
-            Err(OrderError::Unknown(
+            Err(MemberRequestError::Unknown(
                 "the command was cancelled, but the cluster continues a change".to_owned(),
             ))
         };
         match ended.map_err(|why| (why, Exit::Refused))?.unwrap_or_else(cancelled) {
             Ok((roster, true)) => Ok(roster),
             Ok((roster, false)) => Err((unfinished(&roster, self.action.as_ref()), Exit::Unknown)),
-            Err(error @ OrderError::Refused(_)) => Err((error.to_string(), Exit::Violation)),
-            Err(error @ OrderError::Unknown(_)) => Err((error.to_string(), Exit::Unknown)),
-            Err(error @ OrderError::Unavailable(_)) => {
+            Err(error @ MemberRequestError::Refused(_)) => Err((error.to_string(), Exit::Violation)),
+            Err(error @ MemberRequestError::Unknown(_)) => Err((error.to_string(), Exit::Unknown)),
+            Err(error @ MemberRequestError::Unavailable(_)) => {
                 Err((format!("{error}{}", how_to_find(&session.client)), Exit::Refused))
             }
             Err(error) => Err((error.to_string(), Exit::Refused)),

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use cluster::ActivityLine;
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use ftqueue::{Label, Operation, QueueId, Write};
 use netem::Fate;
 use raft_core::{COMPACT_AFTER_ENTRIES, Event, Instant, NodeId, Rules, Timing};
@@ -134,7 +134,7 @@ pub(super) fn logs(run: &sim::Scenario) -> BTreeMap<NodeId, String> {
     let mut logs: BTreeMap<NodeId, String> = BTreeMap::new();
     let end = run.settings.duration;
     let on_event = |event: trace::RunEvent| {
-        if let RunEventKind::Fact { node, fact } = &event.what
+        if let RunEventKind::Reported { node, fact } = &event.what
             && !fact.is_routine()
         {
             let (at, node) = (event.at, *node);
@@ -188,8 +188,8 @@ impl Meter {
     fn handle(&mut self, at: Instant, what: &RunEventKind) {
         let is_counted = at >= LOAD_AT && since_load(at) < self.turn.lasted;
         match what {
-            RunEventKind::Fact {
-                fact: Fact::Raft(Event::BecameLeader { .. }),
+            RunEventKind::Reported {
+                fact: NodeEvent::Raft(Event::BecameLeader { .. }),
                 ..
             } => match self.crashed_at {
                 None => drop(self.turn.first_leader.get_or_insert(Duration::from_micros(at.0))),
@@ -198,16 +198,16 @@ impl Meter {
                     self.turn.next_leader.get_or_insert(after);
                 }
             },
-            RunEventKind::Fact {
-                fact: Fact::Sent { to, summary, fate, .. },
+            RunEventKind::Reported {
+                fact: NodeEvent::Sent { to, summary, fate, .. },
                 ..
             } if is_counted => {
                 let counts = &mut self.turn.counts;
                 *counts.messages.entry(summary.kind().to_owned()).or_default() += 1;
                 counts.lost += u64::from(!matches!(fate, Fate::Arrives { .. }) || self.down.contains(to));
             }
-            RunEventKind::Fact {
-                fact: Fact::Synced { bytes, .. },
+            RunEventKind::Reported {
+                fact: NodeEvent::Synced { bytes, .. },
                 ..
             } if is_counted => {
                 let written = self.turn.counts.disk_bytes.unwrap_or(0);

@@ -8,7 +8,7 @@ mod message;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::io::{self, ErrorKind, Write};
 
-use cluster::protocol::{Fact, MessageId, Recovery};
+use cluster::protocol::{MessageId, NodeEvent, Recovery};
 use raft_core::{
     Configuration, Event, FollowReason, LeadershipEvent, LogIndex, MembershipEvent, NodeId, RejoinEnd, Term,
 };
@@ -115,9 +115,9 @@ impl<W: Write> Tla<W> {
             return Ok(false);
         };
         let next = match next.map(|next| &next.what) {
-            Some(RunEventKind::Fact {
+            Some(RunEventKind::Reported {
                 node: same,
-                fact: Fact::Raft(next),
+                fact: NodeEvent::Raft(next),
             }) if *same == node => Some(next),
             _ => None,
         };
@@ -163,10 +163,10 @@ impl<W: Write> Tla<W> {
         }
     }
 
-    fn fact(&mut self, event: &RunEvent, node: NodeId, fact: &Fact) -> io::Result<()> {
+    fn fact(&mut self, event: &RunEvent, node: NodeId, fact: &NodeEvent) -> io::Result<()> {
         let known = self.nodes.entry(node).or_default();
         match fact {
-            Fact::Sent {
+            NodeEvent::Sent {
                 message: id,
                 to,
                 summary,
@@ -184,17 +184,17 @@ impl<W: Write> Tla<W> {
                 }
                 Ok(())
             }
-            Fact::Received { message } => {
+            NodeEvent::Received { message } => {
                 known.received = self.sent.get(message).copied();
                 let why = "a node receives a message that the recording does not have";
                 self.ends_early = self.ends_early.or(known.received.is_none().then_some(why));
                 Ok(())
             }
-            Fact::Omitted { .. } => {
+            NodeEvent::Omitted { .. } => {
                 self.ends_early = Some("the recording has left events out");
                 Ok(())
             }
-            Fact::Raft(what) => self.raft_event(event, node, what),
+            NodeEvent::Raft(what) => self.raft_event(event, node, what),
             _ => Ok(()),
         }
     }
@@ -323,7 +323,7 @@ impl<W: Write> Exporter for Tla<W> {
                 }
             }
             RunEventKind::Lost { node } => self.nodes.entry(*node).or_default().is_lost = true,
-            RunEventKind::Fact { node, fact } => self.fact(event, *node, fact)?,
+            RunEventKind::Reported { node, fact } => self.fact(event, *node, fact)?,
             RunEventKind::FaultBegan { fault, .. } if self.rollbacks.contains(fault) => {
                 self.saved = self.nodes.clone();
                 self.step(event, "Save", NodeId::NOBODY, "")?;

@@ -4,7 +4,7 @@ use std::io::{IsTerminal, Write, stderr, stdin};
 use std::path::{Path, PathBuf};
 
 use raft_core::{LogIndex, MEMBERS_MAX, NodeId};
-use server::store::{Condition, Finding, Plan, Source, Store, Summary, Survey};
+use server::store::{Condition, Finding, RecoveryPlan, Source, Store, Summary, Survey};
 
 use super::restore::{next_steps, targets};
 use crate::cluster_file::{ClusterFile, DataFolder};
@@ -95,7 +95,13 @@ pub(super) fn recover(args: &Recover) -> Result<Exit, String> {
 }
 
 /// Checks that all machines take part, that no node runs, and that no later data would be replaced.
-fn check(store: Store<'_>, nodes: &[NodeId], source: Source, plan: &Plan, epoch: Option<u64>) -> Result<(), String> {
+fn check(
+    store: Store<'_>,
+    nodes: &[NodeId],
+    source: Source,
+    plan: &RecoveryPlan,
+    epoch: Option<u64>,
+) -> Result<(), String> {
     let config = store.config;
     let has_several_hosts = config.nodes.iter().any(|node| node.name() != config.nodes[0].name());
     let absent = config.nodes.iter().find(|node| !config.folder_of(node.id).exists());
@@ -167,7 +173,7 @@ fn summary_text(log: &Summary) -> String {
 }
 
 /// Returns what the new history has, and what it may lack.
-fn plan_text(store: Store<'_>, survey: &Survey, plan: &Plan) -> String {
+fn plan_text(store: Store<'_>, survey: &Survey, plan: &RecoveryPlan) -> String {
     let log = summary_text(&store.summary(&plan.state));
     let founders = names(&store.config.members());
     let replaced =

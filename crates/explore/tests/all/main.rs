@@ -1,8 +1,8 @@
 //! Tests the search. They are one program, because each further program would need a long time to link.
 
 mod deep_cases;
+mod random_runs;
 mod searches;
-mod walks;
 
 use explore::{Bounds, CASES, Case, Counterexample, End, Report, Start, search};
 use sim::check::Violation;

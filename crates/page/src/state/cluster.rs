@@ -12,7 +12,9 @@ pub use commits::EntryMark;
 #[cfg(test)]
 pub(crate) use tests::example;
 
-use cluster::protocol::{Arriving, Fact, LogPatch, MessageSummary, QueuesSummary, Recovery, Report, Status, Storage};
+use cluster::protocol::{
+    Arriving, LogPatch, MessageSummary, NodeEvent, QueuesSummary, Recovery, Report, Status, Storage,
+};
 use cluster::slow_disks::{SlowDisks, SlowMajority};
 use ftqueue::Command;
 use raft_core::{
@@ -331,7 +333,7 @@ impl Cluster {
 
     /// Stores a node's report. Returns whether anything changed except its timer, which the page draws by itself.
     ///
-    /// Workers report only the events for which [`Fact::is_shown_live`] holds.
+    /// Workers report only the events for which [`NodeEvent::is_shown_live`] holds.
     pub fn report(&mut self, id: NodeId, report: Report) -> bool {
         let up: Vec<NodeId> = self.nodes().filter(|node| node.is_up()).map(|node| node.id).collect();
         let Some(node) = self
@@ -366,7 +368,7 @@ impl Cluster {
         let has_other_members = report.status.configuration != self.configuration;
         node.status = Some(report.status);
         for (_, fact) in &report.facts {
-            if let Fact::Sent { to, summary, .. } = fact
+            if let NodeEvent::Sent { to, summary, .. } = fact
                 && let MessageSummary::TimeoutNow { term } = *summary
                 && let Some(successor) = self.node_mut(*to)
             {
@@ -536,8 +538,8 @@ impl Node {
         self.snapshot_index = snapshot_index;
     }
 
-    fn record_fact(&mut self, at: Instant, fact: &Fact) {
-        if let Fact::Raft(event @ (Event::AppendRefused { .. } | Event::Backtracked { .. })) = fact {
+    fn record_fact(&mut self, at: Instant, fact: &NodeEvent) {
+        if let NodeEvent::Raft(event @ (Event::AppendRefused { .. } | Event::Backtracked { .. })) = fact {
             self.refusal = event.refusal().map(|text| (at, text, event.paper()));
         }
     }
@@ -545,10 +547,10 @@ impl Node {
 
 /// Returns the last flush among these facts, if there is one: with its duration if it was too long for the timers, else
 /// with `None`.
-fn last_flush(facts: &[(Instant, Fact)]) -> Option<Option<Duration>> {
+fn last_flush(facts: &[(Instant, NodeEvent)]) -> Option<Option<Duration>> {
     facts.iter().rev().find_map(|(_, fact)| match fact {
-        Fact::Raft(Event::WriteOutlastedTimeout { took, .. }) => Some(Some(*took)),
-        Fact::Raft(Event::PersistCompleted { .. } | Event::PersistStale { .. }) => Some(None),
+        NodeEvent::Raft(Event::WriteOutlastedTimeout { took, .. }) => Some(Some(*took)),
+        NodeEvent::Raft(Event::PersistCompleted { .. } | Event::PersistStale { .. }) => Some(None),
         _ => None,
     })
 }

@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 use std::fmt::{self, Display, Formatter};
 
-use cluster::protocol::{DropReason, Fact, MessageAction, MessageId, MessageSummary};
+use cluster::protocol::{DropReason, MessageAction, MessageId, MessageSummary, NodeEvent};
 use netem::Fate;
 use raft_core::{Duration, Instant, NodeId, Term};
 
@@ -133,9 +133,9 @@ impl Flight {
 
 impl Flights {
     /// Updates the list from something that a node reported at `at`. Ignores facts that are not about messages.
-    pub fn record(&mut self, at: Instant, fact: &Fact, is_up: impl Fn(NodeId) -> bool) {
+    pub fn record(&mut self, at: Instant, fact: &NodeEvent, is_up: impl Fn(NodeId) -> bool) {
         match fact {
-            Fact::Sent {
+            NodeEvent::Sent {
                 message,
                 to,
                 summary,
@@ -162,7 +162,7 @@ impl Flights {
                     summary: *summary,
                 });
             }
-            Fact::Altered { message, action } => match (self.known(*message), action) {
+            NodeEvent::Altered { message, action } => match (self.known(*message), action) {
                 (Some(flight), MessageAction::Hold) => {
                     flight.ends = Instant::NEVER;
                     self.longest = Instant::NEVER.since(Instant(0));
@@ -171,7 +171,7 @@ impl Flights {
                 (Some(flight), MessageAction::Deliver) => flight.ends = at,
                 _ => {}
             },
-            Fact::Dropped {
+            NodeEvent::Dropped {
                 message: Some(message),
                 why: DropReason::Cut | DropReason::ByHand,
                 ..

@@ -27,7 +27,7 @@ mod survey;
 mod wording;
 
 use cluster::client::Failure;
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use ftqueue::Answer;
 use raft_core::{Duration, Instant, NodeId, Term, Timing};
 
@@ -129,7 +129,7 @@ impl Story {
     }
 
     /// Notes a fact of a node. Call this before the cluster stores the report.
-    pub fn observe(&mut self, node: NodeId, at: Instant, fact: &Fact) {
+    pub fn observe(&mut self, node: NodeId, at: Instant, fact: &NodeEvent) {
         self.news.add(node, at, fact, self.scene.is_some());
     }
 

@@ -21,7 +21,7 @@ struct Extension {
     options: Options,
     members: Members,
     delays: Delays,
-    handover: LeaderTransfer,
+    leader_transfer: LeaderTransfer,
     rejoining: Option<Box<Rejoining>>,
     /// Of a leader: the contact with each follower, unless there is nothing to say about any.
     contacts: Vec<Contact>,
@@ -35,7 +35,7 @@ impl Extension {
             options: Options::BASIC,
             members: Members::founded_by(&config.members),
             delays: Delays::default(),
-            handover: LeaderTransfer::default(),
+            leader_transfer: LeaderTransfer::default(),
             rejoining: None,
             contacts: Vec::new(),
             catch_up: None,
@@ -58,7 +58,7 @@ impl Extension {
             options: raft.options.clone(),
             members: raft.members.clone(),
             delays: raft.delays,
-            handover: raft.leader_transfer.clone(),
+            leader_transfer: raft.leader_transfer.clone(),
             rejoining: raft.rejoining.clone(),
             contacts,
             catch_up: leader.and_then(|leader| leader.catch_up),
@@ -105,7 +105,7 @@ impl<'de, M: Machine<Command: Deserialize<'de>> + Deserialize<'de>> Deserialize<
             (mut role, leader, timer, commit_index, last_applied),
             (disk, withheld, released, proposals),
         ) = Deserialize::deserialize(deserializer)?;
-        let Extension { options, members, delays, handover, rejoining, contacts, catch_up, silence } =
+        let Extension { options, members, delays, leader_transfer, rejoining, contacts, catch_up, silence } =
             extension.unwrap_or_else(|| Extension::unused(&config));
         if let RoleState::Leader(leader) = &mut role {
             (leader.catch_up, leader.silence) = (catch_up, silence);
@@ -131,7 +131,7 @@ impl<'de, M: Machine<Command: Deserialize<'de>> + Deserialize<'de>> Deserialize<
             leader,
             timer,
             delays,
-            leader_transfer: handover,
+            leader_transfer,
             rejoining,
             commit_index,
             last_applied,

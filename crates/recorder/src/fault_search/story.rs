@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use raft_core::{Duration, Event, FollowReason, Instant, NodeId, Term};
 use timeline::EventIndex;
 use trace::protocol::{FutureLine, Stroke};
@@ -67,9 +67,9 @@ struct Narrator {
 impl Narrator {
     fn tell(&mut self, event: &RunEvent) -> Option<(Rank, FutureLine)> {
         let (rank, term, text) = match &event.what {
-            RunEventKind::Fact {
+            RunEventKind::Reported {
                 node,
-                fact: Fact::Raft(decision),
+                fact: NodeEvent::Raft(decision),
             } => {
                 let (rank, term, text) = self.tell_decision(*node, decision)?;
                 (rank, Some(term), text)

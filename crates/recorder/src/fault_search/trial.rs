@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use cluster::node::Node;
-use cluster::protocol::{Fact, MessageSummary, Reply};
+use cluster::protocol::{MessageSummary, NodeEvent, Reply};
 use lessons::{Holding, Member, Moment, Names, Past, TimedActions};
 use raft_core::{Duration, Event, Instant, NodeId};
 use sim::World;
@@ -202,7 +202,7 @@ impl<'a> Trial<'a> {
                 if let Some(cue) = cue_of(fact) {
                     self.cues.push((cue, node));
                 }
-                if !fact.is_routine() && !matches!(fact, Fact::Raft(Event::ElectionTimerSet { .. })) {
+                if !fact.is_routine() && !matches!(fact, NodeEvent::Raft(Event::ElectionTimerSet { .. })) {
                     self.past.note_fact(node, fact);
                     self.has_news = true;
                 }
@@ -271,18 +271,18 @@ impl<'a> Trial<'a> {
     }
 }
 
-fn cue_of(fact: &Fact) -> Option<Cue> {
+fn cue_of(fact: &NodeEvent) -> Option<Cue> {
     Some(match fact {
-        Fact::Sent { summary, .. } => match summary {
+        NodeEvent::Sent { summary, .. } => match summary {
             MessageSummary::RequestVote { .. } => Cue::AskedForVotes,
             MessageSummary::Vote { granted: true, .. } => Cue::Voted,
             MessageSummary::Heartbeat { .. } => Cue::SentHeartbeat,
             MessageSummary::Append { .. } => Cue::SentEntries,
             _ => return None,
         },
-        Fact::Raft(Event::BecameLeader { .. }) => Cue::Elected,
-        Fact::Raft(Event::Appended { .. }) => Cue::Appended,
-        Fact::Replied {
+        NodeEvent::Raft(Event::BecameLeader { .. }) => Cue::Elected,
+        NodeEvent::Raft(Event::Appended { .. }) => Cue::Appended,
+        NodeEvent::Replied {
             reply: Reply::Answered(_),
             ..
         } => Cue::Answered,

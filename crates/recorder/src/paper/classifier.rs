@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use cluster::protocol::{Fact, MessageId, MessageSummary, Reply, RequestId};
+use cluster::protocol::{MessageId, MessageSummary, NodeEvent, Reply, RequestId};
 use ftqueue::Operation;
 use raft_core::{AppendRefusal, Event, FollowReason, Instant, LeadershipEvent, NodeId, Role, VoteRefusal};
 use trace::{RunEvent, RunEventKind};
@@ -59,7 +59,7 @@ impl Classifier {
     /// Returns the node that reported the event, and the lines that it carried out.
     pub(crate) fn lines(&mut self, event: &RunEvent) -> Option<(NodeId, &'static [Line])> {
         let (node, fact) = match &event.what {
-            RunEventKind::Fact { node, fact } => (node, fact),
+            RunEventKind::Reported { node, fact } => (node, fact),
             RunEventKind::Started {
                 node, role, recovery, ..
             } => {
@@ -83,26 +83,26 @@ impl Classifier {
             (context.at, context.moment) = (event.at, Moment::default());
         }
         let lines = match fact {
-            Fact::Raft(decision) => context.decided(decision),
-            Fact::Sent { message, summary, .. } => {
+            NodeEvent::Raft(decision) => context.decided(decision),
+            NodeEvent::Sent { message, summary, .. } => {
                 if let MessageSummary::Snapshot { .. } = summary {
                     self.parts.insert(*message, (event.at, *summary));
                 }
                 context.sent(summary)
             }
-            Fact::Received { message } => {
+            NodeEvent::Received { message } => {
                 context.moment.part = self.parts.get(message).map(|(_, part)| *part);
                 context.moment.has_withdrawn = false;
                 return None;
             }
-            Fact::Requested { request, operation } => {
+            NodeEvent::Requested { request, operation } => {
                 match operation {
                     Some(Operation::Read(_)) => context.reads.push(*request),
                     _ => context.moment.has_request = true,
                 }
                 return None;
             }
-            Fact::Replied { request, reply } => context.replied(*request, reply),
+            NodeEvent::Replied { request, reply } => context.replied(*request, reply),
             _ => return None,
         };
         Some((*node, lines))

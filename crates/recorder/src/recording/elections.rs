@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cluster::protocol::{Fact, Status};
+use cluster::protocol::{NodeEvent, Status};
 use raft_core::{Duration, Event, FollowReason, Instant, LeadershipEvent, NodeId, Role, Standing, Term};
 use timeline::Span;
 use trace::RunEventKind;
@@ -101,9 +101,9 @@ impl Recording {
         let events = self.shown_events(from, at.min(won + AFTER));
         // The closure never fails.
         let _ = task::run_to_completion(events.replay(&Yielder::default(), |event| {
-            if let RunEventKind::Fact {
+            if let RunEventKind::Reported {
                 node,
-                fact: Fact::Raft(decision),
+                fact: NodeEvent::Raft(decision),
             } = &event.what
             {
                 decisions.push((event.at, *node, decision.clone()));

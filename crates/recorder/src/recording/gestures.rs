@@ -1,6 +1,6 @@
 //! Connects the timeline with the runs: carries out gestures, explains the selected item, and paints.
 
-use cluster::protocol::{Fact, MessageId};
+use cluster::protocol::{MessageId, NodeEvent};
 use raft_core::{Event, Instant, LogIndex, NodeId};
 use serde_json::json;
 use timeline::{MarkKind, Subject, Surface};
@@ -145,9 +145,9 @@ impl Recording {
         // The commit itself can put another configuration in force.
         let voters = run.event_index.voters(leader, Instant(at.0.saturating_sub(1)));
         run.happened_at(at).into_iter().find_map(|event| match event.what {
-            RunEventKind::Fact {
+            RunEventKind::Reported {
                 node,
-                fact: Fact::Raft(Event::CommitAdvanced { to, copies, .. }),
+                fact: NodeEvent::Raft(Event::CommitAdvanced { to, copies, .. }),
             } if (node, to) == (leader, committed) && !copies.is_empty() => Some(Quorum {
                 leader,
                 is_voter: voters.contains(&leader),
@@ -162,9 +162,9 @@ impl Recording {
         const SHOWN_MAX: usize = 12;
         let happened = self.run_at(self.run_shown(), at).happened_at(at);
         let decided = happened.iter().filter_map(|reported| match &reported.what {
-            RunEventKind::Fact {
+            RunEventKind::Reported {
                 node: decider,
-                fact: Fact::Raft(event),
+                fact: NodeEvent::Raft(event),
             } if *decider == node && reported.at == at => Some(format!("{node}: {event} ({})", source(event.paper()))),
             _ => None,
         });

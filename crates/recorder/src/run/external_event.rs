@@ -39,7 +39,7 @@ impl ExternalEvent {
             RunEventKind::Lost { node } => ExternalEvent::Lost(node),
             RunEventKind::Recovered { source } => ExternalEvent::Recovered(source),
             RunEventKind::Violated { text } => ExternalEvent::Violated(text),
-            RunEventKind::Fact { .. }
+            RunEventKind::Reported { .. }
             | RunEventKind::Started { .. }
             | RunEventKind::Crashed { .. }
             | RunEventKind::State { .. } => return None,

@@ -31,22 +31,22 @@ const CONTACT_PAUSE_MAX: Duration = Duration::from_secs(5);
 pub(super) const EARLIER_VERSION: &str = "it runs an earlier version; upgrade it first";
 
 /// A connection to one node.
-pub(crate) struct Inquiry {
+pub(crate) struct Probe {
     socket: Socket,
     patience: Duration,
 }
 
-impl Inquiry {
+impl Probe {
     /// Connects to a node. Returns the connection with the members that the node knows.
-    pub(crate) async fn open(config: &ClusterConfig, node: &Member) -> Result<(Inquiry, Roster), Refusal> {
+    pub(crate) async fn open(config: &ClusterConfig, node: &Member) -> Result<(Probe, Roster), Refusal> {
         let (socket, greeting) = peers::connect_and_greet(config, node, ConnectionRole::Client, None).await?;
         if !greeting.has_extensions() {
             return Err(Refusal(EARLIER_VERSION.to_owned()));
         }
         let patience = ANSWER_MAX.max(2 * Duration::from_micros(config.timing.election_max.0));
-        let mut inquiry = Inquiry { socket, patience };
-        let roster = inquiry.next_roster().await?;
-        Ok((inquiry, roster))
+        let mut probe = Probe { socket, patience };
+        let roster = probe.next_roster().await?;
+        Ok((probe, roster))
     }
 
     /// Returns the `cluster.toml` for a node that joins, without the secret.
@@ -143,7 +143,7 @@ impl Search {
     }
 
     /// Asks all known nodes once, and all nodes that they name. Returns the connection to the leader with its members.
-    pub(crate) async fn find_leader(&mut self, book: &AddressBook) -> Option<(Inquiry, Roster)> {
+    pub(crate) async fn find_leader(&mut self, book: &AddressBook) -> Option<(Probe, Roster)> {
         let (mut asked, mut open) = (BTreeSet::new(), FuturesUnordered::new());
         let mut contacts = FuturesUnordered::new();
         for contact in book.contacts() {
@@ -180,7 +180,7 @@ impl Search {
 
 /// Asks the node at an address for the members, and enters them in the book. Returns them, or why the node has not answered.
 pub(crate) async fn ask_contact(book: &AddressBook, contact: &Member) -> Result<Roster, String> {
-    let answer = Inquiry::open(&book.config, contact).await;
+    let answer = Probe::open(&book.config, contact).await;
     let answer = answer.map(|(_, roster)| roster).map_err(|why| why.0);
     book.note_answer(contact, answer.as_ref().map_err(String::as_str));
     answer
@@ -202,13 +202,13 @@ pub(crate) async fn follow_contacts(book: &AddressBook) {
 }
 
 /// Returns the members that a node knows, and the connection if it is the leader.
-async fn ask(book: &AddressBook, node: &Member) -> Result<(Option<Inquiry>, Roster), Refusal> {
-    let (mut inquiry, roster) = Inquiry::open(&book.config, node).await?;
+async fn ask(book: &AddressBook, node: &Member) -> Result<(Option<Probe>, Roster), Refusal> {
+    let (mut probe, roster) = Probe::open(&book.config, node).await?;
     book.check(&roster).map_err(Refusal)?;
     if roster.is_from_leader()
-        && let Some(confirmed) = inquiry.confirmed_roster().await
+        && let Some(confirmed) = probe.confirmed_roster().await
     {
-        return Ok((Some(inquiry), confirmed));
+        return Ok((Some(probe), confirmed));
     }
     Ok((None, Roster { leader: None, ..roster }))
 }

@@ -12,7 +12,7 @@ use crate::roster::{Roster, numbers};
 
 /// A change of the members or of the leader.
 #[derive(Clone, Debug)]
-pub enum Order {
+pub enum MemberRequest {
     /// Makes these nodes voters or learners.
     Add(Vec<Newcomer>, Standing),
     /// Removes these members.
@@ -25,7 +25,7 @@ pub enum Order {
 
 /// Why an order has failed. Each text is for a person.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum OrderError {
+pub enum MemberRequestError {
     /// The order has an impossible value.
     Invalid(String),
     /// The order names a node that is not a member.
@@ -40,34 +40,34 @@ pub enum OrderError {
     Unknown(String),
 }
 
-impl Order {
+impl MemberRequest {
     /// Returns the request for a leader with these members.
-    pub(super) fn request(&self, config: &ClusterConfig, roster: &Roster) -> Result<AdminRequest, OrderError> {
+    pub(super) fn request(&self, config: &ClusterConfig, roster: &Roster) -> Result<AdminRequest, MemberRequestError> {
         let member = |id: &NodeId| match roster.member(*id) {
             Some(_) => Ok(*id),
-            None => Err(OrderError::NoSuchMember(format!(
+            None => Err(MemberRequestError::NoSuchMember(format!(
                 "{id} is not a member: the members are {}",
                 numbers(roster.members.iter().map(|member| NodeId(member.id)))
             ))),
         };
         let goals = |nodes: &[NodeId], goal| {
-            let goals: Result<_, OrderError> = nodes.iter().map(|id| Ok((member(id)?, goal))).collect();
+            let goals: Result<_, MemberRequestError> = nodes.iter().map(|id| Ok((member(id)?, goal))).collect();
             goals.map(|goals| Change {
                 goals,
                 addresses: Vec::new(),
             })
         };
         let change = match self {
-            Order::Transfer(to) => {
+            MemberRequest::Transfer(to) => {
                 return to
                     .as_ref()
                     .map(member)
                     .transpose()
                     .map(AdminRequest::TransferLeadership);
             }
-            Order::Remove(nodes) => goals(nodes, Standing::Outside)?,
-            Order::Promote(nodes) => goals(nodes, Standing::Voter)?,
-            Order::Add(newcomers, goal) => {
+            MemberRequest::Remove(nodes) => goals(nodes, Standing::Outside)?,
+            MemberRequest::Promote(nodes) => goals(nodes, Standing::Voter)?,
+            MemberRequest::Add(newcomers, goal) => {
                 let in_use = InUse {
                     members: &roster.nodes(),
                     founders: &config.nodes,
@@ -77,29 +77,33 @@ impl Order {
             }
         };
         if change.goals.is_empty() {
-            return Err(OrderError::Invalid("name at least one node".to_owned()));
+            return Err(MemberRequestError::Invalid("name at least one node".to_owned()));
         }
         Ok(AdminRequest::ChangeMembers(change))
     }
 }
 
-impl From<Obstacle> for OrderError {
-    fn from(obstacle: Obstacle) -> OrderError {
+impl From<Obstacle> for MemberRequestError {
+    fn from(obstacle: Obstacle) -> MemberRequestError {
         match obstacle {
-            Obstacle::Invalid(why) => OrderError::Invalid(why),
-            Obstacle::Conflict(why) => OrderError::Conflict(why),
-            Obstacle::NoNumber => OrderError::Refused(Refusal::TooManyMembers),
+            Obstacle::Invalid(why) => MemberRequestError::Invalid(why),
+            Obstacle::Conflict(why) => MemberRequestError::Conflict(why),
+            Obstacle::NoNumber => MemberRequestError::Refused(Refusal::TooManyMembers),
         }
     }
 }
 
-impl fmt::Display for OrderError {
+impl fmt::Display for MemberRequestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            OrderError::Refused(refusal) => refusal.fmt(f),
-            OrderError::Invalid(why) | OrderError::NoSuchMember(why) | OrderError::Conflict(why) => f.write_str(why),
-            OrderError::Unavailable(why) => write!(f, "nothing was done: {why}"),
-            OrderError::Unknown(why) => write!(f, "outcome unknown: {why}. List the members to see what has happened"),
+            MemberRequestError::Refused(refusal) => refusal.fmt(f),
+            MemberRequestError::Invalid(why)
+            | MemberRequestError::NoSuchMember(why)
+            | MemberRequestError::Conflict(why) => f.write_str(why),
+            MemberRequestError::Unavailable(why) => write!(f, "nothing was done: {why}"),
+            MemberRequestError::Unknown(why) => {
+                write!(f, "outcome unknown: {why}. List the members to see what has happened")
+            }
         }
     }
 }

@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 
 use super::problem::{Problem, Problems};
 use super::{Api, PATIENCE, read_body};
-use crate::admin::{self, Newcomer, Order, OrderError};
+use crate::admin::{self, MemberRequest, MemberRequestError, Newcomer};
 use crate::config::DEFAULT_PORT;
 use crate::roster::Roster;
 use crate::shutdown::STOPS;
@@ -93,11 +93,11 @@ pub(super) async fn add_members(State(api): State<Arc<Api>>, request: Request) -
         address: Some((node.host, node.port.unwrap_or(DEFAULT_PORT))),
         priority: node.priority,
     });
-    let order = Order::Add(
+    let wanted = MemberRequest::Add(
         nodes.collect(),
         if learner { Standing::Learner } else { Standing::Voter },
     );
-    carry_out(&api, order).await
+    carry_out(&api, wanted).await
 }
 
 /// Removes members.
@@ -111,7 +111,7 @@ pub(super) async fn add_members(State(api): State<Arc<Api>>, request: Request) -
 )]
 pub(super) async fn remove_members(State(api): State<Arc<Api>>, request: Request) -> Result<Response, Problem> {
     let MemberIds { ids } = read_body(&api, request).await?;
-    carry_out(&api, Order::Remove(ids)).await
+    carry_out(&api, MemberRequest::Remove(ids)).await
 }
 
 /// Makes learners voters.
@@ -125,7 +125,7 @@ pub(super) async fn remove_members(State(api): State<Arc<Api>>, request: Request
 )]
 pub(super) async fn promote_members(State(api): State<Arc<Api>>, request: Request) -> Result<Response, Problem> {
     let MemberIds { ids } = read_body(&api, request).await?;
-    carry_out(&api, Order::Promote(ids)).await
+    carry_out(&api, MemberRequest::Promote(ids)).await
 }
 
 /// Makes another voter the leader.
@@ -135,16 +135,16 @@ pub(super) async fn promote_members(State(api): State<Arc<Api>>, request: Reques
 )]
 pub(super) async fn transfer_leadership(State(api): State<Arc<Api>>, request: Request) -> Result<Response, Problem> {
     let Successor { id } = read_body(&api, request).await?;
-    carry_out(&api, Order::Transfer(id.map(NodeId))).await
+    carry_out(&api, MemberRequest::Transfer(id.map(NodeId))).await
 }
 
-async fn carry_out(api: &Api, order: Order) -> Result<Response, Problem> {
+async fn carry_out(api: &Api, wanted: MemberRequest) -> Result<Response, Problem> {
     let change = async {
-        let goals = admin::submit(&api.book, &order, PATIENCE).await?;
+        let goals = admin::submit(&api.book, &wanted, PATIENCE).await?;
         admin::follow(&api.book, &goals, WAIT_MAX, |_| {}).await
     };
     let ended = api.shutdown.until_closing(change).await;
-    let (roster, has_ended) = ended.unwrap_or_else(|| Err(OrderError::Unknown(STOPS.to_owned())))?;
+    let (roster, has_ended) = ended.unwrap_or_else(|| Err(MemberRequestError::Unknown(STOPS.to_owned())))?;
     let status = if has_ended {
         StatusCode::OK
     } else {

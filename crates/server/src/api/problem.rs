@@ -7,7 +7,7 @@ use raft_core::Refusal;
 use serde::Serialize;
 use utoipa::{IntoResponses, ToSchema};
 
-use crate::admin::OrderError;
+use crate::admin::MemberRequestError;
 use crate::unavailable;
 
 /// An error, and what would help.
@@ -174,18 +174,18 @@ impl Problem {
     }
 }
 
-impl From<OrderError> for Problem {
-    fn from(error: OrderError) -> Problem {
+impl From<MemberRequestError> for Problem {
+    fn from(error: MemberRequestError) -> Problem {
         let refused = |name| Problem::new(StatusCode::CONFLICT, name, "The cluster refused the change");
         let problem = match error {
-            OrderError::Invalid(_) => Problem::bad_request(""),
-            OrderError::Unavailable(_) => Problem::unavailable(""),
-            OrderError::Unknown(_) => Problem::unknown(None),
-            OrderError::NoSuchMember(_) => {
+            MemberRequestError::Invalid(_) => Problem::bad_request(""),
+            MemberRequestError::Unavailable(_) => Problem::unavailable(""),
+            MemberRequestError::Unknown(_) => Problem::unknown(None),
+            MemberRequestError::NoSuchMember(_) => {
                 Problem::new(StatusCode::NOT_FOUND, "no-such-member", "The node is not a member")
             }
-            OrderError::Conflict(_) => refused("member-conflict"),
-            OrderError::Refused(refusal) => refused(match refusal {
+            MemberRequestError::Conflict(_) => refused("member-conflict"),
+            MemberRequestError::Refused(refusal) => refused(match refusal {
                 Refusal::MembersAreFixed => "members-fixed",
                 Refusal::LastVoter => "last-voter",
                 Refusal::TooManyMembers => "too-many-members",

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use raft_core::NodeId;
 
-use crate::admin::Inquiry;
+use crate::admin::Probe;
 use crate::config::{ClusterConfig, Member, quoted};
 use crate::handshake::OTHER_SECRET;
 use crate::os;
@@ -48,7 +48,7 @@ pub(super) async fn fetch(
     let unknown = format!("{secret}name = \"?\"\nmade_ms = 0\n[[node]]\n{}", placeholder.to_toml());
     let mut unknown = parse(&unknown).map_err(|_| format!("{source} is too short for a secret. {advice}"))?;
     unknown.name.clear();
-    let asked = async { Inquiry::open(&unknown, contact).await?.0.settings().await };
+    let asked = async { Probe::open(&unknown, contact).await?.0.settings().await };
     let settings = asked.await.map_err(|why| match why.0.as_str() {
         OTHER_SECRET if unknown.secret.is_empty() => format!("the cluster has a secret. {advice}"),
         OTHER_SECRET => format!("{source} does not have the secret of this cluster. {advice}"),

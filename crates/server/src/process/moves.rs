@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use raft_core::{Change, NodeId};
 use tokio::time::{sleep, timeout};
 
-use crate::admin::{self, Inquiry};
+use crate::admin::{self, Probe};
 use crate::config::Member;
 use crate::connections::{ConnectionContext, ask_node};
 use crate::directory::Directory;
@@ -76,7 +76,7 @@ async fn search_missing(directory: &Directory) {
 }
 
 async fn ask(directory: &Directory, peer: &Member) {
-    if let Ok((_, roster)) = Inquiry::open(&directory.book.config, peer).await {
+    if let Ok((_, roster)) = Probe::open(&directory.book.config, peer).await {
         directory.book.learn(&roster);
     }
 }

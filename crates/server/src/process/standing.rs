@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::protocol::{DropReason, Fact, Report};
+use cluster::protocol::{DropReason, NodeEvent, Report};
 use raft_core::{Event, FollowReason, LeadershipEvent, MembershipEvent, Standing};
 use tokio::time::{Instant, timeout};
 
@@ -90,7 +90,7 @@ async fn check_for_ever(directory: &Directory) {
 /// Logs the events of a report that an operator should see.
 pub(super) fn log_events(directory: &Directory, report: &Report) {
     for (_, fact) in &report.facts {
-        if let Fact::Dropped {
+        if let NodeEvent::Dropped {
             from,
             why: DropReason::OtherHistory { is_certain: true },
             ..
@@ -98,7 +98,7 @@ pub(super) fn log_events(directory: &Directory, report: &Report) {
         {
             directory.book.histories.record_other_name(*from);
         }
-        let Fact::Raft(event) = fact else { continue };
+        let NodeEvent::Raft(event) = fact else { continue };
         match event {
             // Each node of a new cluster starts to rejoin, although it has lost nothing.
             Event::Membership(MembershipEvent::StayedOut | MembershipEvent::RejoinStarted) => {}

@@ -10,7 +10,7 @@ use futures_util::future::join_all;
 use raft_core::{LogIndex, Term};
 use tokio::time::{sleep, timeout};
 
-use crate::admin::Inquiry;
+use crate::admin::Probe;
 use crate::config::StorageKind;
 use crate::directory::Directory;
 use crate::os;
@@ -75,7 +75,7 @@ async fn check(directory: &Directory, patience: Duration) {
 async fn epochs_of_founders(directory: &Directory, patience: Duration) -> Vec<u64> {
     let config = &directory.book.config;
     let answers = config.nodes.iter().map(|founder| async move {
-        let (_, roster) = timeout(patience, Inquiry::open(config, founder)).await.ok()?.ok()?;
+        let (_, roster) = timeout(patience, Probe::open(config, founder)).await.ok()?.ok()?;
         // The check records another history for the log and for `/health`.
         let _ = directory.book.check(&roster);
         roster.has_entries().then(|| Term(roster.term).epoch())

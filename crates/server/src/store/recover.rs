@@ -20,7 +20,7 @@ pub struct Survey {
     /// The copies, in the order of their nodes.
     pub copies: Vec<Finding>,
     /// The new history, or why the copies allow none.
-    pub plan: Result<Plan, String>,
+    pub plan: Result<RecoveryPlan, String>,
     /// Where the copies are.
     pub source: Source,
     locks: Vec<Lock>,
@@ -75,7 +75,7 @@ pub struct Summary {
 }
 
 /// The log of a new history, and what it may lack.
-pub struct Plan {
+pub struct RecoveryPlan {
     /// The log, in its old terms.
     pub state: StoredState,
     /// Whether the log comes from the intact records of damaged copies. Otherwise it is the copy of `state.node`.
@@ -137,7 +137,7 @@ impl Store<'_> {
     ///
     /// # Errors
     /// A node runs, or has a later log than the plan.
-    pub fn check_replaceable(self, nodes: &[NodeId], plan: &Plan) -> Result<Vec<NodeId>, String> {
+    pub fn check_replaceable(self, nodes: &[NodeId], plan: &RecoveryPlan) -> Result<Vec<NodeId>, String> {
         let mut strangers = Vec::new();
         for &node in nodes.iter().chain(&self.former_members()) {
             let folder = self.config.folder_of(node);
@@ -216,7 +216,7 @@ impl Store<'_> {
     }
 
     /// Returns the condition of each copy, and the plan.
-    fn assess(self, all: Vec<(NodeId, Data)>, from: &Path) -> (Vec<Finding>, Result<Plan, String>) {
+    fn assess(self, all: Vec<(NodeId, Data)>, from: &Path) -> (Vec<Finding>, Result<RecoveryPlan, String>) {
         let intact = all.iter().filter_map(|(_, data)| data.state());
         let best = intact.max_by_key(|state| state.last_entry());
         let files = all
@@ -310,10 +310,10 @@ const NO_DATA: &str = "no copy has an entry that can be read. Name the copies of
     `ftq store restore`. To start an empty cluster instead, delete node-*, state, joined and members.json on every machine";
 
 /// Returns what a log may lack. `members` are those at its end.
-fn plan(members: Configuration, state: StoredState, is_merged: bool, copies: &[Finding]) -> Plan {
+fn plan(members: Configuration, state: StoredState, is_merged: bool, copies: &[Finding]) -> RecoveryPlan {
     let condition = |node| copies.iter().find(|copy| copy.node == node).map(|copy| &copy.condition);
     let Risk { unread, may_lose } = Risk::of(&members, |node| condition(node).is_some_and(Condition::is_complete));
-    Plan {
+    RecoveryPlan {
         state,
         is_merged,
         unread,

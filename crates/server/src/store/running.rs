@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use raft_core::NodeId;
 use tokio::time::timeout;
 
-use super::{Plan, Store};
+use super::{RecoveryPlan, Store};
 use crate::address_book::{self, AddressBook};
 use crate::admin::Search;
 use crate::handshake::ConnectionRole;
@@ -43,7 +43,7 @@ impl Store<'_> {
     ///
     /// # Errors
     /// A node answers, or the system provides no network.
-    pub fn check_stopped(self, plan: &Plan) -> Result<(), String> {
+    pub fn check_stopped(self, plan: &RecoveryPlan) -> Result<(), String> {
         let nodes = [self.config.nodes.clone(), self.left_out(&plan.state)].concat();
         let answers = nodes.iter().map(|node| async move {
             let greeted = peers::connect_and_greet(self.config, node, ConnectionRole::Client, None).await;

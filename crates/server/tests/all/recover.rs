@@ -11,7 +11,7 @@ use rand::rngs::ChaCha8Rng;
 use rand::{RngExt as _, SeedableRng as _};
 use server::config::{ClusterConfig, StorageKind};
 use server::files::Files;
-use server::store::{Condition, Plan, Store, Survey};
+use server::store::{Condition, RecoveryPlan, Store, Survey};
 
 use crate::faulty_disk::FaultyDisk;
 use crate::interrupted::{at_every_step, config, run_node};
@@ -128,7 +128,7 @@ fn survey(files: &[&LogFile]) -> Survey {
         .unwrap()
 }
 
-fn plan(files: &[&LogFile]) -> Plan {
+fn plan(files: &[&LogFile]) -> RecoveryPlan {
     survey(files).plan.unwrap()
 }
 

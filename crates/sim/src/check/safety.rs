@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cluster::Replica;
 use cluster::node::{Node, WriteId};
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use ftqueue::Command;
 use raft_core::{Event, HardState, Instant, LogIndex, MembershipEvent, NodeId, Progress, RejoinEnd, Role, Term, View};
 
@@ -213,7 +213,7 @@ impl Checker {
         &mut self,
         at: Instant,
         node: &Node,
-        facts: &[(Instant, Fact)],
+        facts: &[(Instant, NodeEvent)],
         wrote: Option<WriteId>,
     ) -> Result<(), Violation> {
         self.check_step(at, &node.view(), facts, wrote)
@@ -224,7 +224,7 @@ impl Checker {
         &mut self,
         at: Instant,
         view: &View<'_, Replica>,
-        facts: &[(Instant, Fact)],
+        facts: &[(Instant, NodeEvent)],
         wrote: Option<WriteId>,
     ) -> Result<(), Violation> {
         self.now = at;
@@ -232,10 +232,10 @@ impl Checker {
         self.slot_mut(view.id);
         let slot = &mut self.slots[position(view.id)];
         for (_, fact) in facts {
-            if let Fact::Sent { summary, .. } = fact {
+            if let NodeEvent::Sent { summary, .. } = fact {
                 has_promised |= elections::may_promise(summary);
             }
-            let Fact::Raft(event) = fact else { continue };
+            let NodeEvent::Raft(event) = fact else { continue };
             match event {
                 Event::Appended { first: from, .. } | Event::Truncated { from, .. } => {
                     changed_from = changed_from.min(from.0 as usize - 1);
@@ -270,7 +270,7 @@ impl Checker {
         }
         if has_promised {
             for (_, fact) in facts {
-                if let Fact::Sent { to, summary, .. } = fact {
+                if let NodeEvent::Sent { to, summary, .. } = fact {
                     self.message_sent(view.id, view.term, *to, summary)?;
                 }
             }

@@ -12,7 +12,7 @@ use std::fmt;
 
 use cluster::Replica;
 use cluster::node::Node;
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use raft_core::{EmptyDisk, Event, Instant, LogIndex, NodeId, Role, Rule, Term, View};
 
 use self::extensions::ExtensionChecker;
@@ -110,7 +110,7 @@ struct Step<'a> {
     checker: &'a Checker,
     before: Before,
     after: &'a View<'a, Replica>,
-    facts: &'a [(Instant, Fact)],
+    facts: &'a [(Instant, NodeEvent)],
 }
 
 impl StepChecker {
@@ -137,7 +137,7 @@ impl StepChecker {
         at: Instant,
         checker: &Checker,
         (node, view): (&Node, &View<'_, Replica>),
-        facts: &[(Instant, Fact)],
+        facts: &[(Instant, NodeEvent)],
     ) {
         if self.first.is_none()
             && let Err((at, breach)) = self.check(at, checker, view, facts)
@@ -177,7 +177,7 @@ impl StepChecker {
         at: Instant,
         checker: &Checker,
         after: &View<'_, Replica>,
-        facts: &[(Instant, Fact)],
+        facts: &[(Instant, NodeEvent)],
     ) -> Result<(), (Instant, Breach)> {
         let Some(Some(watched)) = self.nodes.get_mut(usize::from(after.id.0)) else {
             self.watch(checker, after);
@@ -192,7 +192,7 @@ impl StepChecker {
         let (mut received, mut last_received) = (0, None);
         for (position, (at, fact)) in facts.iter().enumerate() {
             let checked = match fact {
-                Fact::Received { message } => {
+                NodeEvent::Received { message } => {
                     let message = self.sent.get(*message);
                     watched.offers.note(message.as_ref(), after.term);
                     if message.is_none() {
@@ -201,11 +201,11 @@ impl StepChecker {
                     (received, last_received) = (received + 1, message.map(|message| (message, position)));
                     Ok(())
                 }
-                Fact::Sent { message, summary, .. } => {
+                NodeEvent::Sent { message, summary, .. } => {
                     self.sent.add(*message, Message::of(*summary, after));
                     elections::check_request(&step, summary).and(watched.offers.check_answer(after.id, summary))
                 }
-                Fact::Raft(event) => elections::check_pre_votes(&step, &mut watched.pre_votes, position)
+                NodeEvent::Raft(event) => elections::check_pre_votes(&step, &mut watched.pre_votes, position)
                     .and(replication::check_event(&step, event)),
                 _ => Ok(()),
             };
@@ -248,7 +248,7 @@ impl Before {
 impl Step<'_> {
     fn events(&self) -> impl Iterator<Item = &Event> {
         self.facts.iter().filter_map(|(_, fact)| match fact {
-            Fact::Raft(event) => Some(event),
+            NodeEvent::Raft(event) => Some(event),
             _ => None,
         })
     }

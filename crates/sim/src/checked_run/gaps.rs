@@ -1,6 +1,6 @@
 //! Ends the checks where inputs are missing that had an effect. Without them, the checkers would miss violations and invent others.
 
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use raft_core::{Instant, NodeId};
 
 use super::CheckedRun;
@@ -41,10 +41,10 @@ impl CheckedRun {
     }
 
     /// Ends the checks if the replay has reached a gap, or if these facts reveal one.
-    pub(super) fn stop_at_gap(&mut self, at: Instant, facts: &[(Instant, Fact)]) {
+    pub(super) fn stop_at_gap(&mut self, at: Instant, facts: &[(Instant, NodeEvent)]) {
         if self.gaps.expects_causes && self.gaps.first.is_none() {
             self.gaps.found = facts.iter().find_map(|(_, fact)| match fact {
-                Fact::Received { message } if self.tape.lacks_cause_of(*message) => Some((message.from, at)),
+                NodeEvent::Received { message } if self.tape.lacks_cause_of(*message) => Some((message.from, at)),
                 _ => None,
             });
             self.gaps.first = self.gaps.found.map(|(node, at)| (at, CheckedRun::describe_gap(node)));

@@ -3,7 +3,7 @@
 pub(super) mod members;
 
 use cluster::node::NodeInput;
-use cluster::recovery::Plan;
+use cluster::recovery::RecoveryPlan;
 use netem::LinkSettings;
 use raft_core::{NodeId, TIMEOUT_MAX};
 use trace::tape::{TapeSegment, mark_wiped};
@@ -160,7 +160,7 @@ impl World<'_> {
     /// Recovers the cluster, if it needs that. All members then run.
     fn recover_by_hand(&mut self) -> Result<(), Violation> {
         let copies = self.copies();
-        let Some(plan) = Plan::of(&Vec::from_iter(&copies)).filter(|plan| plan.is_needed) else {
+        let Some(plan) = RecoveryPlan::of(&Vec::from_iter(&copies)).filter(|plan| plan.is_needed) else {
             return Ok(());
         };
         for id in self.ids() {

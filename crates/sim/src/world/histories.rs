@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use cluster::history::Naming;
 use cluster::node::NodeInput;
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use raft_core::{Duration, EmptyDisk, Event as RaftEvent, Instant, LogIndex, MembershipEvent, NodeId, RejoinEnd};
 
 use super::{Event, World, position};
@@ -77,7 +77,7 @@ impl World<'_> {
         };
         watch.lineages.stepped(self.now, &node.view(), &self.facts)?;
         let has = |event| {
-            let fact = Fact::Raft(RaftEvent::Membership(event));
+            let fact = NodeEvent::Raft(RaftEvent::Membership(event));
             self.facts.iter().any(|(_, other)| *other == fact)
         };
         if has(MembershipEvent::RejoinStarted) {

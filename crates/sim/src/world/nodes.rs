@@ -2,7 +2,7 @@
 
 use cluster::codec;
 use cluster::node::{BootError, Node, NodeConfig, NodeInput, NodeOutbox, WriteId};
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use cluster::record::Durability;
 use cluster::wal::{Damage, Flaw};
 use netem::Fate;
@@ -229,7 +229,7 @@ impl World<'_> {
         checker.check_step(self.now, &view, &self.facts, wrote)?;
         self.step_checker.stepped(self.now, checker, (node, &view), &self.facts);
         for (_, fact) in &self.facts {
-            if let Fact::Raft(event) = fact {
+            if let NodeEvent::Raft(event) = fact {
                 self.coverage.note_event(slot.id, node.options(), event);
             }
         }

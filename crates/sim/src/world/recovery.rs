@@ -1,7 +1,7 @@
 //! Recovers a cluster whose voters with data are no majority, as a person would.
 
 use cluster::node::{Node, NodeOutbox};
-use cluster::recovery::Plan;
+use cluster::recovery::RecoveryPlan;
 use raft_core::Duration;
 use trace::RunEventKind;
 
@@ -21,7 +21,7 @@ impl World<'_> {
     }
 
     /// Stops all nodes, and gives each the log of a plan, in a new epoch. The checks of the old history end.
-    pub(super) fn replace_all_disks(&mut self, plan: &Plan<'_>) {
+    pub(super) fn replace_all_disks(&mut self, plan: &RecoveryPlan<'_>) {
         let source = plan.source.view().id;
         self.report(|| RunEventKind::Recovered { source });
         (self.checker, self.history_watch, self.leader_due) = (None, None, None);
@@ -47,7 +47,7 @@ impl World<'_> {
     /// One of these checks fails.
     pub(crate) fn check_recovery(&mut self, bound: Duration) -> Result<(), Violation> {
         let copies = self.copies();
-        let (Some(plan), Some(checker)) = (Plan::of(&Vec::from_iter(&copies)), &self.checker) else {
+        let (Some(plan), Some(checker)) = (RecoveryPlan::of(&Vec::from_iter(&copies)), &self.checker) else {
             return Ok(());
         };
         let source = plan.source.view().id;

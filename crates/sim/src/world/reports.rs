@@ -1,7 +1,7 @@
 //! Reports what happens in a world: the inputs of its nodes, for a recorder, and events, for observers.
 
 use cluster::node::{Node, NodeOutbox};
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use netem::Fate;
 use raft_core::{NodeId, Role};
 use trace::tape::{NodeSegment, Origin, TapeSegment};
@@ -103,7 +103,7 @@ impl World<'_> {
         };
         let mut fates = self.fates.drain(..);
         for (at, fact) in &mut self.facts {
-            if let Fact::Sent { fate, .. } = fact
+            if let NodeEvent::Sent { fate, .. } = fact
                 && let Fate::Arrives { again_at_us, .. } = *fate
             {
                 *fate = fates.next().unwrap_or(Fate::Lost);
@@ -112,7 +112,7 @@ impl World<'_> {
             }
             reported.push(RunEvent {
                 at: *at,
-                what: RunEventKind::Fact {
+                what: RunEventKind::Reported {
                     node,
                     fact: fact.clone(),
                 },

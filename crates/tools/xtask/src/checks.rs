@@ -19,7 +19,7 @@ use crate::package;
 use crate::packages;
 use crate::simulation;
 use crate::spec::{self, Extent, Tlc};
-use crate::stage::{Plan, Stages, Tally, run_tests, with_times};
+use crate::stage::{StageList, Stages, Tally, run_tests, with_times};
 use crate::static_program::Program;
 use crate::tools;
 
@@ -190,12 +190,12 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group]) -> Stages {
             }
         });
         let beside = Cell::new(None);
-        let mut plan = Plan::default();
+        let mut stages = StageList::default();
         if wants(Group::Lint) {
-            lint(workspace, &mut plan);
+            lint(workspace, &mut stages);
         }
         if wants(Group::Native) {
-            plan.add("native tests", |tally| {
+            stages.add("native tests", |tally| {
                 // The next stages often wait for processes, or compile on one processor. The simulation uses the rest.
                 if wants(Group::Simulation) {
                     let program = compiled_ftq(workspace);
@@ -208,10 +208,10 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group]) -> Stages {
         }
         // This comes after the native tests, which fail far more often.
         if wants(Group::Lint) {
-            lint_comments(workspace, &mut plan);
+            lint_comments(workspace, &mut stages);
         }
         if wants(Group::Endurance) {
-            plan.add("servers under faults", |_| endurance::servers(workspace, 1, None));
+            stages.add("servers under faults", |_| endurance::servers(workspace, 1, None));
         }
         if [
             Group::Browser,
@@ -223,13 +223,13 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group]) -> Stages {
         .into_iter()
         .any(wants)
         {
-            plan.add("site and its weight", |_| weigh_site(workspace));
+            stages.add("site and its weight", |_| weigh_site(workspace));
         }
         if wants(Group::Containers) {
-            plan.add("containers", |tally| container_tests(workspace, tally));
+            stages.add("containers", |tally| container_tests(workspace, tally));
         }
         if wants(Group::Package) {
-            plan.add("archive in an empty home", |tally| {
+            stages.add("archive in an empty home", |tally| {
                 let site = layout::folder(workspace, Audience::Visitors);
                 let packages = package::make(workspace, Program::Tests, &site)?;
                 let installed = workspace.target.join("installed");
@@ -238,20 +238,20 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group]) -> Stages {
             });
         }
         if wants(Group::Install) {
-            plan.add("cargo install in an empty home", |tally| {
+            stages.add("cargo install in an empty home", |tally| {
                 let installed = workspace.target.join("installed");
                 package::install(workspace, &installed)?;
                 installed_tests(workspace, &installed, &folders(&chromium)?, tally)
             });
         }
         if wants(Group::Wasm) {
-            plan.add("tests in a Worker", |tally| {
+            stages.add("tests in a Worker", |tally| {
                 folders(&chromium)?;
                 worker_tests(workspace, &folders(&wasm_tools)?, tally)
             });
         }
         if wants(Group::Simulation) {
-            plan.add("simulation", |_| match beside.take() {
+            stages.add("simulation", |_| match beside.take() {
                 Some(beside) => {
                     let outcome = beside.join().unwrap_or_else(|panic| resume_unwind(panic));
                     simulation::print_log(workspace);
@@ -261,27 +261,27 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group]) -> Stages {
             });
         }
         if wants(Group::Spec) {
-            plan.add("specification", |_| {
+            stages.add("specification", |_| {
                 spec::check(workspace, &Tlc::new(workspace, None)?, Extent::Quick)
             });
         }
         if wants(Group::Browser) {
             // This is the longest stage: over 200 tests open the page, most of them with five nodes, and keep both processors busy.
-            plan.add("page in Chromium", |tally| {
+            stages.add("page in Chromium", |tally| {
                 page_tests(workspace, Engine::Chromium, &folders(&chromium)?, &[], tally)
             });
         }
         if wants(Group::Firefox) {
-            plan.add("page in Firefox", |tally| {
+            stages.add("page in Firefox", |tally| {
                 page_tests(workspace, Engine::Firefox, &folders(&firefox)?, IN_FIREFOX, tally)
             });
         }
         if wants(Group::WebKit) {
-            plan.add("page in WebKitGTK", |tally| {
+            stages.add("page in WebKitGTK", |tally| {
                 page_tests(workspace, Engine::WebKit, &folders(&webkit)?, IN_WEBKIT, tally)
             });
         }
-        plan.run()
+        stages.run()
     })
 }
 
@@ -307,14 +307,14 @@ pub fn keep_screenshot(workspace: &Workspace) -> Result<()> {
     Ok(())
 }
 
-fn lint<'a>(workspace: &'a Workspace, plan: &mut Plan<'a>) {
-    plan.add("formatting", |_| {
+fn lint<'a>(workspace: &'a Workspace, stages: &mut StageList<'a>) {
+    stages.add("formatting", |_| {
         run(
             &mut workspace.cargo(&["fmt", "--all", "--check"]),
             "`cargo fmt --check` (run `cargo fmt --all`)",
         )
     });
-    plan.add("workflows", |_| {
+    stages.add("workflows", |_| {
         let Some(actionlint) = tools::actionlint(workspace) else {
             println!("skipping the check of the workflows; to run it, install actionlint or micromamba");
             return Ok(());
@@ -327,7 +327,7 @@ fn lint<'a>(workspace: &'a Workspace, plan: &mut Plan<'a>) {
             "actionlint",
         )
     });
-    plan.add("clippy", |_| {
+    stages.add("clippy", |_| {
         // This takes eight to twelve minutes, because it compiles all programs and tests, with 430 crates. Later stages use the result.
         for what in [&NATIVE_PACKAGES[..], &["--package", BROWSER_TESTS]] {
             let arguments = [&["test", "--no-run"], what].concat();
@@ -337,12 +337,12 @@ fn lint<'a>(workspace: &'a Workspace, plan: &mut Plan<'a>) {
     });
 }
 
-fn lint_comments<'a>(workspace: &'a Workspace, plan: &mut Plan<'a>) {
-    plan.add("rustdoc", |_| {
+fn lint_comments<'a>(workspace: &'a Workspace, stages: &mut StageList<'a>) {
+    stages.add("rustdoc", |_| {
         let mut doc = workspace.cargo(&["doc", "--workspace", "--no-deps"]);
         run(doc.env("RUSTDOCFLAGS", "--deny warnings"), "rustdoc")
     });
-    plan.add("raft-core as a package", |_| {
+    stages.add("raft-core as a package", |_| {
         let mut package = workspace.cargo(&["package", "--package", "raft-core", "--allow-dirty"]);
         // Cargo's folder `package` is also that of `cargo xtask package`.
         package.arg("--target-dir").arg(workspace.target.join("library"));

@@ -33,15 +33,15 @@ const SLOWEST_SHOWN: usize = 10;
 
 /// The stages that will run.
 ///
-/// Call [`Plan::add`] for each stage, then [`Plan::run`].
+/// Call [`StageList::add`] for each stage, then [`StageList::run`].
 #[derive(Default)]
-pub struct Plan<'a> {
+pub struct StageList<'a> {
     stages: Vec<(&'static str, Work<'a>)>,
 }
 
 type Work<'a> = Box<dyn FnOnce(&mut Tally) -> Result<()> + 'a>;
 
-impl<'a> Plan<'a> {
+impl<'a> StageList<'a> {
     /// Adds a stage at the end. The closure adds the results of its tests to the tally.
     pub fn add(&mut self, name: &'static str, work: impl FnOnce(&mut Tally) -> Result<()> + 'a) {
         self.stages.push((name, Box::new(work)));
@@ -258,7 +258,7 @@ mod tests {
 
     #[test]
     fn later_stages_run_after_a_failure() {
-        let mut plan = Plan::default();
+        let mut plan = StageList::default();
         plan.add("first", |_| bail!("it broke"));
         plan.add("second", |_| Ok(()));
         let stages = plan.run();
@@ -274,7 +274,7 @@ mod tests {
     #[test]
     fn the_summary_repeats_the_beginning_of_a_panic() {
         let output = "before\nthread 'a' (7) panicked at a.rs:1:2:\nassertion failed\n  left: 1\n right: 2\nafter";
-        let mut plan = Plan::default();
+        let mut plan = StageList::default();
         plan.add("tests", |tally| {
             output.lines().for_each(|line| tally.count(line));
             bail!("it broke")

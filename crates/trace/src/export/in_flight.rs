@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::protocol::{DropReason, Fact, MessageAction, MessageId};
+use cluster::protocol::{DropReason, MessageAction, MessageId, NodeEvent};
 use netem::Fate;
 use raft_core::{Instant, NodeId};
 
@@ -162,15 +162,15 @@ const MESSAGE_MIN: MessageId = MessageId {
 };
 
 /// Returns the message whose arrival at its receiver's host this fact reports.
-pub(super) fn received_message(fact: &Fact) -> Option<MessageId> {
+pub(super) fn received_message(fact: &NodeEvent) -> Option<MessageId> {
     match fact {
-        Fact::Received { message } => Some(*message),
+        NodeEvent::Received { message } => Some(*message),
         // Another message came under this one's name.
-        Fact::Dropped {
+        NodeEvent::Dropped {
             why: DropReason::WrongSender { .. },
             ..
         } => None,
-        Fact::Dropped { message, .. } => *message,
+        NodeEvent::Dropped { message, .. } => *message,
         _ => None,
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use raft_core::{Instant, NodeId};
 
 use super::Exporter;
@@ -47,7 +47,7 @@ impl<W: Write> Shiviz<W> {
         writeln!(self.out, "{} {{{}}}\n{text}", host(node), known.join(", "))
     }
 
-    fn write_fact(&mut self, at: Instant, node: NodeId, fact: &Fact) -> io::Result<()> {
+    fn write_fact(&mut self, at: Instant, node: NodeId, fact: &NodeEvent) -> io::Result<()> {
         if let Some(message) = received_message(fact)
             && let Some(seen) = self.in_flight.arrive(message)
         {
@@ -57,11 +57,11 @@ impl<W: Write> Shiviz<W> {
                 *known = (*known).max(count);
             }
         }
-        if let Fact::Altered { message, action } = fact {
+        if let NodeEvent::Altered { message, action } = fact {
             self.in_flight.alter(*message, *action, at);
         }
         self.write_entry(node, &fact.to_string())?;
-        if let Fact::Sent { message, to, fate, .. } = fact {
+        if let NodeEvent::Sent { message, to, fate, .. } = fact {
             let clock = self.clocks.get(&node).cloned().unwrap_or_default();
             self.in_flight.send(*message, *to, *fate, clock);
             while self.in_flight.trim(at).is_some() {}
@@ -74,7 +74,7 @@ impl<W: Write> Exporter for Shiviz<W> {
     fn write_event(&mut self, event: &RunEvent) -> io::Result<()> {
         let what = &event.what;
         match what {
-            RunEventKind::Fact { node, fact } => self.write_fact(event.at, *node, fact),
+            RunEventKind::Reported { node, fact } => self.write_fact(event.at, *node, fact),
             RunEventKind::Started { node, .. } | RunEventKind::Crashed { node } | RunEventKind::Lost { node } => {
                 if !matches!(what, RunEventKind::Started { .. }) {
                     self.in_flight.crash(*node, event.at);

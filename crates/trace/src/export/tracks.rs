@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use cluster::protocol::{Fact, MessageId, MessageSummary};
+use cluster::protocol::{MessageId, MessageSummary, NodeEvent};
 use netem::Fate;
 use raft_core::{Event, Instant, NodeId, Role, Term};
 
@@ -246,9 +246,9 @@ impl<T: TrackWriter> Tracks<T> {
         role.filter(|(role, _)| before.non_voter(*role) != known.non_voter(*role))
     }
 
-    fn write_fact(&mut self, at: Instant, node: NodeId, fact: &Fact) -> io::Result<()> {
+    fn write_fact(&mut self, at: Instant, node: NodeId, fact: &NodeEvent) -> io::Result<()> {
         match fact {
-            Fact::Raft(event) => {
+            NodeEvent::Raft(event) => {
                 let role = match event {
                     Event::BecameFollower { term, .. } => Some((Role::Follower, *term)),
                     Event::BecamePreCandidate { term } => Some((Role::PreCandidate, *term)),
@@ -261,7 +261,7 @@ impl<T: TrackWriter> Tracks<T> {
                 }
                 self.mark(node, at, &event.to_string(), ("paper", event.paper()))
             }
-            Fact::Sent {
+            NodeEvent::Sent {
                 message,
                 to,
                 summary,
@@ -270,7 +270,7 @@ impl<T: TrackWriter> Tracks<T> {
             fact => match received_message(fact) {
                 Some(message) => self.arrived(at, node, message, fact),
                 None => {
-                    if let Fact::Altered { message, action } = fact {
+                    if let NodeEvent::Altered { message, action } = fact {
                         self.in_flight.alter(*message, *action, at);
                     }
                     self.mark(node, at, &fact.to_string(), NO_NOTE)
@@ -315,14 +315,14 @@ impl<T: TrackWriter> Tracks<T> {
         Ok(())
     }
 
-    fn arrived(&mut self, at: Instant, node: NodeId, message: MessageId, fact: &Fact) -> io::Result<()> {
+    fn arrived(&mut self, at: Instant, node: NodeId, message: MessageId, fact: &NodeEvent) -> io::Result<()> {
         let arrow = self
             .in_flight
             .carried(message)
             .and_then(|flight| (!flight.arrows.is_empty()).then(|| flight.arrows.remove(0)));
         let flight = self.in_flight.arrive(message);
         let mut name = match fact {
-            Fact::Dropped { why, .. } => format!("dropped, {why}: "),
+            NodeEvent::Dropped { why, .. } => format!("dropped, {why}: "),
             _ => String::new(),
         };
         match &flight {
@@ -431,7 +431,7 @@ impl<T: TrackWriter> Exporter for Tracks<T> {
         let at = event.at;
         self.last = self.last.max(at);
         match &event.what {
-            RunEventKind::Fact { node, fact } => self.write_fact(at, *node, fact),
+            RunEventKind::Reported { node, fact } => self.write_fact(at, *node, fact),
             RunEventKind::Started {
                 node,
                 recovery,

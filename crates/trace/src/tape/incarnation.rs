@@ -9,7 +9,7 @@ use std::rc::Rc;
 
 use cluster::codec;
 use cluster::node::{Node, NodeInput, NodeOutbox, WriteId};
-use cluster::protocol::{Fact, MessageId, Recovery};
+use cluster::protocol::{MessageId, NodeEvent, Recovery};
 use cluster::record::{Durability, Step};
 use raft_core::{Duration, Instant, LogIndex};
 
@@ -221,7 +221,7 @@ impl Incarnation {
     }
 
     /// Replays the next step: the start, an input, a flush or the end.
-    pub(super) fn replay_next(&mut self, store: &mut Store, facts: &mut Vec<(Instant, Fact)>) -> TurnKind {
+    pub(super) fn replay_next(&mut self, store: &mut Store, facts: &mut Vec<(Instant, NodeEvent)>) -> TurnKind {
         let Some(node) = &mut self.head else {
             return TurnKind::Ended;
         };

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use cluster::Epoch;
 use cluster::codec::{self, Envelope};
-use cluster::protocol::{Fact, FromNode, MessageId, Reply, Request, RequestId, Storage, ToNode};
+use cluster::protocol::{FromNode, MessageId, NodeEvent, Reply, Request, RequestId, Storage, ToNode};
 use cluster::record::{Incarnation, Origin, TapeSegment};
 use ftqueue::{Answer, Read, Write};
 use js_sys::{Promise, Uint8Array};
@@ -183,10 +183,10 @@ async fn stall(stall_ms: f64) {
     let messages = node.take_messages();
     let timed_out = facts(&messages)
         .iter()
-        .any(|fact| matches!(fact, Fact::Raft(Event::ElectionTimedOut { .. })));
+        .any(|fact| matches!(fact, NodeEvent::Raft(Event::ElectionTimedOut { .. })));
     assert!(!timed_out, "{messages:?}");
     assert!(
-        facts(&messages).contains(&Fact::Received { message: name(2) }),
+        facts(&messages).contains(&NodeEvent::Received { message: name(2) }),
         "{messages:?}"
     );
 }
@@ -258,7 +258,7 @@ async fn requests_that_come_together_are_written_and_reported_together() {
     let messages = node.take_messages();
     let syncs = facts(&messages)
         .iter()
-        .filter(|fact| matches!(fact, Fact::Synced { .. }))
+        .filter(|fact| matches!(fact, NodeEvent::Synced { .. }))
         .count();
     assert_eq!(syncs, 1, "flushes for 500 writes");
     let reports = messages
@@ -403,7 +403,7 @@ fn name(number: u64) -> MessageId {
     }
 }
 
-fn facts(messages: &[FromNode]) -> Vec<Fact> {
+fn facts(messages: &[FromNode]) -> Vec<NodeEvent> {
     let reports = messages.iter().filter_map(|message| match message {
         FromNode::Report(report) => Some(report),
         _ => None,

@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 
 use cluster::client::Failure;
-use cluster::protocol::{Fact, Report};
+use cluster::protocol::{NodeEvent, Report};
 use ftqueue::{Answer, Operation, QueueId};
 use leptos::prelude::*;
 use raft_core::{Duration, Event, Instant, NodeId};
@@ -155,10 +155,10 @@ impl App {
         for (at, fact) in &report.facts {
             story.observe(id, *at, fact);
             match fact {
-                Fact::Sent { message, summary, .. } if story.is_open() || Lanes::elects(summary) => {
+                NodeEvent::Sent { message, summary, .. } if story.is_open() || Lanes::elects(summary) => {
                     sent.push(*message);
                 }
-                Fact::Raft(Event::BecameLeader { .. } | Event::BecameFollower { .. }) => changed_at = *at,
+                NodeEvent::Raft(Event::BecameLeader { .. } | Event::BecameFollower { .. }) => changed_at = *at,
                 _ => {}
             }
         }

@@ -2,7 +2,7 @@
 
 use cluster::admin::ADMIN_NUMBER;
 use cluster::client::number_of;
-use cluster::protocol::{Boot, Fact, FromNode, Recovery, Remedy, Report, Storage};
+use cluster::protocol::{Boot, FromNode, NodeEvent, Recovery, Remedy, Report, Storage};
 use leptos::prelude::*;
 use raft_core::{Event, Instant, NodeId, Options, Rules};
 use trace::protocol::Question;
@@ -192,7 +192,7 @@ impl App {
 
     fn node_reports(&self, id: NodeId, report: Report) {
         for (_, fact) in &report.facts {
-            if let Fact::Raft(event) = fact {
+            if let NodeEvent::Raft(event) = fact {
                 match event {
                     Event::BecameLeader { term, .. } => announcer::announce(&format!("{id} leads {term}")),
                     Event::CommitAdvanced { to, copies, .. } if !copies.is_empty() => announcer::announce_commit(*to),

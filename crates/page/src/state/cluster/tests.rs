@@ -1,8 +1,8 @@
 //! Tests of how the cluster follows the reports of its nodes.
 
 use cluster::protocol::{
-    Arriving, DropReason, Fact, LogPatch, MessageAction, MessageId, MessageSummary, QueuesSummary, Recovery, Report,
-    Status, Storage,
+    Arriving, DropReason, LogPatch, MessageAction, MessageId, MessageSummary, NodeEvent, QueuesSummary, Recovery,
+    Report, Status, Storage,
 };
 use netem::Fate;
 use raft_core::{Duration, Entry, Event, HardState, Instant, LogIndex, NodeId, Payload, Role, Term};
@@ -81,7 +81,7 @@ fn status(role: Role, term: u64, log: u64, commit: u64) -> Status {
     }
 }
 
-fn report(now: Instant, status: Status, facts: Vec<(Instant, Fact)>, log: Option<LogPatch>) -> Report {
+fn report(now: Instant, status: Status, facts: Vec<(Instant, NodeEvent)>, log: Option<LogPatch>) -> Report {
     Report {
         now,
         status,
@@ -91,7 +91,7 @@ fn report(now: Instant, status: Status, facts: Vec<(Instant, Fact)>, log: Option
     }
 }
 
-fn report_facts(cluster: &mut Cluster, id: NodeId, at: Instant, facts: Vec<Fact>) {
+fn report_facts(cluster: &mut Cluster, id: NodeId, at: Instant, facts: Vec<NodeEvent>) {
     let facts = facts.into_iter().map(|fact| (at, fact)).collect();
     cluster.report(id, report(at, status(Role::Follower, 0, 0, 0), facts, None));
 }
@@ -104,8 +104,8 @@ fn name(number: u64) -> MessageId {
     }
 }
 
-fn sent(number: u64, summary: MessageSummary, fate: Fate) -> Fact {
-    Fact::Sent {
+fn sent(number: u64, summary: MessageSummary, fate: Fate) -> NodeEvent {
+    NodeEvent::Sent {
         message: name(number),
         to: TWO,
         summary,
@@ -234,7 +234,7 @@ fn a_message_is_found_by_any_instant_of_its_flight() {
 #[test]
 fn a_message_that_is_held_is_on_its_way_until_it_is_released() {
     let mut cluster = three();
-    let altered = |action| Fact::Altered {
+    let altered = |action| NodeEvent::Altered {
         message: name(1),
         action,
     };
@@ -281,11 +281,11 @@ fn while_time_stands_the_list_of_messages_says_what_nodes_said() {
             .collect()
     };
     assert!(!panel.follow(&cluster.flights, ms(15)), "nothing has happened");
-    let altered = |number, action| Fact::Altered {
+    let altered = |number, action| NodeEvent::Altered {
         message: name(number),
         action,
     };
-    let dropped = Fact::Dropped {
+    let dropped = NodeEvent::Dropped {
         message: Some(name(2)),
         from: ONE,
         why: DropReason::ByHand,
@@ -344,8 +344,11 @@ fn disks_that_are_too_slow_for_the_timers_are_told_of_while_they_are() {
             sequence: 1,
             took: Duration::from_millis(took_ms),
         };
-        let slow = (took_ms >= 150).then_some(Fact::Raft(outlasted));
-        [Some(Fact::Raft(done)), slow].into_iter().flatten().collect::<Vec<_>>()
+        let slow = (took_ms >= 150).then_some(NodeEvent::Raft(outlasted));
+        [Some(NodeEvent::Raft(done)), slow]
+            .into_iter()
+            .flatten()
+            .collect::<Vec<_>>()
     };
     let shortest = Duration::from_millis(150);
     report_facts(&mut cluster, ONE, ms(100), flushed(160));
@@ -388,7 +391,7 @@ fn what_was_said_of_disks_before_a_change_says_nothing_of_what_is_after_it() {
             sequence: 1,
             took: Duration::from_millis(120),
         };
-        vec![Fact::Raft(done), Fact::Raft(outlasted)]
+        vec![NodeEvent::Raft(done), NodeEvent::Raft(outlasted)]
     };
     for at in [1_000, 2_500] {
         report_facts(&mut cluster, ONE, ms(at), flushed());

@@ -1,6 +1,6 @@
 //! Collects the events of nodes between two updates of the story.
 
-use cluster::protocol::{Fact, MessageSummary};
+use cluster::protocol::{MessageSummary, NodeEvent};
 use raft_core::{Duration, Event, FollowReason, Instant, LogIndex, NodeId, Term, Timing};
 
 /// The most events of each kind that are kept. Further ones go untold.
@@ -43,18 +43,18 @@ pub(super) struct News {
 
 impl News {
     /// Keeps a fact if a sentence may need it. Frequent ones are needed only while an episode `is_open`.
-    pub(super) fn add(&mut self, node: NodeId, at: Instant, fact: &Fact, is_open: bool) {
+    pub(super) fn add(&mut self, node: NodeId, at: Instant, fact: &NodeEvent, is_open: bool) {
         let (first, last, copies) = match fact {
-            Fact::Sent {
+            NodeEvent::Sent {
                 summary: MessageSummary::Append { first, last, .. },
                 ..
             } if is_open => (*first, *last, &[][..]),
-            Fact::Raft(Event::CommitAdvanced { from, to, copies })
+            NodeEvent::Raft(Event::CommitAdvanced { from, to, copies })
                 if !copies.is_empty() && (is_open || self.has_winner) =>
             {
                 (from.next(), *to, &copies[..])
             }
-            Fact::Raft(event) => return self.add_event(node, at, event, is_open),
+            NodeEvent::Raft(event) => return self.add_event(node, at, event, is_open),
             _ => return,
         };
         if self.steps.len() < EVENTS_MAX {

@@ -82,7 +82,7 @@ impl Screens {
                     self.live.stopped(node, at, None);
                 }
                 RunEventKind::Violated { text } => self.panel.verdict.violation = Some((event.at, text)),
-                RunEventKind::Fact { node, fact } if fact.is_shown_live() => {
+                RunEventKind::Reported { node, fact } if fact.is_shown_live() => {
                     facts.entry(node).or_default().push((event.at, fact));
                 }
                 _ => {}

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::node::Node;
-use cluster::protocol::{Fact, Status};
+use cluster::protocol::{NodeEvent, Status};
 use raft_core::{Configuration, Event, Instant, LogIndex, NodeId, Role, Standing, Term};
 use recorder::ScenarioCuts;
 use trace::{RunEvent, RunEventKind};
@@ -210,10 +210,10 @@ impl Truth {
         cuts: Option<&ScenarioCuts>,
         events: &[RunEvent],
     ) -> BTreeSet<NodeId> {
-        let commits = |event: &&RunEvent| matches!(&event.what, RunEventKind::Fact { fact: Fact::Raft(Event::CommitAdvanced { copies, .. }), .. } if !copies.is_empty());
+        let commits = |event: &&RunEvent| matches!(&event.what, RunEventKind::Reported { fact: NodeEvent::Raft(Event::CommitAdvanced { copies, .. }), .. } if !copies.is_empty());
         let before: Vec<(NodeId, State)> = (events.iter().filter(commits))
             .filter_map(|event| match event.what {
-                RunEventKind::Fact { node, .. } => Some((node, self.member(node)?.memory()?.clone())),
+                RunEventKind::Reported { node, .. } => Some((node, self.member(node)?.memory()?.clone())),
                 _ => None,
             })
             .collect();
@@ -236,9 +236,9 @@ impl Truth {
         for event in events {
             match &event.what {
                 RunEventKind::Violated { .. } => self.is_violated = true,
-                RunEventKind::Fact {
+                RunEventKind::Reported {
                     node,
-                    fact: Fact::Raft(Event::CommitAdvanced { to, copies, .. }),
+                    fact: NodeEvent::Raft(Event::CommitAdvanced { to, copies, .. }),
                 } if !copies.is_empty() => {
                     if let Some((_, before)) = before.iter().find(|(id, _)| id == node) {
                         self.note_commit(at, *node, *to, before);

@@ -2,7 +2,7 @@
 
 use cluster::Epoch;
 use cluster::node::Node;
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use lessons::Setup;
 use netem::Fate;
 use raft_core::{Duration, Instant, NodeId};
@@ -108,9 +108,9 @@ impl<'a> Watch<'a> {
     /// Checks that the recorder calls a link of a scenario cut exactly if the simulated network does.
     fn compare_fates(&mut self, cuts: &ScenarioCuts, events: &[RunEvent]) {
         for RunEvent { at, what } in events {
-            if let RunEventKind::Fact {
+            if let RunEventKind::Reported {
                 node,
-                fact: Fact::Sent { to, fate, .. },
+                fact: NodeEvent::Sent { to, fate, .. },
             } = what
                 && *fate != Fate::Lost
             {

@@ -1,6 +1,6 @@
 //! Judges claims by the true states of the nodes. It uses nothing of the page except the types of the claims.
 
-use cluster::protocol::{AdminRequest, Fact, MessageSummary, Status};
+use cluster::protocol::{AdminRequest, MessageSummary, NodeEvent, Status};
 use ftqueue::{Command, Operation, Write};
 use page::state::story::{Detour, Headline, Objection, Shortage, Statement};
 use raft_core::{
@@ -60,7 +60,7 @@ impl Oracle<'_> {
                 let role = if term.is_some() { Role::Candidate } else { Role::PreCandidate };
                 let is_timeout = |event: &Event| matches!(event, Event::ElectionTimedOut { .. });
                 let earlier = self.facts_from(self.began).filter(|(at, id, _)| *at < self.at && id.0 <= self.observed);
-                let mut earlier = earlier.filter(|(.., fact)| matches!(fact, Fact::Raft(event) if is_timeout(event)));
+                let mut earlier = earlier.filter(|(.., fact)| matches!(fact, NodeEvent::Raft(event) if is_timeout(event)));
                 self.decides(*node, is_timeout)
                     && self.turns(*node, |_, now| {
                         (now.role == role || leads(now)) && term.is_none_or(|term| term == now.term)
@@ -97,7 +97,7 @@ impl Oracle<'_> {
                 self.decides(*voter, refuses) && self.has(*voter, is_reason)
             }
             S::Wins { leader, term, is_retry, votes } => self.turns(*leader, |before, now| {
-                let stood_earlier = |(.., fact): &(Instant, NodeId, Fact)| matches!(fact, Fact::Raft(Event::BecameCandidate { term: earlier }) if earlier < term);
+                let stood_earlier = |(.., fact): &(Instant, NodeId, NodeEvent)| matches!(fact, NodeEvent::Raft(Event::BecameCandidate { term: earlier }) if earlier < term);
                 let voters: Vec<NodeId> = before.configuration.voters().collect();
                 let count = now.votes.iter().filter(|id| voters.contains(id)).count();
                 self.wins(before, now, *term) && (!is_retry || self.facts_from(self.began).any(stood_earlier)) && votes.is_none_or(|votes| votes == (count, voters.len()) && 2 * count > voters.len())
@@ -113,7 +113,7 @@ impl Oracle<'_> {
             }),
             S::HandsOver { from, to } => self.turns(*from, |before, now| {
                 // A removed leader names its successor and steps down in one step.
-                let asks = |fact: &Fact| matches!(fact, Fact::Sent { to: asked, summary: MessageSummary::TimeoutNow { .. }, .. } if asked == to);
+                let asks = |fact: &NodeEvent| matches!(fact, NodeEvent::Sent { to: asked, summary: MessageSummary::TimeoutNow { .. }, .. } if asked == to);
                 (leads(now) && now.transfer_to == Some(*to)) || (leads(before) && self.facts_of(*from).any(asks))
             }) || self.decides_on_resuming(*from, |event| matches!(event, Event::Leadership(raft_core::LeadershipEvent::TransferStarted { to: asked, .. }) if asked == to)),
 
@@ -146,8 +146,8 @@ impl Oracle<'_> {
                 matches!(payload, Some(Payload::Command(Command::OpenSession { .. })))
             }),
             S::Written { leader, write, index, is_sent } => {
-                let carries = |fact: &Fact| match fact {
-                    Fact::Sent { summary: MessageSummary::Append { first, last, .. }, .. } => (first..=last).contains(&index),
+                let carries = |fact: &NodeEvent| match fact {
+                    NodeEvent::Sent { summary: MessageSummary::Append { first, last, .. }, .. } => (first..=last).contains(&index),
                     _ => false,
                 };
                 self.has(*leader, |state| leads(&state.status) && state.entry(*index).and_then(written) == Some(write))
@@ -244,8 +244,8 @@ impl Oracle<'_> {
             }
             S::Disturbed { node, old, leader } => {
                 let reason = FollowReason::NewerTerm { from: *node };
-                let deposes = |(_, id, fact): &(Instant, NodeId, Fact)| {
-                    id == old && matches!(fact, Fact::Raft(Event::BecameFollower { reason: why, .. }) if *why == reason)
+                let deposes = |(_, id, fact): &(Instant, NodeId, NodeEvent)| {
+                    id == old && matches!(fact, NodeEvent::Raft(Event::BecameFollower { reason: why, .. }) if *why == reason)
                 };
                 self.facts_from(self.began).any(deposes) && self.is(*leader, leads)
             }
@@ -478,11 +478,11 @@ impl Oracle<'_> {
         self.changes(id, |before, now| holds(&before.status, &now.status))
     }
 
-    fn facts_from(&self, from: Instant) -> impl Iterator<Item = &(Instant, NodeId, Fact)> {
+    fn facts_from(&self, from: Instant) -> impl Iterator<Item = &(Instant, NodeId, NodeEvent)> {
         self.truth.facts.iter().rev().take_while(move |(at, ..)| *at >= from)
     }
 
-    fn facts_of(&self, id: NodeId) -> impl Iterator<Item = &Fact> {
+    fn facts_of(&self, id: NodeId) -> impl Iterator<Item = &NodeEvent> {
         let now = self
             .facts_from(self.at)
             .filter(move |(at, node, _)| (*at, *node) == (self.at, id));
@@ -492,7 +492,7 @@ impl Oracle<'_> {
     /// Reports whether a node made this decision at exactly this instant. Some decisions leave no trace in its state.
     fn decides(&self, id: NodeId, is: impl Fn(&Event) -> bool) -> bool {
         self.facts_of(id)
-            .any(|fact| matches!(fact, Fact::Raft(event) if is(event)))
+            .any(|fact| matches!(fact, NodeEvent::Raft(event) if is(event)))
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cluster::client::Failure;
-use cluster::protocol::{Fact, LogPatch, Recovery, Report, Storage};
+use cluster::protocol::{LogPatch, NodeEvent, Recovery, Report, Storage};
 use netem::LinkSettings;
 use page::state::cluster::Cluster;
 use page::state::story::{Deed, Story};
@@ -195,7 +195,7 @@ impl<'a> Stage<'a> {
     fn collect(&mut self, all_nodes: bool) -> bool {
         let now = self.world.now();
         let events: Vec<_> = self.world.take_events().collect();
-        let mut facts: BTreeMap<NodeId, Vec<(Instant, Fact)>> = BTreeMap::new();
+        let mut facts: BTreeMap<NodeId, Vec<(Instant, NodeEvent)>> = BTreeMap::new();
         let mut boots = BTreeMap::new();
         let (mut has_news, mut all_nodes) = (false, all_nodes);
         let is_rollback = |fault: usize| {
@@ -212,7 +212,7 @@ impl<'a> Stage<'a> {
         }
         for event in events {
             let (client, call, result) = match event.what {
-                RunEventKind::Fact { node, fact } => {
+                RunEventKind::Reported { node, fact } => {
                     self.truth.facts.push((event.at, node, fact.clone()));
                     facts
                         .entry(node)
@@ -254,7 +254,7 @@ impl<'a> Stage<'a> {
     }
 
     /// Records the state of one node, and sends its report. Reports whether it has stopped, started or paused.
-    fn observe(&mut self, id: NodeId, recovery: Option<Recovery>, facts: Vec<(Instant, Fact)>) -> bool {
+    fn observe(&mut self, id: NodeId, recovery: Option<Recovery>, facts: Vec<(Instant, NodeEvent)>) -> bool {
         let now = self.world.now();
         if recovery.is_some() {
             self.truth.record(now, id, None);

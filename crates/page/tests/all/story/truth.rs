@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use cluster::client::Failure;
 use cluster::node::Node;
-use cluster::protocol::{AdminRequest, Fact, QueuesSummary, Status};
+use cluster::protocol::{AdminRequest, NodeEvent, QueuesSummary, Status};
 use ftqueue::{Answer, Command, Operation};
 use raft_core::{Entry, Instant, LogIndex, NodeId, Payload};
 
@@ -47,7 +47,7 @@ pub(super) struct Truth {
     pub(super) cuts: BTreeSet<(NodeId, NodeId)>,
     /// The writes that any node has committed, each with the first instant of that.
     pub(super) committed: Vec<(Instant, LogIndex, Entry<Command>)>,
-    pub(super) facts: Vec<(Instant, NodeId, Fact)>,
+    pub(super) facts: Vec<(Instant, NodeId, NodeEvent)>,
     pub(super) calls: Vec<Called>,
     pub(super) request: Option<AdminRequest>,
 }

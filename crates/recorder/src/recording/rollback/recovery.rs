@@ -2,7 +2,7 @@
 
 use cluster::node::{Node, NodeOutbox};
 use cluster::protocol::Resume;
-use cluster::recovery::{Plan, Risk};
+use cluster::recovery::{RecoveryPlan, Risk};
 use raft_core::{EmptyDisk, Instant, LogIndex, NodeId};
 use trace::UserAction;
 use trace::protocol::{ConfirmableAction, LIVE, Resumed};
@@ -90,9 +90,9 @@ impl Recording {
     }
 
     /// Returns the plan, or a notice why the cluster must not be recovered.
-    fn plan_of<'a>(&self, members: &'a Members) -> Result<Plan<'a>, String> {
+    fn plan_of<'a>(&self, members: &'a Members) -> Result<RecoveryPlan<'a>, String> {
         let copies: Vec<&Node> = members.iter().filter_map(|(node, _)| node.as_ref()).collect();
-        let plan = Plan::of(&copies).filter(|plan| plan.is_needed);
+        let plan = RecoveryPlan::of(&copies).filter(|plan| plan.is_needed);
         let plan = plan.ok_or("The cluster needs no recovery: the voters with data are a majority.")?;
         // The recovery would delete this disk. Its node may have joined later than any other log knows.
         let unread = members
@@ -169,7 +169,7 @@ impl Run {
         let tape = &self.checked_run.tape;
         let running: Vec<&Node> = tape.members().filter_map(|id| tape.node(id)).collect();
         let is_wiped = |node: &Node| node.view().is_rejoining && node.options().empty_disk == EmptyDisk::Wiped;
-        let best = Plan::of(&running)?.source.view();
+        let best = RecoveryPlan::of(&running)?.source.view();
         let risk = Risk::of(best.configuration, |id| !tape.node(id).is_some_and(is_wiped));
         risk.may_lose
             .then(|| "most voters have lost their disks; answered operations may be gone".to_owned())
@@ -185,7 +185,7 @@ fn describe_copy(node: &Node) -> String {
     }
 }
 
-fn describe_plan(plan: &Plan<'_>, members: &Members) -> Vec<String> {
+fn describe_plan(plan: &RecoveryPlan<'_>, members: &Members) -> Vec<String> {
     let view = plan.source.view();
     let log = match view.last_index() {
         LogIndex::ZERO => "All nodes will start again with an empty log.".to_owned(),

@@ -1,6 +1,6 @@
 //! The rules for terms and votes.
 
-use cluster::protocol::{Fact, MessageSummary};
+use cluster::protocol::{MessageSummary, NodeEvent};
 use raft_core::{Event, LeadershipEvent, NodeId, Role, Rule};
 
 use super::messages::Message;
@@ -76,13 +76,13 @@ pub(super) fn check_vote(step: &Step<'_>, request: &Message) -> Result<(), Breac
 pub(super) fn check_pre_votes(step: &Step<'_>, pre_votes: &mut Vec<NodeId>, position: usize) -> Result<(), Breach> {
     let id = step.after.id;
     match step.facts[position].1 {
-        Fact::Raft(Event::BecamePreCandidate { .. }) => *pre_votes = vec![id],
-        Fact::Raft(Event::Leadership(LeadershipEvent::PreVoteCounted {
+        NodeEvent::Raft(Event::BecamePreCandidate { .. }) => *pre_votes = vec![id],
+        NodeEvent::Raft(Event::Leadership(LeadershipEvent::PreVoteCounted {
             voter, granted: true, ..
         })) => {
             pre_votes.push(voter);
             let next = step.facts.get(position + 1);
-            let stands = matches!(next, Some((_, Fact::Raft(Event::BecameCandidate { .. }))));
+            let stands = matches!(next, Some((_, NodeEvent::Raft(Event::BecameCandidate { .. }))));
             return forbid(stands && !step.are_majority(pre_votes), MAJORITY_OF_VOTES, || {
                 format!("{id} starts an election without the pre-votes of a majority")
             });

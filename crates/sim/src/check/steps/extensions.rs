@@ -1,7 +1,7 @@
 //! The rules of the extensions: pre-votes and changes of the members.
 
 use cluster::Replica;
-use cluster::protocol::{Fact, MessageSummary};
+use cluster::protocol::{MessageSummary, NodeEvent};
 use raft_core::{Entry, Event, FollowReason, Instant, LogIndex, Role, Rule, Term, View};
 
 use super::Breach;
@@ -44,7 +44,7 @@ impl ExtensionChecker {
         &mut self,
         checker: &Checker,
         view: &View<'_, Replica>,
-        facts: &[(Instant, Fact)],
+        facts: &[(Instant, NodeEvent)],
     ) -> Result<(), Failure> {
         self.check_configuration(view, checker)?;
         self.check_facts(view, checker, facts)
@@ -100,7 +100,7 @@ impl ExtensionChecker {
         &mut self,
         view: &View<'_, Replica>,
         checker: &Checker,
-        facts: &[(Instant, Fact)],
+        facts: &[(Instant, NodeEvent)],
     ) -> Result<(), Failure> {
         let (id, term, leads) = (view.id, view.term, view.role == Role::Leader);
         if !leads && term <= self.started {
@@ -110,11 +110,11 @@ impl ExtensionChecker {
         let is_elected = || {
             facts
                 .iter()
-                .any(|(_, fact)| matches!(fact, Fact::Raft(Event::BecameLeader { .. })))
+                .any(|(_, fact)| matches!(fact, NodeEvent::Raft(Event::BecameLeader { .. })))
         };
         for (_, fact) in facts {
             match *fact {
-                Fact::Raft(
+                NodeEvent::Raft(
                     Event::BecameCandidate { term }
                     | Event::BecameFollower {
                         term,
@@ -124,11 +124,11 @@ impl ExtensionChecker {
                 ) => {
                     self.started = self.started.max(term);
                 }
-                Fact::Raft(Event::BecameLeader { .. }) => was_elected = true,
-                Fact::Raft(Event::Appended { first, last, .. }) if leads => {
+                NodeEvent::Raft(Event::BecameLeader { .. }) => was_elected = true,
+                NodeEvent::Raft(Event::Appended { first, last, .. }) if leads => {
                     (first.0..=last.0).try_for_each(|index| check_appended(view, LogIndex(index)))?;
                 }
-                Fact::Sent {
+                NodeEvent::Sent {
                     to,
                     summary: MessageSummary::PreVoteAnswer { granted: true, .. },
                     ..

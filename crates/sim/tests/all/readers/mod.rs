@@ -11,7 +11,7 @@ pub(crate) mod shiviz;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 
-use cluster::protocol::Fact;
+use cluster::protocol::NodeEvent;
 use netem::Fate;
 use raft_core::NodeId;
 use serde_json::Value;
@@ -44,22 +44,22 @@ impl Counts {
         self.events += 1;
         match &event.what {
             RunEventKind::Invoked { .. } => self.invoked += 1,
-            RunEventKind::Fact { node, fact } => {
+            RunEventKind::Reported { node, fact } => {
                 self.nodes.insert(*node);
                 match fact {
-                    Fact::Sent {
+                    NodeEvent::Sent {
                         fate: Fate::Arrives { again_at_us, .. },
                         ..
                     } => {
                         self.sent += 1;
                         self.arrivals += 1 + u64::from(again_at_us.is_some());
                     }
-                    Fact::Sent { .. } => {
+                    NodeEvent::Sent { .. } => {
                         self.sent += 1;
                         self.lost += 1;
                     }
-                    Fact::Received { .. } => self.received += 1,
-                    Fact::Dropped { message: Some(_), .. } => self.dropped += 1,
+                    NodeEvent::Received { .. } => self.received += 1,
+                    NodeEvent::Dropped { message: Some(_), .. } => self.dropped += 1,
                     _ => {}
                 }
             }
