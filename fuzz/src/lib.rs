@@ -33,7 +33,7 @@ pub const IDENTITY: Identity = Identity {
 pub type Target = (&'static str, fn(&[u8]));
 
 /// All fuzz targets. Each has a program in `targets/` and a corpus file in `corpus/`, both with its name.
-pub const TARGETS: [Target; 10] = [
+pub const TARGETS: [Target; 11] = [
     ("frame", frame),
     ("kept", kept),
     ("wal", wal_file),
@@ -44,6 +44,7 @@ pub const TARGETS: [Target; 10] = [
     ("http-body", http_body),
     ("lesson", lesson),
     ("logs", logs),
+    ("question", question),
 ];
 
 /// Decodes a frame from a peer, a page or a Worker. An accepted frame must be written again with the same meaning.
@@ -222,5 +223,16 @@ pub fn logs(bytes: &[u8]) {
         assert_eq!(given_logs::parse(&given.to_string()).as_ref(), Ok(&given));
         let can_occur = given_logs::report(&given).can_occur == Some(true);
         assert_eq!(given_logs::witness(&given, None).is_ok(), can_occur);
+    }
+}
+
+/// Reads a question about a value. It must be written again with the same meaning.
+pub fn question(bytes: &[u8]) {
+    use recorder::why::{Topic, WhichCall};
+    match String::from_utf8_lossy(bytes).parse::<Topic>() {
+        // Seconds are read as a floating-point number, which rounds the instants of more than a century.
+        Ok(Topic::Call(WhichCall::At(at), _)) if at.0 >= 1 << 50 => {}
+        Ok(topic) => assert_eq!(topic.to_string().parse(), Ok(topic)),
+        Err(why) => assert!(!why.is_empty()),
     }
 }

@@ -64,7 +64,7 @@ fn plant_seeds() {
 }
 
 /// Returns valid bytes of each kind, from scenarios and their seeds.
-fn seeds() -> [(&'static str, Vec<Vec<u8>>); 10] {
+fn seeds() -> [(&'static str, Vec<Vec<u8>>); 11] {
     let lines = [
         "create_queue 7",
         "get_qid 7",
@@ -122,6 +122,10 @@ fn seeds() -> [(&'static str, Vec<Vec<u8>>); 10] {
         ("cluster-file", cluster_files()),
         ("http-body", bodies.map(|body| body.as_bytes().to_vec()).to_vec()),
         ("lesson", lessons.map(|text| text.as_bytes().to_vec()).to_vec()),
+        (
+            "question",
+            recorder::why::EXAMPLES.map(|text| text.as_bytes().to_vec()).to_vec(),
+        ),
         ("logs", logs.map(|text| text.as_bytes().to_vec()).to_vec()),
     ]
 }

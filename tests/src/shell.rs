@@ -18,6 +18,7 @@ const FILES: &[&str] = &[
     "fitting",
     "future",
     "german",
+    "homework",
     "input",
     "keys",
     "lazy_loading",
@@ -44,6 +45,7 @@ const FILES: &[&str] = &[
     "translated",
     "typed_logs",
     "typing",
+    "why",
     "words",
 ];
 

@@ -125,6 +125,11 @@ pub(crate) enum Command {
     ///
     /// The run is the same as before, to the last bit. Without flags, the command prints its result.
     Replay(Replay),
+    /// Explains why a value of a saved run is as it is
+    ///
+    /// The answer is one sentence, and then its causes, back to a client, a fault or an election timer. If
+    /// the value is not as the question says, the answer says what is in the way.
+    Explain(crate::explain::Explain),
     /// Writes the events of a saved run for other programs
     Export(Export),
     /// Measures FTQueue next to other programs

@@ -17,6 +17,7 @@ mod controller;
 #[cfg(feature = "evaluate")]
 mod evaluate;
 mod exit;
+mod explain;
 mod explore;
 mod export;
 mod extension_flags;
@@ -84,6 +85,7 @@ pub fn run(build: &Build) -> ExitCode {
         Command::Evaluate(args) => evaluate::evaluate(&args, build),
         Command::Bench(args) => bench::bench(&args),
         Command::Replay(args) => replay::replay(&args),
+        Command::Explain(args) => explain::explain(&args),
         Command::Export(args) => export::export(&args),
         Command::Node(args) => servers::node(&args),
         Command::Configure(args) => configure::configure(&args),

@@ -8,7 +8,7 @@ mod saved_runs;
 
 pub use exports::FilePart;
 pub(crate) use opening::{OpenedRuns, add_opened, runs_of_link};
-pub use replayed_run::ReplayedRun;
+pub use replayed_run::{ReplayedRun, open_recording};
 pub use saved_runs::OPENED_BYTES_MAX;
 pub(crate) use saved_runs::{file_name, saved_run};
 

@@ -11,6 +11,8 @@
 //! | [`RunFiles`] | files and links that are being opened or created; the runs for the next visit |
 //! | `Learning` | the open lesson, the gallery, the editor's work |
 //! | `Searches` | repetitions of a run with other rules |
+//!
+//! [`why`] has no state. It reads a [`Recording`], and explains a value by the steps that led to it.
 
 pub mod claims;
 mod cluster_names;
@@ -24,6 +26,7 @@ mod logs_questions;
 mod open_lesson;
 mod packed_log;
 mod paper;
+mod pictures;
 mod recorded_stage;
 mod recorder;
 mod recording;
@@ -35,10 +38,12 @@ mod server_run;
 mod shown_nodes;
 mod task;
 mod timeline_control;
+pub mod why;
 mod words;
 
 pub use fault_search::Search;
-pub use files::{FilePart, OPENED_BYTES_MAX, ReplayedRun, RunFiles};
+pub use files::{FilePart, OPENED_BYTES_MAX, ReplayedRun, RunFiles, open_recording};
+pub use pictures::Picture;
 pub use recorder::Recorder;
 pub use recording::{FileCommand, KEPT_BYTES_MAX, Recording};
 pub use run_file::{FILE_BYTES_MAX, RUN_BYTES_MAX, RunFileError, body_of, with_head};

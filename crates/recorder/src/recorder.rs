@@ -11,6 +11,7 @@ use crate::learning::{Learning, read_lesson_file};
 use crate::logs_questions;
 use crate::recording::{KEPT_BYTES_MAX, LongWork, Recording};
 use crate::searches::{Searches, open_future, send_future_start};
+use crate::why;
 
 /// The recorder of one cluster: its runs, their files, lessons and searches.
 ///
@@ -205,6 +206,8 @@ impl Recorder {
             Question::FutureStart(goal) => send_future_start(&mut self.recording, number, &goal),
             Question::Logs(text) => logs_questions::send_report(&mut self.recording, number, &text),
             Question::RunLogs(text, wanted) => logs_questions::show_run(&mut self.recording, number, &text, wanted),
+            Question::Why(text, as_json) => why::send_explanation(&mut self.recording, number, &text, as_json),
+            Question::Picture(request) => self.files.save_picture(&mut self.recording, number, &request),
             Question::Trace => self.files.trace(&mut self.recording, number),
             Question::Timings => {
                 let timings = self.recording.timings();

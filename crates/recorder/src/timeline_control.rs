@@ -184,6 +184,9 @@ impl TimelineControl {
                 let at = self.scene.playhead.unwrap_or(now);
                 self.scene.chosen = Some(Subject::Entry(index, at));
             }
+            ViewRequest::LightMessage(id, sent) => {
+                self.scene.chosen = event_index.flight(id, sent).map(Subject::Flight)
+            }
         }
         Vec::new()
     }

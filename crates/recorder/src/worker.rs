@@ -420,10 +420,10 @@ impl Host {
     /// Saves the timeline as a PNG if a person requested that. It is drawn at once on a separate canvas, because the page's canvas is not painted
     /// while the page is hidden.
     fn make_png(self: &Rc<Self>) {
-        let Some(name) = self.recorded(|recorder| recorder.files.take_wanted_png()).flatten() else {
+        let Some((name, picture)) = self.recorded(|recorder| recorder.files.take_wanted_png()).flatten() else {
             return;
         };
-        self.spawn(async move |host| match host.png().await {
+        self.spawn(async move |host| match host.png(picture).await {
             Ok(blob) => host.send_file(format!("{name}.png"), &blob),
             Err(_) => host.send(FromRecorder::Notice(
                 "The browser could not create the PNG. The timeline may be too large for it; save it as an SVG instead.".to_owned(),
@@ -431,15 +431,20 @@ impl Host {
         });
     }
 
-    async fn png(&self) -> Result<Blob, JsValue> {
+    async fn png(&self, picture: Option<crate::Picture>) -> Result<Blob, JsValue> {
         let blob = {
             let recorder = self.recorder.borrow();
             let recorder = recorder.as_ref().ok_or(JsValue::NULL)?;
-            let (width, height, ratio) = recorder.recording.picture_size();
+            let (width, height, ratio) = picture
+                .as_ref()
+                .map_or_else(|| recorder.recording.picture_size(), crate::Picture::size);
             let canvas = OffscreenCanvas::new((width * ratio) as u32, (height * ratio) as u32)?;
             let sheet = Sheet::new(canvas).ok_or(JsValue::NULL)?;
             let mut surface = sheet.ready((width, height, ratio)).ok_or(JsValue::NULL)?;
-            recorder.recording.paint_picture(&mut surface);
+            match &picture {
+                Some(picture) => picture.paint(&recorder.recording, &mut surface),
+                None => recorder.recording.paint_picture(&mut surface),
+            }
             sheet.canvas().convert_to_blob()?
         };
         Ok(JsFuture::from(blob).await?.unchecked_into())

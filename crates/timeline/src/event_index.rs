@@ -6,6 +6,7 @@
 mod compact_list;
 mod events;
 mod lanes;
+mod latest;
 mod leaders;
 mod news;
 mod packed;

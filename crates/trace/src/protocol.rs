@@ -7,10 +7,12 @@ mod future;
 mod given_logs;
 mod learn;
 mod paper;
+mod picture;
 mod request;
 mod runs;
 mod teach;
 mod timeline;
+mod why;
 
 use cluster::Epoch;
 use cluster::clock::ClockSetting;
@@ -22,10 +24,12 @@ pub use self::future::*;
 pub use self::given_logs::*;
 pub use self::learn::*;
 pub use self::paper::{ElectionAccount, Lighting, LineUse, PaperRequest, PaperView};
+pub use self::picture::{PictureOf, PictureRequest};
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};
 pub use self::runs::*;
 pub use self::teach::*;
 pub use self::timeline::{AxisMode, COLOURS, Gesture, Kinds, TimelineView, Tip, ViewRequest};
+pub use self::why::*;
 use crate::{ClientEvent, UserAction};
 
 /// Names a run: the live run is 0, the others count from 1.

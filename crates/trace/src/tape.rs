@@ -26,6 +26,7 @@ use cluster::protocol::{NodeEvent, Recovery};
 use cluster::record::Step;
 pub use cluster::record::{Durability, NodeSegment, Origin, TapeSegment};
 pub use disks::{DiskState, mark_wiped};
+pub use incarnation::{Stretch, StretchReplay};
 use raft_core::{Duration, Instant, NodeId};
 pub use reader::TapeReader;
 use serde::{Deserialize, Serialize};
@@ -470,6 +471,14 @@ impl Tape {
         let slot = self.slots.iter().find(|slot| slot.id == id)?;
         let incarnation = slot.incarnations.iter().find(|one| one.boot() == boot)?;
         incarnation.node_after(steps)
+    }
+
+    /// Returns the recorded past of one node, oldest first, to follow it step by step.
+    pub fn stretches(&self, id: NodeId) -> impl Iterator<Item = Stretch<'_>> {
+        let slots = self.slots.iter().filter(move |slot| slot.id == id);
+        slots
+            .flat_map(|slot| &slot.incarnations)
+            .flat_map(Incarnation::stretches)
     }
 
     /// Returns how many steps of an incarnation are replayed.

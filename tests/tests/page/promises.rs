@@ -4,13 +4,14 @@ use serde_json::Value;
 use tests::{Page, Site, drive, drive_patiently, eventually};
 
 /// Calls that the recorder answers.
-const ASKED: [&str; 6] = [
+const ASKED: [&str; 7] = [
     "trace()",
     "past()",
     "timings()",
     "look()",
     "look(100)",
     "reconstruct(1)",
+    "why('verdict')",
 ];
 
 /// Returns the result of a call, or the reason of its rejection.

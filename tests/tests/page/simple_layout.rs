@@ -37,7 +37,7 @@ pub(crate) fn flaws(page: &Page) -> Vec<String> {
          {VISIBLE}
          const flaws = [];
          const touch = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > a.height / 3;
-         const scrolls = (it) => it.element.closest('.story-log, .timeline-body, .lesson-body, .why, .gallery, .results');
+         const scrolls = (it) => it.element.closest('.story-log, .timeline-body, .lesson-body, .why, .answer-body, .gallery, .results');
          const fixed = texts.filter((it) => !scrolls(it));
          for (const it of texts) if (parseFloat(getComputedStyle(it.element).fontSize) < 14) flaws.push(`small: ${{it.text}}`);
          for (const it of fixed) {{

@@ -257,6 +257,7 @@ fn help_is_printed_for_every_command() {
         &["fuzz", "--help"],
         &["ablations", "--help"],
         &["explore", "--help"],
+        &["explain", "--help"],
         &["replay", "--help"],
         &["export", "--help"],
         &["bench", "core", "--help"],

@@ -5,6 +5,7 @@ mod command;
 mod containers;
 mod endurance;
 mod evaluate;
+mod explain;
 mod explore;
 mod hints;
 mod histories;

@@ -56,7 +56,7 @@ fn a_live_task_that_crashes_a_majority_needs_disks() {
 
 #[test]
 fn runs_bear_out_all_situations() {
-    check_all(LessonKind::Situation, 40);
+    check_all(LessonKind::Situation, 42);
 }
 
 #[test]

@@ -49,6 +49,7 @@ use super::layout::Layout;
 use super::recorder::RecorderLink;
 use super::{builds, previous_page};
 use crate::state::cluster::Cluster;
+use crate::state::flights::Flight;
 use crate::state::lateness::Lateness;
 use crate::state::panel::Panel;
 use crate::state::results::{ResultLine, Results};
@@ -91,6 +92,10 @@ pub(crate) struct App {
     pub(crate) signals: Signals,
     /// The canvas of the timeline, until the recorder takes it.
     pub(crate) timeline: RefCell<Option<OffscreenCanvas>>,
+    /// The message of the cause that a person visits, with its words.
+    pub(crate) lit_message: RefCell<Option<(Flight, String)>>,
+    /// Gets each file of the recorder first: see [`App::take_files`].
+    file_taker: OnceCell<recording::FileTaker>,
     /// The story of the live run.
     pub(crate) narration: Narration,
     motion: Motion,
@@ -209,6 +214,8 @@ impl App {
                 link_to_copy: RwSignal::new(String::new()),
             },
             timeline: RefCell::default(),
+            lit_message: RefCell::default(),
+            file_taker: OnceCell::new(),
             narration: Narration::default(),
             motion: Motion::default(),
             rollback: RollbackState::default(),

@@ -17,6 +17,7 @@ pub(crate) mod learning;
 pub(crate) mod load;
 pub(crate) mod log_setup;
 pub(crate) mod previous_page;
+pub(crate) mod questions;
 pub(crate) mod recorder;
 pub(crate) mod script_api;
 pub(crate) mod site_files;

@@ -66,7 +66,7 @@ extern "C" {
 pub(crate) fn install() {
     let api = Object::new();
     type Call = fn(JsValue) -> Promise;
-    let calls: [(&str, Call); 12] = [
+    let calls: [(&str, Call); 13] = [
         ("status", |_| {
             Promise::resolve(&cluster_object(&app(), &app().live.borrow()))
         }),
@@ -90,6 +90,10 @@ pub(crate) fn install() {
         ("past", |_| past()),
         ("timings", |_| app().ask_recorder(Question::Timings)),
         ("reconstruct", reconstruct),
+        ("why", |question| match question.as_string() {
+            Some(question) => app().ask_recorder(Question::Why(question, true)),
+            None => rejected("why expects a question as text, such as why(\"commit index of node 2\")"),
+        }),
     ];
     for (name, call) in calls {
         let call = move |argument| {

@@ -76,6 +76,8 @@ pub enum Action {
     Settings,
     /// Switches to the next theme.
     Theme,
+    /// Turns the next click into a question, or ends that.
+    Why,
     /// Opens the dialog with the marks and keys.
     Help,
     /// Passes this key to the timeline. A capital letter means the opposite direction.
@@ -133,6 +135,7 @@ fn of_character(press: Press<'_>) -> Option<Action> {
     match (press.focus, character.to_ascii_lowercase()) {
         (_, '?') => Some(Action::Help),
         (_, '/') => Some(Action::CommandLine),
+        (_, 'y') => Some(Action::Why),
         (Focus::Elsewhere, _) => None,
         (Focus::Node(id), 'p') => Some(Action::Pause(id)),
         (Focus::Node(id), 'i') => Some(Action::Isolate(id)),
@@ -253,7 +256,12 @@ mod tests {
     #[test]
     fn elsewhere_single_keys_do_nothing() {
         for key in "abcdefghijklmnopqrstuvwxyz0123456789+-=,. ".chars().map(String::from) {
-            assert_eq!(on(Focus::Elsewhere, &key), None, "{key:?}");
+            // Values stand in every panel, and a question changes nothing.
+            assert_eq!(
+                on(Focus::Elsewhere, &key),
+                (key == "y").then_some(Action::Why),
+                "{key:?}"
+            );
             assert_eq!(on(Focus::Text, &key), None, "{key:?}");
         }
         assert_eq!(on(Focus::Elsewhere, "?"), Some(Action::Help));

@@ -30,6 +30,7 @@ pub mod pace;
 pub mod panel;
 pub mod paper;
 pub mod progress;
+pub mod questions;
 pub mod quorum;
 pub mod recovery;
 pub mod results;

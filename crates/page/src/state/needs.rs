@@ -58,6 +58,7 @@ pub fn needs(
         ("console", is_free || console),
         ("inspector", inspector),
         ("tabs", inspector || names("Console")),
+        ("questions", names("Why?")),
         ("load", names("Start load")),
         ("logs", logs),
         // The explanation below the logs uses words that the first lessons have yet to explain.

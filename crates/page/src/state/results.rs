@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use ftqueue::shortened;
+use raft_core::Instant;
 
 /// The most results that are listed, and the most characters of each command.
 const LINES_MAX: usize = 500;
@@ -32,6 +33,16 @@ impl ResultLine {
     }
 }
 
+/// Sorts lines by their response time, slowest first. Operations in progress come before all others.
+pub fn sort_by_duration(lines: &mut [Arc<ResultLine>]) {
+    let took_ms = |line: &ResultLine| {
+        line.outcome
+            .as_ref()
+            .map_or(f64::INFINITY, |outcome| outcome.virtual_ms)
+    };
+    lines.sort_by(|one, other| took_ms(other).total_cmp(&took_ms(one)));
+}
+
 /// The result of an operation.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResultOutcome {
@@ -49,6 +60,8 @@ pub struct ResultOutcome {
     pub wall_ms: f64,
     /// The response time in virtual milliseconds.
     pub virtual_ms: f64,
+    /// When a client called the operation, if one has sent it.
+    pub invoked: Option<Instant>,
 }
 
 impl ResultOutcome {
@@ -62,6 +75,7 @@ impl ResultOutcome {
             leaders: Vec::new(),
             wall_ms: 0.0,
             virtual_ms: 0.0,
+            invoked: None,
         }
     }
 }

@@ -18,10 +18,10 @@ use super::run_calls::RunCalls;
 use super::widgets::{self, act, flag, text};
 use crate::control::app::{App, Caller, app};
 use crate::control::browser::{self, wall_ms};
+use crate::control::layout::Layout;
 use crate::control::site_storage::Store;
-use crate::state::commands;
-use crate::state::results::ResultLine;
-use crate::state::words;
+use crate::state::results::{ResultLine, sort_by_duration};
+use crate::state::{commands, questions, words};
 
 /// The key under which the browser stores the command history.
 const HISTORY_KEY: &str = "history";
@@ -238,6 +238,24 @@ fn Completions(line: RwSignal<String>, focus: impl Fn() + Copy + Send + Sync + '
 fn Results(at_end: StoredValue<bool>) -> impl IntoView {
     let list = NodeRef::<Div>::new();
     let results = app().signals.lines;
+    let is_sorted = RwSignal::new(false);
+    let lines = move || {
+        let mut lines = results.get();
+        if is_sorted.get() && app().signals.layout.get() == Layout::Workbench {
+            sort_by_duration(&mut lines);
+        }
+        lines
+    };
+    let sort = act(move || {
+        is_sorted.update(|is_sorted| *is_sorted = !*is_sorted);
+        if let Some(list) = list.get_untracked() {
+            list.set_scroll_top(if is_sorted.get_untracked() {
+                0
+            } else {
+                list.scroll_height()
+            });
+        }
+    });
     // Shows the newest line, unless the person reads an older one.
     let shown = Cell::new(0);
     app().on_frame(move || {
@@ -246,7 +264,7 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
         if let Some(list) = list.get_untracked().filter(|_| shown.replace(state) != state) {
             // By then, a scroll of this moment has been handled.
             browser::next_frame(move || {
-                if at_end.get_value() {
+                if at_end.get_value() && !is_sorted.get_untracked() {
                     list.set_scroll_top(list.scroll_height());
                 }
             });
@@ -263,6 +281,9 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
         }
     });
     view! {
+        <div class="results-order" hidden=flag(move |_| results.with(|results| results.len() < 2))>
+            <button data-do="sort-results" aria-pressed=text(move |_| widgets::pressed(is_sorted.get())) on:click=sort>"Slowest first"</button>
+        </div>
         <div class="results num" role="log" aria-label="Results" tabindex="0" node_ref=list on:scroll=scrolled><ol>
             <li class="empty" hidden=flag(move |_| results.with(|results| !results.is_empty()))>
                 "This is a real Raft cluster. Each node runs by itself and has its own disk. Together, the nodes store queues of numbers. "
@@ -271,7 +292,7 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
             <li class="empty" hidden=flag(|app| app.signals.errors_removed.get() == 0)>
                 {text(|app| format!("{} older errors were removed", app.signals.errors_removed.get()))}
             </li>
-            <For each=move || results.get() key=|line| (line.number, line.outcome.is_some()) let:line>
+            <For each=lines key=|line| (line.number, line.outcome.is_some()) let:line>
                 <Line line />
             </For>
         </ol></div>
@@ -301,7 +322,7 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
         }
     };
     view! {
-        <li class=class><span class="line" data-own-text="">{line.line.clone()}</span><span class="text">{text}</span><span class="meta" data-word=word>{meta}</span></li>
+        <li class=class data-why=questions::of_result(&line)><span class="line" data-own-text="">{line.line.clone()}</span><span class="text">{text}</span><span class="meta" data-word=word>{meta}</span></li>
     }
 }
 

@@ -14,6 +14,7 @@ use super::widgets::{act, flag, text};
 use super::{canvas, dialog};
 use crate::control::app::{App, app};
 use crate::state::availability::availability;
+use crate::state::questions::of_node;
 
 /// The whole line.
 #[component]
@@ -27,11 +28,11 @@ pub(crate) fn Header() -> impl IntoView {
     view! {
         <div class="status">
             <p>
-                <span class="word" data-word="leader">"leader"</span>" "<b>{text(leader)}</b>
-                " "<span class="word" data-word="term">"term"</span>" "<b class="num" style:color=text(|app| canvas::term_variable(app.shown().term()))>
+                <span class="word" data-word="leader">"leader"</span>" "<b data-why=of_node("leads", None)>{text(leader)}</b>
+                " "<span class="word" data-word="term">"term"</span>" "<b class="num" data-why=of_node("term", None) style:color=text(|app| canvas::term_variable(app.shown().term()))>
                     {text(|app| app.shown().term().0.to_string())}
                 </b>
-                " "<span class="word" data-word="committed">"committed"</span>" "<b class="num">{text(|app| app.shown().commit_index().to_string())}</b>
+                " "<span class="word" data-word="committed">"committed"</span>" "<b class="num" data-why=of_node("commitIndex", None)>{text(|app| app.shown().commit_index().to_string())}</b>
             </p>
             <p data-word="available majority" class=text(move |app| if available(app).is_available { "availability" } else { "availability warn" }.to_owned())>
                 {text(move |app| available(app).text)}
@@ -39,7 +40,7 @@ pub(crate) fn Header() -> impl IntoView {
         </div>
         <p class="nodes-run">{text(nodes_run)}</p>
         <ModePill />
-        <div class="verdicts"><VerdictPills /></div>
+        <div class="verdicts" data-why="verdict"><VerdictPills /></div>
         <AblatedPill />
         <Circumstances />
         <LearnButton />

@@ -12,7 +12,7 @@ use crate::state::cluster::{Node, RunState};
 use crate::state::election::{Vote, tally, votes};
 use crate::state::quorum::Tally;
 use crate::state::selection::{Selection, SideTab};
-use crate::state::{entry, members};
+use crate::state::{entry, members, questions};
 
 /// Names and their values.
 type Pairs = Vec<(&'static str, String)>;
@@ -20,6 +20,7 @@ type Pairs = Vec<(&'static str, String)>;
 /// The content of the inspector.
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Shown {
+    node: Option<NodeId>,
     failure: Option<String>,
     /// What survives a crash, and what does not. `None` if the node has not reported its state.
     halves: Option<(Pairs, Pairs)>,
@@ -125,6 +126,7 @@ impl Shown {
             .as_ref()
             .filter(|election| (election.winner, election.term) == (id, node.term()));
         Shown {
+            node: Some(id),
             failure: match &node.power {
                 RunState::Failed(why) => Some(why.clone()),
                 _ => None,
@@ -259,12 +261,14 @@ fn body(shown: Shown) -> impl IntoView {
     } else {
         "survives a crash (figure 2)"
     };
+    let node = shown.node;
+    let question = move |name: &str| questions::of_row(name, node?);
     let half = |title: &'static str, note: &'static str, class: &'static str, pairs: Pairs| {
         view! {
             <div>
                 <h3>{title}" "<small>{note}</small></h3>
                 <dl class=class>
-                    {pairs.into_iter().map(|(name, value)| view! { <dt>{name}</dt><dd>{value}</dd> }).collect_view()}
+                    {pairs.into_iter().map(|(name, value)| view! { <dt>{name}</dt><dd data-why=question(name)>{value}</dd> }).collect_view()}
                 </dl>
             </div>
         }
@@ -285,7 +289,7 @@ fn body(shown: Shown) -> impl IntoView {
                 <tr><th>"follower"</th><th data-word="next">"next"</th><th data-word="match">"match"</th><th>"bytes in flight"</th></tr>
                 {shown.followers.into_iter().map(|follower| view! {
                     <tr>
-                        <th>{follower.id.to_string()}</th><td>{follower.next_index.to_string()}</td>
+                        <th>{follower.id.to_string()}</th><td data-why=questions::of_next_index(node, follower.id)>{follower.next_index.to_string()}</td>
                         <td>{follower.match_index.to_string()}</td><td>{follower.inflight_bytes.to_string()}</td>
                     </tr>
                 }).collect_view()}

@@ -18,6 +18,7 @@ const KEYS: &[(&str, &[(&str, &str)])] = &[
                 "F2",
                 "explain the next word or mark of this panel; with Shift the previous one",
             ),
+            ("Y", "ask why: the next click or Enter on a value explains it"),
             ("Esc", "close what is open"),
         ],
     ),

@@ -8,7 +8,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 
 use super::panel_tabs::{self, PanelTab};
-use super::{dialog, menu, timeline};
+use super::{asking, dialog, menu, timeline};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::state::cluster::Node;
@@ -102,6 +102,7 @@ fn carry_out(action: Action) -> bool {
         Action::Load => open_load(),
         Action::Settings => dialog::open(dialog::SETTINGS),
         Action::Theme => click("#theme-button"),
+        Action::Why => asking::toggle(),
         Action::Help => dialog::open(dialog::KEYS),
         Action::Timeline(key) => {
             if key == "Escape" {
@@ -201,6 +202,10 @@ fn change_speed(factor: f64) {
 /// Shows the console and moves the focus to an element there.
 fn show_console(selector: &'static str) {
     panel_tabs::show(PanelTab::Console);
+    if leptos::prelude::GetUntracked::get_untracked(&asking::questions().is_open) {
+        asking::questions().close();
+        browser::focus(selector);
+    }
     let tab = app().signals.side_tab;
     if leptos::prelude::GetUntracked::get_untracked(&tab) == SideTab::Console {
         return focus(selector);

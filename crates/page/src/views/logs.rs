@@ -6,11 +6,12 @@ use std::cell::Cell;
 
 use leptos::html::{Canvas, Div};
 use leptos::prelude::*;
-use raft_core::LogIndex;
+use raft_core::{LogIndex, NodeId};
 use trace::protocol::{Request, ViewRequest};
 use web_sys::{Event, HtmlCanvasElement, HtmlElement, MouseEvent};
 
 use self::painter::Painter;
+use super::asking;
 use super::canvas::{self, Palette};
 use super::glossary::{self, Spot};
 use super::log_setup;
@@ -20,6 +21,7 @@ use super::widgets;
 use crate::control::app::app;
 use crate::state::cluster::Cluster;
 use crate::state::entry::summary;
+use crate::state::questions;
 use crate::state::selection::Selection;
 use crate::state::words::{self, EntryPart};
 
@@ -70,6 +72,9 @@ pub(crate) fn Logs() -> impl IntoView {
             x,
             ..Spot::beside(&keys.join(" "), area)
         })
+    });
+    asking::ask_in_picture(".logs-view canvas", move |area, x, y| {
+        handle.question_at((x - area.left()) / scale(), (y - area.top()) / scale())
     });
     let width = widgets::text(|app| format!("{}px", spacer_px(Span::of(&app.shown())) as u64));
     let follows = widgets::flag(move |_| handle.follows.get_value());
@@ -166,17 +171,41 @@ impl Handle {
 
     /// Returns the keys in the glossary for a place of the picture.
     fn words_at(self, x: f64, y: f64) -> Option<Vec<&'static str>> {
-        /// The width and the height in which the pointer is on a triangle.
-        const TRIANGLE: (f64, f64) = (13.0, 8.0);
         if y < TOP {
             return Some(vec![words::INDEX]);
         }
+        let (id, entry) = self.cell_at(x, y)?;
+        let app = app();
+        let model = app.shown();
+        let node = model.node(id)?;
+        Some(entry.map_or(vec![words::node(node)], |(index, part)| {
+            words::in_log(&model, node, index, part)
+        }))
+    }
+
+    /// Returns the question about the value at a place of the picture.
+    fn question_at(self, x: f64, y: f64) -> Option<String> {
+        let (id, entry) = self.cell_at(x, y).filter(|_| y >= TOP)?;
+        let Some((index, _)) = entry else {
+            return Some(questions::of_node("role", Some(id)));
+        };
+        Some(match self.words_at(x, y)?[..] {
+            ["next" | "match"] => questions::of_next_index(None, id),
+            ["commit-index"] => questions::of_node("commitIndex", Some(id)),
+            _ => questions::of_entry(app().shown().node(id)?, index),
+        })
+    }
+
+    /// Returns the node of the row at a place of the picture, and the part of an entry there.
+    fn cell_at(self, x: f64, y: f64) -> Option<(NodeId, Option<(LogIndex, EntryPart)>)> {
+        /// The width and the height in which the pointer is on a triangle.
+        const TRIANGLE: (f64, f64) = (13.0, 8.0);
         let (scroller, canvas) = (self.scroller.get_untracked()?, self.canvas.get_untracked()?);
         let app = app();
         let model = app.shown();
         let node = model.nodes().nth(((y - TOP) / row_px()) as usize)?;
         if x < LEFT {
-            return Some(vec![words::node(node)]);
+            return Some((node.id, None));
         }
         let span = Span::of(&model);
         let along = x - LEFT + self.offset_px(&scroller, &canvas, span);
@@ -189,12 +218,8 @@ impl Handle {
             _ if is_low => EntryPart::Bottom,
             _ => EntryPart::Middle,
         };
-        Some(words::in_log(
-            &model,
-            node,
-            LogIndex(span.first + (along / column_px()) as u64 + 1),
-            part,
-        ))
+        let index = LogIndex(span.first + (along / column_px()) as u64 + 1);
+        Some((node.id, Some((index, part))))
     }
 
     /// Returns how far the entries are scrolled, in pixels.

@@ -7,6 +7,8 @@
 //! The first election needs no views: `www/index.html` has an empty place for every panel, and [`ring_canvas`] draws
 //! the nodes. [`lazy_views`] fetches all other views afterwards, and [`page`] puts them in their places.
 
+mod answer;
+mod asking;
 pub(crate) mod canvas;
 pub(crate) mod confirmations;
 pub(crate) mod console;
@@ -47,6 +49,7 @@ pub(crate) mod page;
 pub(crate) mod panel_tabs;
 pub(crate) mod paper;
 mod paper_code;
+mod picture;
 mod queue_box;
 pub(crate) mod queues;
 pub(crate) mod ring;

@@ -3,6 +3,8 @@
 use leptos::mount::mount_to;
 use leptos::prelude::*;
 
+use super::answer::AnswerPanel;
+use super::asking::{self, AskingHint, WhyButton};
 use super::delete_dialogs::DeleteDialogs;
 use super::editor::LessonEditor;
 use super::embedding::{self, EmbedDialog, WholePage};
@@ -18,6 +20,7 @@ use super::logs::Logs;
 use super::members::{AddButtons, CancelChange, FixedMembersDialog, Memberships};
 use super::messages::MessageMenu;
 use super::panel_tabs::PanelTabs;
+use super::picture::PictureDialog;
 use super::queues::Queues;
 use super::ring::{Ring, RingFoot, StartAll};
 use super::ring_notes::RingNotes;
@@ -51,11 +54,13 @@ pub(crate) fn mount() {
         (".ring-stage", || {
             view! { <Memberships /><Lasso /><Ring /><Copies /> }.into_any()
         }),
-        (".ring-space", || view! { <AddButtons /><RingNotes /> }.into_any()),
+        (".ring-space", || {
+            view! { <AddButtons /><WhyButton /><RingNotes /> }.into_any()
+        }),
         (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
         (".cluster", || view! { <Headline /><PaceControls /> }.into_any()),
         (".middle", || view! { <Logs /><Queues /> }.into_any()),
-        (".side", || view! { <Side /><StoryPanel /> }.into_any()),
+        (".side", || view! { <Side /><StoryPanel /><AnswerPanel /> }.into_any()),
         (".bar", || view! { <Toolbar /> }.into_any()),
         (".time-panel", || view! { <Runs /> }.into_any()),
         (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),
@@ -65,7 +70,7 @@ pub(crate) fn mount() {
             view! { <LessonPanel /><LessonEditor /><Gallery /><Splitters /> }.into_any()
         }),
         ("#page", || {
-            view! { <Settings /><KeyHelp /><Guarantees /><RulesDialog /><MessageMenu /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /><LogSetupDialog /> }
+            view! { <Settings /><KeyHelp /><Guarantees /><RulesDialog /><MessageMenu /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /><PictureDialog /><LogSetupDialog /><AskingHint /> }
                 .into_any()
         }),
     ];
@@ -76,6 +81,7 @@ pub(crate) fn mount() {
     }
     simple::start();
     app().start_story();
+    asking::start();
     keys::install();
     focus::keep_in_panels();
     canvas::follow_system_colours();

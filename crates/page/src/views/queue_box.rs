@@ -5,12 +5,14 @@ use std::cell::Cell;
 use cluster::protocol::QueueSummary;
 use ftqueue::{Label, QueueId};
 use leptos::prelude::*;
+use raft_core::NodeId;
 
 use super::widgets::{Item, act, flag, item, list, text};
 use crate::control::app::{App, Caller, app};
 use crate::control::learning::learning;
 use crate::control::load;
 use crate::state::copies::{self, Shown};
+use crate::state::questions;
 use crate::state::story::Suggestion;
 
 /// The items that *Push* offers, one after the other.
@@ -37,17 +39,22 @@ pub(super) fn with_queue<T>(app: &App, look: impl FnOnce(Option<&QueueSummary>) 
 }
 
 /// Returns the items of a queue as elements. Each keeps its element while it stays, so only a new one fades in.
-pub(super) fn item_views(queue: Option<&QueueSummary>, boxes: usize) -> Vec<Item> {
+/// `node` has this copy; without one, it is the cluster's.
+pub(super) fn item_views(queue: Option<&QueueSummary>, node: Option<NodeId>, boxes: usize) -> Vec<Item> {
     let shown = queue.map(|queue| copies::items(queue, boxes)).unwrap_or_default();
     let element = |(position, it): (usize, &Shown)| {
         let (class, text) = match it {
             Shown::Item(value) => ("", value.to_string()),
             Shown::More(count) => ("more", format!("+{count}")),
         };
+        let question = match (it, queue) {
+            (Shown::Item(value), Some(queue)) => Some(questions::of_item(*value, queue.qid, node)),
+            _ => None,
+        };
         let equal_before = shown[..position].iter().filter(|other| *other == it).count();
         item(
-            format!("{text} {equal_before}"),
-            move || view! { <i class=class title=text.clone()>{text.clone()}</i> },
+            format!("{text} {equal_before} {question:?}"),
+            move || view! { <i class=class title=text.clone() data-why=question>{text.clone()}</i> },
         )
     };
     shown.iter().enumerate().map(element).collect()
@@ -63,7 +70,9 @@ pub(super) fn QueueBox() -> impl IntoView {
     let items = list(Box::new(|| {
         let app = app();
         app.signals.changes.track();
-        with_queue(&app, |queue| item_views(queue.filter(|_| app.is_simple()), PLACES))
+        with_queue(&app, |queue| {
+            item_views(queue.filter(|_| app.is_simple()), None, PLACES)
+        })
     }));
     view! { <div class="queue-box"><h3>{title}</h3><div class="queue-items">{items}</div></div> }
 }

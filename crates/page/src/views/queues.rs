@@ -14,7 +14,7 @@ use crate::control::load;
 use crate::state::cluster::{Cluster, Node};
 use crate::state::entry::repeated;
 use crate::state::no_queues::no_queues;
-use crate::state::words;
+use crate::state::{questions, words};
 
 /// The content of the panel.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -29,6 +29,8 @@ struct Shown {
 /// A queue.
 #[derive(Clone, Debug, PartialEq)]
 struct Queue {
+    /// The node that has this queue.
+    source: NodeId,
     summary: QueueSummary,
     /// The items of entries that are not applied yet, each with the index of its entry.
     coming: Vec<(i64, LogIndex)>,
@@ -103,6 +105,7 @@ impl Shown {
             };
         };
         let queue = |summary: &QueueSummary| Queue {
+            source: node.id,
             coming: coming(node, summary.qid),
             nodes: cluster
                 .members_only()
@@ -164,7 +167,14 @@ fn list(shown: Shown) -> impl IntoView {
 }
 
 fn row(queue: Queue) -> impl IntoView {
-    let Queue { summary, coming, nodes } = queue;
+    let Queue {
+        source,
+        summary,
+        coming,
+        nodes,
+    } = queue;
+    let (qid, newest) = (summary.qid, summary.items.last().copied());
+    let question = move |item: i64, node: NodeId| questions::of_item(item, qid, Some(node));
     let hidden = summary.size.saturating_sub(summary.items.len() as u64);
     let rest = match (summary.size, hidden) {
         (0, _) => Some("empty".to_owned()),
@@ -187,7 +197,8 @@ fn row(queue: Queue) -> impl IntoView {
                 "is down; it rebuilds its queues from its log when it starts",
             ),
         };
-        view! { <i class=class role="img" data-word=word aria-label=format!("{id} {means}")>{text}</i> }
+        let why = newest.map_or(questions::of_node("commitIndex", Some(id)), |item| question(item, id));
+        view! { <i class=class role="img" data-word=word data-why=why aria-label=format!("{id} {means}")>{text}</i> }
     };
     // If there is no room for all nodes, only those that differ are listed.
     let is_crowded = nodes.len() > DRAWN_MAX;
@@ -203,10 +214,10 @@ fn row(queue: Queue) -> impl IntoView {
         <div class="q">
             <b>{name}" "<span class="num">{format!("id {}", summary.qid)}</span></b>
             <span class="items" data-word="queue">
-                {summary.items.iter().map(|item| view! { <i>{item.to_string()}</i> }).collect_view()}
+                {summary.items.iter().map(|item| view! { <i data-why=question(*item, source)>{item.to_string()}</i> }).collect_view()}
                 {rest.map(|rest| view! { <span class="more">{rest}</span> })}
                 {coming.into_iter().map(|(item, index)| view! {
-                    <i class="coming" role="img" data-word="coming" aria-label=format!("{item}, from entry {index}")>{item.to_string()}</i>
+                    <i class="coming" role="img" data-word="coming" data-why=question(item, source) aria-label=format!("{item}, from entry {index}")>{item.to_string()}</i>
                 }).collect_view()}
             </span>
             <span class="copies">

@@ -17,7 +17,7 @@ use super::ring_canvas::would_flicker;
 use super::ring_geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, centre_of, node_radius};
 use super::ring_messages::message_at;
 use super::widgets::{self, act, flag, text};
-use super::{canvas, menu};
+use super::{asking, canvas, menu};
 use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::control::learning::learning;
@@ -25,7 +25,10 @@ use crate::state::availability::deposed_leader;
 use crate::state::behind::{SnapshotWatch, behind};
 use crate::state::captions::{Caption, caption};
 use crate::state::cluster::{Cluster, Node, RunState};
-use crate::state::{members, words};
+use crate::state::{members, questions, words};
+
+/// How far from a timer or a message the pointer is still on it, as a part of the stage's width.
+const REACH: f64 = 0.028;
 
 /// How a node looks.
 struct NodeLook {
@@ -54,23 +57,31 @@ pub(crate) fn Ring() -> impl IntoView {
             ..Spot::beside(key, area)
         })
     });
+    asking::ask_in_picture(".ring-stage", |area, x, y| {
+        let (id, is_on_timer) = node_near((x - area.left()) / area.width(), (y - area.top()) / area.width())?;
+        Some(questions::of_node(if is_on_timer { "timer" } else { "role" }, Some(id)))
+    });
     move || ring_buttons(shown.get())
 }
 
 /// Returns the key in the glossary for the timer or the message at a place, given as parts of the stage's width.
 fn word_at(x: f64, y: f64) -> Option<&'static str> {
-    const REACH: f64 = 0.028;
+    match node_near(x, y) {
+        Some((_, is_on_timer)) => is_on_timer.then_some(words::TIMER),
+        None => message_at((x, y), REACH).map(|flight| trace::words::message(&flight.summary)),
+    }
+}
+
+/// Returns the node at a place or just beside it, and whether the place is on the arc of its timer.
+fn node_near(x: f64, y: f64) -> Option<(NodeId, bool)> {
     let app = app();
     let cluster = app.shown();
     let count = cluster.nodes().count();
-    for node in cluster.nodes() {
+    cluster.nodes().find_map(|node| {
         let centre = centre_of(node.id, count);
         let outside = Math::hypot(x - centre.0, y - centre.1) - node_radius(count);
-        if outside <= REACH {
-            return (outside > 0.0 && node.is_up()).then_some(words::TIMER);
-        }
-    }
-    message_at((x, y), REACH).map(|flight| trace::words::message(&flight.summary))
+        (outside <= REACH).then_some((node.id, outside > 0.0 && node.is_up()))
+    })
 }
 
 /// The button *Start all* in the head of the panel.
@@ -247,7 +258,7 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
         <div class=seat style:left=left style:top=top style:--out-x=(x - 0.5).to_string() style:--out-y=(y - ASPECT / 2.0).to_string()
             style:--node=(2.0 * node_radius(count)).to_string() style:--c=colour>
             <button class=class aria-label=seen(|look| look.name) title=title
-                data-node=id.0.to_string() data-word=seen(|look| look.word.to_owned()) data-marks="timer heartbeat stretch configuration" on:click=toggle
+                data-node=id.0.to_string() data-why=questions::of_node("role", Some(id)) data-word=seen(|look| look.word.to_owned()) data-marks="timer heartbeat stretch configuration" on:click=toggle
                 on:contextmenu=widgets::on(move |event: web_sys::MouseEvent| {
                     event.prevent_default();
                     menu::open_menu(&format!("menu-{}", id.0));
@@ -266,8 +277,8 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
                 <span>{seen(|look| look.tag.to_owned())}</span>
             </div>
             <div class="node-text" aria-hidden="true">
-                <span class="role">{description}</span>
-                <span class="term">{seen(|look| look.term.to_string())}</span>
+                <span class="role" data-why=questions::of_node("leads", Some(id))>{description}</span>
+                <span class="term" data-why=questions::of_node("term", Some(id))>{seen(|look| look.term.to_string())}</span>
             </div>
             <div class=caption_class aria-hidden="true">
                 <b>{text(move |app| caption_of(app, id).main)}</b>

@@ -123,10 +123,14 @@ pub(super) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, app: 
     let before = SHOWN.replace(now).clamp(Instant(now.0.saturating_sub(GAP_MAX.0)), now);
     let cluster = app.shown();
     let (count, is_simple) = (cluster.nodes().count(), app.is_simple());
+    let lit = app.lit_message.borrow();
+    let lit = lit
+        .as_ref()
+        .filter(|(flight, _)| flight.sent <= now && now < flight.ends);
     let flying = cluster
         .flights
         .between(if is_simple { now } else { before }, now)
-        .filter(|flight| flight.ends > flight.sent)
+        .filter(|flight| flight.ends > flight.sent && lit.is_none_or(|(lit, _)| lit.id != flight.id))
         // Server processes can have peers that the page does not show.
         .filter(|flight| usize::from(flight.to.0.max(flight.id.from.0)) <= count)
         .take(FLIGHTS_SHOWN_MAX);
@@ -138,10 +142,16 @@ pub(super) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, app: 
         now,
         is_simple,
     };
-    if !is_simple {
-        return sheet.dots_with_labels(flying);
-    }
+    // The first pill is never hidden.
     let mut worded = Vec::new();
+    if let Some((flight, word)) = lit {
+        sheet.trail(flight);
+        worded.push((flight, translated(word)));
+    }
+    if !is_simple {
+        sheet.dots_with_labels(flying);
+        return sheet.pills(&worded);
+    }
     for flight in flying {
         match meaning(flight, &cluster, app.read_since()) {
             Meaning::Says(word) if !is_lost(flight, now) => {

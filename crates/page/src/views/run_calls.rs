@@ -5,6 +5,7 @@ use trace::protocol::Request;
 
 use super::widgets::{clock, item, list, request};
 use crate::control::app::app;
+use crate::state::questions;
 
 /// The list. A click on a call shows the instant of its answer.
 #[component]
@@ -15,7 +16,7 @@ pub(super) fn RunCalls() -> impl IntoView {
         let calls = app.shown().moment.as_ref().map(|moment| moment.calls.clone());
         let items = calls.into_iter().flatten().enumerate().map(|(position, (text, answered))| {
             item(format!("{position} {text} {answered:?}"), move || view! {
-                <button disabled=answered.is_none() title="Show the instant of the answer" on:click=request(move || Request::LookAt(answered))>
+                <button data-why=questions::of_call(answered) disabled=answered.is_none() title="Show the instant of the answer" on:click=request(move || Request::LookAt(answered))>
                     <span>{text}</span><small>{answered.map(clock)}</small>
                 </button>
             })

@@ -3,6 +3,7 @@
 use leptos::prelude::*;
 use web_sys::KeyboardEvent;
 
+use super::asking;
 use super::confirmations::Offers;
 use super::console::Console;
 use super::future::AskTheFuture;
@@ -32,6 +33,7 @@ const TABS: &[(SideTab, &str, &str, &str)] = &[
 /// Shows a tab and moves the focus to its button.
 fn turn_to(position: usize) {
     let (tab, _, _, tab_of) = TABS[position % TABS.len()];
+    asking::questions().close();
     app().signals.side_tab.set(tab);
     browser::focus(tab_of);
 }
@@ -63,7 +65,7 @@ pub(crate) fn Side() -> impl IntoView {
         });
         view! {
             <button role="tab" aria-controls=*panel aria-selected=text(move |_| is_chosen().to_string())
-                tabindex=text(move |_| if is_chosen() { "0" } else { "-1" }.to_owned()) on:click=act(move || chosen.set(*tab)) on:keydown=key>
+                tabindex=text(move |_| if is_chosen() { "0" } else { "-1" }.to_owned()) on:click=act(move || turn_to(position)) on:keydown=key>
                 {*name}
             </button>
         }

@@ -9,16 +9,18 @@ use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Write};
 use std::rc::Rc;
 
+use cluster::codec;
 use raft_core::{Instant, NodeId};
 use timeline::Svg;
 use trace::export::Format;
-use trace::protocol::{Answer, ExportKind, FromRecorder, RunId};
+use trace::protocol::{Answer, ExportKind, FromRecorder, PictureRequest, RunId};
 use trace::{RunEvent, RunEventKind};
 
 use super::RunFiles;
 use super::saved_runs::{file_name, saved_run, test_of};
 use crate::event_stream::EventStream;
 use crate::format;
+use crate::pictures::Picture;
 use crate::recording::Recording;
 use crate::run::Run;
 use crate::run_file::{self, LINK_LETTERS_MAX, RunFileError};
@@ -59,7 +61,7 @@ pub(super) struct Exports {
     pub(super) queue: VecDeque<Export>,
     parts: Vec<FilePart>,
     /// The file name for a PNG, without its extension. Only the host can draw one.
-    wants_png: Option<String>,
+    wants_png: Option<(String, Option<Picture>)>,
 }
 
 /// An export that is being created or waits for that.
@@ -118,8 +120,8 @@ impl RunFiles {
         std::mem::take(&mut self.exports.parts)
     }
 
-    /// Returns the file name for a PNG of the timeline, without its extension, if a person requested one.
-    pub fn take_wanted_png(&mut self) -> Option<String> {
+    /// Returns the file name for a PNG, without its extension, if a person requested one. Without a picture, it shows the timeline.
+    pub fn take_wanted_png(&mut self) -> Option<(String, Option<Picture>)> {
         self.exports.wants_png.take()
     }
 
@@ -169,11 +171,32 @@ impl RunFiles {
             }
             ExportKind::Png => {
                 // Only the Worker has a canvas.
-                self.exports.wants_png = Some(name);
+                self.exports.wants_png = Some((name, None));
                 return;
             }
         };
         self.start_export(recording, export);
+    }
+
+    /// Answers an encoded [`PictureRequest`], and saves its picture.
+    pub(crate) fn save_picture(&mut self, recording: &mut Recording, number: u32, request: &[u8]) {
+        let request = codec::decode::<PictureRequest>(request).map_err(|why| why.to_string());
+        let (is_svg, picture) = match request.and_then(|it| Ok((it.is_svg, Picture::of(recording, &it.of)?))) {
+            Ok(prepared) => prepared,
+            Err(why) => return recording.answer(number, Answer::Refused(why)),
+        };
+        let run = recording.run_shown();
+        let name = run.labelled(&format!("{}-{}", picture.name, file_name(&run.name)));
+        if is_svg {
+            let (width, height, _) = picture.size();
+            let mut svg = Svg::new(width, height);
+            picture.paint(recording, &mut svg);
+            self.save_file(format!("{name}.svg"), "image/svg+xml", svg.finish().into_bytes());
+        } else {
+            // The page shows a file with this ending before it saves it.
+            self.exports.wants_png = Some((format!("{name}.picture"), Some(picture)));
+        }
+        recording.answer(number, Answer::Done);
     }
 
     /// Answers a script's question for the trace: all events of the shown run that nodes reported, as JSON.

@@ -155,6 +155,13 @@ pub(super) fn open_saved(recording: &mut Recording, name: &str, opened: &Opened<
     add_opened(recording, name, rebuilt)
 }
 
+/// Rebuilds the runs of a saved run or of a scenario at once, and shows them.
+pub(super) fn open_any(recording: &mut Recording, bytes: Vec<u8>) -> Result<(), RunFileError> {
+    let (name, yielder) = ("The file", Yielder::default());
+    let rebuilt = task::run_to_completion(runs_of(bytes, name, recording.room(), &yielder))?;
+    add_opened(recording, name, rebuilt)
+}
+
 /// Adds the runs of a file and shows the saved instant. If its hash differs from the saved one, a notice says so.
 pub(crate) fn add_opened(recording: &mut Recording, name: &str, opened: OpenedRuns) -> Result<(), RunFileError> {
     check_room(opened.runs.len(), recording.room())?;

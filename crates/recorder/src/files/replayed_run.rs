@@ -8,10 +8,27 @@ use trace::RunEvent;
 use trace::protocol::Verdict;
 
 use super::exports::events_of;
-use super::opening::open_saved;
+use super::opening::{open_any, open_saved};
 use crate::recording::{KEPT_BYTES_MAX, Recording};
 use crate::run_file::{self, Head, RunFileError};
 use crate::task::{Yielder, run_to_completion};
+
+/// Returns a recording that shows a saved run or a saved simulation.
+///
+/// # Errors
+/// The file is neither, or this build cannot rebuild it.
+pub fn open_recording(bytes: Vec<u8>) -> Result<Recording, RunFileError> {
+    let mut recording = without_page(1);
+    open_any(&mut recording, bytes)?;
+    // A simulation without a violation names no instant. The page plays it from its start, where nothing has happened yet.
+    recording.view.at.take_if(|at| *at == Instant(0));
+    Ok(recording)
+}
+
+fn without_page(members: u8) -> Recording {
+    let clock = Clock::new(cluster::clock::ClockSetting::starting_at(0.0));
+    Recording::new((1..=members).map(NodeId).collect(), clock, KEPT_BYTES_MAX)
+}
 
 /// A saved run that was rebuilt, for tests of it.
 ///
@@ -30,9 +47,7 @@ impl ReplayedRun {
     /// The file is not a run, or this build cannot rebuild it.
     pub fn of(bytes: &[u8]) -> Result<ReplayedRun, RunFileError> {
         let opened = run_file::read(bytes)?;
-        let clock = Clock::new(cluster::clock::ClockSetting::starting_at(0.0));
-        let members = (1..=opened.head.members).map(NodeId).collect();
-        let mut recording = Recording::new(members, clock, KEPT_BYTES_MAX);
+        let mut recording = without_page(opened.head.members);
         open_saved(&mut recording, "The file", &opened)?;
         Ok(ReplayedRun {
             recording,

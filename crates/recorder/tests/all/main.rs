@@ -15,6 +15,7 @@ mod members;
 mod node_segments;
 mod pending_instant;
 mod persisted_runs;
+mod pictures;
 mod questions;
 mod rollback;
 
@@ -33,3 +34,4 @@ mod run_files;
 mod server_run;
 mod teaching;
 mod typed_logs;
+mod why;

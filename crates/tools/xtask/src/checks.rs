@@ -119,6 +119,7 @@ const IN_FIREFOX: &[&str] = &[
     "translated::a_translated_page_goes_on_telling_what_is",
     "typed_logs::typed_logs_are_judged_changed_and_sent_as_a_link",
     "typing::a_number_is_typed_digit_by_digit_while_time_runs",
+    "why::a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited",
 ];
 
 /// The tests that run in WebKitGTK.

@@ -8,7 +8,7 @@ use crate::tools;
 use site::workspace::{NATIVE_PACKAGES, Workspace, run};
 
 /// The fuzz targets. Each is a program of the package `fuzz`.
-pub const FUZZ_TARGETS: [&str; 10] = [
+pub const FUZZ_TARGETS: [&str; 11] = [
     "frame",
     "kept",
     "wal",
@@ -19,6 +19,7 @@ pub const FUZZ_TARGETS: [&str; 10] = [
     "http-body",
     "lesson",
     "logs",
+    "question",
 ];
 /// The crates that `cargo xtask mutants` changes.
 const MUTATED: [&str; 2] = ["raft-core", "ftqueue"];

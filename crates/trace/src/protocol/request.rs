@@ -162,6 +162,10 @@ pub enum Question {
     Logs(String),
     /// Shows a run for the logs in this text.
     RunLogs(String, LogsRun),
+    /// Asks for an [`super::Explanation`] of the shown instant: as JSON if the flag is set, and else encoded.
+    Why(String, bool),
+    /// Asks for the picture of an encoded [`super::PictureRequest`].
+    Picture(Vec<u8>),
 }
 
 /// An answer of the recorder.

@@ -1,5 +1,6 @@
 //! Gestures on the timeline, and the settings of its view.
 
+use cluster::protocol::MessageId;
 use raft_core::{Instant, LogIndex, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -125,6 +126,8 @@ pub enum ViewRequest {
     LightNothing,
     /// Follows the present, but only as long as this instant stays in view. `None` ends that limit.
     Keep(Option<Instant>),
+    /// Highlights the message that was sent at this instant, also if it is a heartbeat.
+    LightMessage(MessageId, Instant),
 }
 
 /// The view of the timeline, for the controls beside it.

@@ -4,6 +4,8 @@
 //! rebuild the node at an earlier step, [`Incarnation::node_after`] loads the last state before it and replays the
 //! segments that follow.
 
+mod stretch;
+
 use std::collections::VecDeque;
 use std::rc::Rc;
 
@@ -13,6 +15,7 @@ use cluster::protocol::{MessageId, NodeEvent, Recovery};
 use cluster::record::{Durability, Step};
 use raft_core::{Duration, Instant, LogIndex};
 
+pub use self::stretch::{Stretch, StretchReplay};
 use super::reader::{IncarnationReader, Slice, StartState};
 use super::store::{Store, StoredChunks};
 use super::{BeginError, Origin, TapeSegment, TurnKind, synced};
@@ -333,30 +336,16 @@ impl Incarnation {
             .states
             .partition_point(|state| state.after <= steps)
             .checked_sub(1)?;
-        let state = &self.states[position];
-        let mut done = state.after;
-        let mut node = Node::load(&state.chunks.bytes()).ok()?;
-        let mut outbox = NodeOutbox::default();
-        let mut facts = Vec::new();
-        let first = self
-            .segments
-            .partition_point(|segment| segment.first + segment.count <= done);
-        for segment in self.segments.range(first..) {
-            if segment.first >= steps {
-                break;
-            }
-            for step in segment.steps().into_iter().skip(done - segment.first) {
-                if done == steps {
-                    break;
-                }
-                apply(&mut node, step, &mut outbox);
-                outbox.clear();
-                node.take_facts(&mut facts);
-                facts.clear();
-                done += 1;
-            }
+        let mut replay = Stretch::new(self, position).replay()?;
+        for _ in self.states[position].after..steps {
+            replay.advance(Instant::NEVER);
         }
-        Some(node)
+        Some(replay.into_node())
+    }
+
+    /// Returns the stretches that can be replayed, oldest first.
+    pub(super) fn stretches(&self) -> impl Iterator<Item = Stretch<'_>> {
+        (0..self.states.len()).map(|position| Stretch::new(self, position))
     }
 
     /// Returns a reader of the part between two instants; `None` if the incarnation did not run in between.

@@ -27,8 +27,10 @@ const SHOWN: [&str; 18] = [
     "sim/src/disk.rs",
 ];
 /// Endings of the names of files and folders among them whose texts are for programs, scripts or the command line.
-const FOR_OTHERS: [&str; 13] = [
+const FOR_OTHERS: [&str; 15] = [
     "tests.rs",
+    "page/src/state/questions.rs",
+    "recorder/src/why/topic.rs",
     "script_api.rs",
     "server_run.rs",
     "svg.rs",

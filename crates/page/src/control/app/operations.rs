@@ -229,5 +229,6 @@ fn outcome_of(returned: &SubmitResult) -> ResultOutcome {
         leaders: done.leaders.iter().map(|leader| leader.0).collect(),
         wall_ms: returned.wall_ms,
         virtual_ms: done.returned.since(done.invoked).as_millis_f64(),
+        invoked: (done.returned > done.invoked).then_some(done.invoked),
     }
 }

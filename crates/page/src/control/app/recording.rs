@@ -24,7 +24,15 @@ const START_MS_MAX: i32 = 30_000;
 /// The notice when the recorder has failed.
 const STOPPED: &str = "The recorder has stopped. The cluster keeps running. Reload the page to record it again.";
 
+/// Gets the name of a file and its `Blob`, and returns whether it has taken the file.
+pub(super) type FileTaker = Box<dyn Fn(&str, &JsValue) -> bool>;
+
 impl App {
+    /// Offers each file of the recorder to `takes`. If that returns true, the file is not downloaded.
+    pub(crate) fn take_files(&self, takes: impl Fn(&str, &JsValue) -> bool + 'static) {
+        self.file_taker.get_or_init(|| Box::new(takes));
+    }
+
     /// Turns the recorder off, because the address asks for it. This shows how much recording costs.
     pub(crate) fn disable_recorder(&self) {
         self.recorder.borrow_mut().disable(
@@ -180,6 +188,7 @@ impl App {
             }
             FromRecorder::Learn(report) => self.handle_learn_report(report),
             FromRecorder::Teach(report) => self.handle_teach_report(report),
+            FromRecorder::File { name } if self.file_taker.get().is_some_and(|takes| takes(&name, file)) => {}
             FromRecorder::File { name } => {
                 let saved = browser::download(&name, file);
                 if saved.is_ok() && browser::is_framed() {

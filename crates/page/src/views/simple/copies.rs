@@ -12,10 +12,11 @@ use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::state::cluster::Node;
 use crate::state::copies::{Content, Slot, log_end};
+use crate::state::questions;
 use crate::state::selection::Selection;
 use crate::views::queue_box::{item_views, with_queue};
 use crate::views::ring_geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, centre_of, node_radius};
-use crate::views::widgets::{Item, flag, item, list, text};
+use crate::views::widgets::{Item, Text, flag, item, list, text};
 
 /// The number of items that a node shows.
 const PLACES: usize = 4;
@@ -101,16 +102,20 @@ fn Card(id: NodeId, count: usize) -> impl IntoView {
             .filter(|(is, _)| *is)
             .fold("copy".to_owned(), |all, (_, name)| all + name)
     });
+    let question: Text = Box::new(move || {
+        app().signals.changes.track();
+        newest_item(&app(), id)
+    });
     view! {
         <div class=class role="group" aria-label=format!("Copy of {id}") data-copy=id.0.to_string()
             hidden=flag(move |app| app.shown().node(id).is_none_or(Node::is_removed))
             style:--x=x.to_string() style:--y=(y / ASPECT).to_string() style:--node=node_radius(count).to_string()>
             <b>{id.to_string()}</b>
             <div class="copy-log" role="img" aria-label=text(move |app| describe_log(app, id))>
-                {follow(|app, node| log_end(&app.shown(), node).into_iter().map(slot).collect())}
+                {follow(|app, node| log_end(&app.shown(), node).into_iter().map(|it| slot(node, it)).collect())}
             </div>
             <span>"its log"</span>
-            <div class="copy-queue">{follow(own_items)}</div>
+            <div class="copy-queue" data-why=question>{follow(own_items)}</div>
             <span>"its queue"</span>
         </div>
     }
@@ -118,7 +123,20 @@ fn Card(id: NodeId, count: usize) -> impl IntoView {
 
 fn own_items(app: &App, node: &Node) -> Vec<Item> {
     let qid = with_queue(app, |queue| queue.map(|queue| queue.qid));
-    item_views(node.queues.queues.iter().find(|queue| Some(queue.qid) == qid), PLACES)
+    item_views(
+        node.queues.queues.iter().find(|queue| Some(queue.qid) == qid),
+        Some(node.id),
+        PLACES,
+    )
+}
+
+/// Returns the question for the free space in a node's copy of the queue: why it has the newest item, or lacks it.
+fn newest_item(app: &App, id: NodeId) -> String {
+    let newest = with_queue(app, |queue| Some((*queue?.items.last()?, queue?.qid)));
+    newest.map_or_else(
+        || questions::of_node("commitIndex", Some(id)),
+        |(item, queue)| questions::of_item(item, queue, Some(id)),
+    )
 }
 
 fn describe_log(app: &App, id: NodeId) -> String {
@@ -126,7 +144,8 @@ fn describe_log(app: &App, id: NodeId) -> String {
     format!("Entries in its log: {last}")
 }
 
-fn slot(Slot { index, content }: Slot) -> Item {
+fn slot(node: &Node, Slot { index, content }: Slot) -> Item {
+    let question = questions::of_entry(node, index);
     let (class, sign, title) = match content {
         Content::Missing => ("missing".to_owned(), String::new(), "An entry that this node lacks"),
         Content::InSnapshot => (
@@ -150,6 +169,6 @@ fn slot(Slot { index, content }: Slot) -> Item {
     };
     item(
         format!("{index} {class} {sign}"),
-        move || view! { <i class=class title=title>{sign}</i> },
+        move || view! { <i class=class title=title data-why=question>{sign}</i> },
     )
 }

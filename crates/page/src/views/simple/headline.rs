@@ -3,6 +3,7 @@
 use leptos::prelude::*;
 
 use crate::control::app::App;
+use crate::state::questions::of_node;
 use crate::state::recovery::data_loss;
 use crate::state::story::headline;
 use crate::views::widgets::text;
@@ -10,7 +11,12 @@ use crate::views::widgets::text;
 /// The headline and one line below it.
 #[component]
 pub(crate) fn Headline() -> impl IntoView {
-    view! { <div class="headline"><h3>{text(|app| lines(app).0)}</h3><p>{text(|app| lines(app).1)}</p></div> }
+    view! {
+        <div class="headline">
+            <h3 data-why=of_node("leads", None)>{text(|app| lines(app).0)}</h3>
+            <p data-why=of_node("leads", None)>{text(|app| lines(app).1)}</p>
+        </div>
+    }
 }
 
 /// Returns both lines. Until a person has done something, they say what this is, unless the cluster needs help.

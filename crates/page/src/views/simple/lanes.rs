@@ -54,6 +54,11 @@ pub(super) fn paint(canvas: &HtmlCanvasElement, app: &App, axis: &FoldedAxis, le
         if !axis.stretches().is_empty() {
             sheet.playhead(app.shows_past().then(|| app.shown_at()));
         }
+        if let Some((flight, _)) = &*app.lit_message.borrow() {
+            let point = |at: Instant, id: NodeId| (axis.x(at), sheet.y(id));
+            let (from, to) = (point(flight.sent, flight.id.from), point(flight.ends, flight.to));
+            sheet.stroke(&palette.ink, 2.5, from, to);
+        }
         sheet.numbers(&nodes, left);
     });
 }

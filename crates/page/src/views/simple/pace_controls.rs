@@ -5,6 +5,7 @@ use trace::protocol::LIVE;
 
 use crate::control::app::{App, app};
 use crate::control::stored_settings;
+use crate::views::asking::WhyButton;
 use crate::views::widgets::{act, flag, pressed, text};
 
 /// The switch, and while time is slowed *Pause* and *Skip*.
@@ -42,6 +43,7 @@ pub(crate) fn PaceControls() -> impl IntoView {
             </button>
             <button data-do="slow-skip" hidden=flag(|app| app.slowed().is_none()) on:click=act(|| app().skip_slow_motion())>"Skip"</button>
             <button class="next" data-do="back-to-now" hidden=flag(move |app| !is_in_past(app)) on:click=act(|| app().show_present())>"Back to now"</button>
+            <WhyButton />
         </div>
     }
 }

@@ -1,0 +1,75 @@
+//! Writes the questions that the values on the page stand for. The recorder parses them.
+
+use ftqueue::QueueId;
+use raft_core::{Instant, LogIndex, NodeId};
+
+use super::cluster::{Cluster, Node};
+use super::results::ResultLine;
+
+/// Stands for the number of the leader. An element can then keep its question while the leader changes.
+pub const LEADER: &str = "LEADER";
+
+/// Returns a question with the number of the leader in it. Without a leader, it is about the node that knows most.
+pub fn completed(question: &str, cluster: &Cluster) -> String {
+    let knowledge = |node: &&Node| (node.runs(), node.term(), node.status.as_ref().map(|it| it.last_applied));
+    let node = cluster.leader().or_else(|| cluster.nodes().max_by_key(knowledge));
+    question.replace(LEADER, &node.map_or(1, |node| node.id.0).to_string())
+}
+
+/// Returns the question about a value of a node, such as its `term`. Without a node, it is about the leader.
+pub fn of_node(value: &str, node: Option<NodeId>) -> String {
+    format!("{value} of node {}", number(node))
+}
+
+/// Returns the question about a place in a node's log: whether its entry is committed, or why it has none.
+pub fn of_entry(node: &Node, index: LogIndex) -> String {
+    let value = if index <= node.last_index() {
+        "committed entry"
+    } else {
+        "entry"
+    };
+    of_node(&format!("{value} {index}"), Some(node.id))
+}
+
+/// Returns the question about an item on a node.
+pub fn of_item(item: i64, queue: QueueId, node: Option<NodeId>) -> String {
+    of_node(&format!("item {item} in queue {queue}"), node)
+}
+
+/// Returns the question about the leader's `nextIndex` for a follower.
+pub fn of_next_index(leader: Option<NodeId>, follower: NodeId) -> String {
+    format!("nextIndex of node {} for node {}", number(leader), follower.0)
+}
+
+/// Returns the question about a line of the console, unless no client has sent its command.
+pub fn of_result(line: &ResultLine) -> Option<String> {
+    // A long command is shortened, and its instant is enough to find it.
+    let operation = Some(line.line.as_str()).filter(|it| cluster::command_line::parse(it).is_ok());
+    let which = match &line.outcome {
+        Some(outcome) => format!("at {}", outcome.invoked?),
+        None => "unanswered".to_owned(),
+    };
+    Some(format!("call {which}: {}", operation.unwrap_or_default()))
+}
+
+/// Returns the question about the call of a branch or an opened run that was answered at an instant.
+pub fn of_call(answered: Option<Instant>) -> String {
+    answered.map_or("unanswered call".to_owned(), |at| format!("call at {at}"))
+}
+
+/// Returns the question about a row of the inspector, if its value has one.
+pub fn of_row(name: &str, node: NodeId) -> Option<String> {
+    let value = match name {
+        "term" | "term that is not on disk yet" => "term",
+        "voted for" => "vote",
+        "role" | "leader" | "votes from" | "pre-votes from" => "role",
+        "commit index" | "last applied" => "commit index",
+        "election timer" | "next heartbeat" => "timer",
+        _ => return None,
+    };
+    Some(of_node(value, Some(node)))
+}
+
+fn number(node: Option<NodeId>) -> String {
+    node.map_or(LEADER.to_owned(), |node| node.0.to_string())
+}

@@ -1,0 +1,346 @@
+//! The sentence of each claim.
+
+use std::fmt::{self, Display, Formatter};
+
+use cluster::protocol::{MessageSummary, Reply};
+use raft_core::{Duration, NodeId};
+use trace::NonVoter;
+use trace::protocol::milliseconds;
+
+use super::claim::{Claim, Link, Phase};
+
+/// Returns the numbers of nodes, such as `1, 4, 5`.
+fn numbers(nodes: &[NodeId]) -> String {
+    let numbers: Vec<String> = nodes.iter().map(|node| node.0.to_string()).collect();
+    numbers.join(", ")
+}
+
+fn whole_ms(duration: Duration) -> u64 {
+    duration.0.saturating_add(500) / 1_000
+}
+
+impl Display for Link {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let summary = self.message.map(|message| message.flight.summary);
+        match (&self.claim, summary) {
+            (Claim::Learned(node, index, leader), Some(MessageSummary::Heartbeat { .. })) => {
+                write!(
+                    f,
+                    "A heartbeat of {leader} told {node} that entry {index} is committed."
+                )
+            }
+            (Claim::TimerRestarted(node, leader, timeout), Some(MessageSummary::Heartbeat { .. })) => {
+                write!(
+                    f,
+                    "A heartbeat of {leader} restarted the timer of {node}, with {} ms.",
+                    whole_ms(*timeout)
+                )
+            }
+            (Claim::Stood(node, term), Some(MessageSummary::TimeoutNow { .. })) => {
+                write!(
+                    f,
+                    "The leader asked {node} to take over, so it started the election for {term}."
+                )
+            }
+            (claim, _) => claim.fmt(f),
+        }
+    }
+}
+
+impl Display for Claim {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self {
+            Claim::Crashed(node) => write!(f, "{node} crashed."),
+            Claim::Started(node) => write!(f, "{node} started, as a follower that knows no leader."),
+            Claim::Paused(node) => write!(f, "{node} was paused."),
+            Claim::LinkCut(from, to) => write!(f, "The link from {from} to {to} was cut."),
+            Claim::Fault(text) => write!(f, "This fault was in effect: {text}"),
+            Claim::TimedOut(node, timeout) => {
+                write!(
+                    f,
+                    "{node} heard no leader, and its election timer of {} ms ran out.",
+                    whole_ms(*timeout)
+                )
+            }
+            Claim::TimerFired(node) => write!(f, "The election timer of {node} was ended by hand."),
+            Claim::Called(operation) => write!(f, "A client called “{}”.", operation.short()),
+            Claim::WasAsked(node, request) => write!(f, "{node} got this request: {request}"),
+            Claim::NotRecorded(node) => write!(f, "The recording has no earlier step of {node} that explains this."),
+
+            Claim::ReadFromDisk(node) => write!(f, "{node} found it on its disk when it started."),
+            Claim::WonPreVote(node, term) => {
+                write!(
+                    f,
+                    "A majority said that it would vote for {node}, so it started the election for {term}."
+                )
+            }
+            Claim::Stood(node, term) => write!(f, "{node} started the election for {term}, and voted for itself."),
+            Claim::AskedForPreVotes(node) => write!(f, "{node} asked the others whether they would vote for it."),
+            Claim::HandsOver(leader, to, reason) => write!(f, "{leader} began to hand over to {to}: {reason}"),
+            Claim::Voted(node, candidate, term) => {
+                write!(f, "{candidate} asked for the vote of {node} in {term}, and got it.")
+            }
+            Claim::SpentVote(node, leader, term) => write!(
+                f,
+                "{node} may have voted in {term} before it lost its disk, so it counts its vote as given to {leader}."
+            ),
+            Claim::Won(node, term, votes) if votes == &[*node] => write!(f, "{node} won {term} with its own vote."),
+            Claim::Won(node, term, votes) => write!(f, "{node} won {term} with the votes of Nodes {}.", numbers(votes)),
+            Claim::Follows(node, leader, term) => write!(f, "A message of {leader} showed {node} who leads {term}."),
+            Claim::AdoptedTerm(node, from, term) => {
+                write!(
+                    f,
+                    "A message of {from} had the higher {term}, so {node} entered it as a follower."
+                )
+            }
+            Claim::BecameFollower(node, reason) => write!(f, "{node} became a follower: {reason}"),
+            Claim::HasNoVote(node, term) => write!(f, "{node} has given no candidate its vote in {term}."),
+            Claim::TimerRestarted(node, leader, timeout) => {
+                write!(
+                    f,
+                    "A message of {leader} restarted the timer of {node}, with {} ms.",
+                    whole_ms(*timeout)
+                )
+            }
+            Claim::TimerSet(node, timeout) => write!(f, "{node} set its election timer to {} ms.", whole_ms(*timeout)),
+            Claim::HeartbeatTimer(node) => {
+                write!(f, "{node} leads, so its timer only tells it when to send heartbeats.")
+            }
+
+            Claim::AddedNoOp(leader, index, term) => {
+                write!(f, "{leader} added the empty entry {index} when it won {term}.")
+            }
+            Claim::AddedForClient(leader, index, Some(operation)) => {
+                write!(
+                    f,
+                    "{leader} added entry {index} for the request “{}”.",
+                    operation.short()
+                )
+            }
+            Claim::AddedForClient(leader, index, None) => write!(f, "{leader} added entry {index} for a new client."),
+            Claim::AddedForMembers(leader, index) => {
+                write!(f, "{leader} added entry {index}, which lists the members.")
+            }
+            Claim::AddedSetting(leader, index) => write!(f, "{leader} added entry {index}, a setting of the cluster."),
+            Claim::Copied(node, index, leader) => {
+                write!(f, "{leader} sent entry {index} to {node}, which appended it.")
+            }
+            Claim::InSnapshot(node, index) => write!(f, "{node} has entry {index} only as a part of its snapshot."),
+            Claim::InstalledSnapshot(node, index, leader) => {
+                write!(f, "{leader} sent {node} a snapshot of all entries up to {index}.")
+            }
+            Claim::Committed(leader, index, copies) if copies == &[*leader] => {
+                write!(f, "{leader} committed up to entry {index}: its own disk had it.")
+            }
+            Claim::Committed(leader, index, copies) => {
+                write!(
+                    f,
+                    "{leader} committed up to entry {index}: it counted the copies of Nodes {}.",
+                    numbers(copies)
+                )
+            }
+            Claim::Learned(node, index, leader) => {
+                write!(f, "A message of {leader} told {node} that entry {index} is committed.")
+            }
+            Claim::KnowsNoCommit(node) => {
+                write!(
+                    f,
+                    "{node} has learned of no commit since it started: Raft does not store the commit index."
+                )
+            }
+            Claim::Pushed(node, index, item) => write!(f, "{node} applied entry {index}, which pushes {item}."),
+            Claim::Popped(node, index, item) => write!(f, "{node} applied entry {index}, a pop that took {item}."),
+            Claim::ItemInSnapshot(node, item) => write!(f, "{node} has item {item} from an entry in its snapshot."),
+            Claim::NextBegan(leader, follower, next) => {
+                write!(
+                    f,
+                    "{leader} does not know what {follower} has, so it tries entry {next} first."
+                )
+            }
+            Claim::NextAfterSending(leader, follower, next) => {
+                write!(
+                    f,
+                    "{leader} sent {follower} the entries before {next}, and went on without waiting for an answer."
+                )
+            }
+            Claim::NextAfterAnswer(leader, follower, next) => {
+                write!(f, "{follower} told {leader} that it has all entries before {next}.")
+            }
+            Claim::NextAfterRefusal(leader, follower, next) => {
+                write!(
+                    f,
+                    "{follower} refused an append, so {leader} went back to entry {next}."
+                )
+            }
+            Claim::HasNoNext(node, other) => {
+                write!(
+                    f,
+                    "{node} does not lead {other}, and only a leader has a nextIndex for its followers."
+                )
+            }
+
+            Claim::IsDown(node) => write!(f, "{node} does not run."),
+            Claim::IsNoVoter(node, NonVoter::Learner) => {
+                write!(f, "{node} is a learner, so it neither stands nor counts.")
+            }
+            Claim::IsNoVoter(node, NonVoter::Rejoining) => {
+                write!(
+                    f,
+                    "{node} may have lost its disk, so it neither stands nor counts until it has caught up."
+                )
+            }
+            Claim::IsNoVoter(node, NonVoter::Outside) => write!(f, "{node} is not a member."),
+            Claim::HasLeader(node, leader) => {
+                write!(
+                    f,
+                    "{node} follows {leader}, and starts no election until its timer runs out."
+                )
+            }
+            Claim::WaitsForTimer(node, left) => {
+                write!(
+                    f,
+                    "{node} starts an election only when its timer runs out, in {} ms.",
+                    whole_ms(*left)
+                )
+            }
+            Claim::LacksVotes(node, votes, voters) => {
+                write!(
+                    f,
+                    "{node} has the support of {votes} of {voters} voters, and needs a majority."
+                )
+            }
+            Claim::Election(claim) => claim.fmt(f),
+            Claim::NoLeader => f.write_str("No node leads, and only a leader commits entries."),
+            Claim::TooFewRun(running, voters) => {
+                write!(f, "{running} of {voters} voters run, and that is no majority.")
+            }
+            Claim::OnItsWay(from, to) => write!(f, "A message from {from} to {to} is still on its way."),
+            Claim::Lost(from, to) => write!(f, "The last message from {from} to {to} was lost."),
+            Claim::Writes(node, index) => write!(f, "{node} is still writing entry {index} to its disk."),
+            Claim::LacksEntry(node, index, leader) => write!(f, "{node} has not got entry {index} from {leader} yet."),
+            Claim::LogEnds(node, last) => {
+                write!(
+                    f,
+                    "The log of {node} ends at index {last}, and no leader has the entry that you ask about."
+                )
+            }
+            Claim::HasOtherEntry(node, index, leader) => {
+                write!(
+                    f,
+                    "The leader, {leader}, does not have the entry {index} of {node}, so it cannot commit it."
+                )
+            }
+            Claim::LacksCopies(leader, index, copies, voters) => {
+                write!(
+                    f,
+                    "{leader} counts entry {index} on {} of {voters} disks, and needs a majority.",
+                    copies.len()
+                )
+            }
+            Claim::OfEarlierTerm(leader, index, term) => write!(
+                f,
+                "A majority has entry {index}, but it is from {term}: {leader} commits it only together with an entry of its own term."
+            ),
+            Claim::NotTold(node, index, leader) => {
+                write!(
+                    f,
+                    "{leader} has committed entry {index}, but {node} has not heard that yet."
+                )
+            }
+            Claim::NotApplied(node, index, item) => {
+                write!(f, "Entry {index} pushes {item}, and {node} has not applied it yet.")
+            }
+            Claim::PushRefused(node, index, item) => {
+                write!(
+                    f,
+                    "{node} applied entry {index}, but its queues refused the push of {item}."
+                )
+            }
+            Claim::NoPush(node, item) => write!(
+                f,
+                "Neither the log of {node} nor that of a leader has a push of {item}."
+            ),
+
+            Claim::Took(operation, took, longest) => {
+                write!(
+                    f,
+                    "“{}” took {}. The longest part: {longest}.",
+                    operation.short(),
+                    milliseconds(*took)
+                )
+            }
+            Claim::Waits(operation, took) => write!(
+                f,
+                "“{}” has had no answer for {}.",
+                operation.short(),
+                milliseconds(*took)
+            ),
+            Claim::GaveUp(operation, took) => {
+                write!(
+                    f,
+                    "The client gave up “{}” after {}.",
+                    operation.short(),
+                    milliseconds(*took)
+                )
+            }
+            Claim::Received(node) => write!(f, "{node} got a request of the client, and did not answer it."),
+            Claim::Replied(node, reply) => write_reply(f, *node, *reply),
+            Claim::ConfirmsRead(leader) => {
+                write!(f, "{leader} answers only when a majority confirms that it still leads.")
+            }
+            Claim::ReachedNobody => f.write_str("No running node has got the request yet."),
+            Claim::Held(entries, calls) => {
+                write!(
+                    f,
+                    "The checkers have found no violation. Committed entries: {entries}. Judged calls: {calls}."
+                )
+            }
+            Claim::Checkers(text) => f.write_str(text),
+        }
+    }
+}
+
+fn write_reply(f: &mut Formatter<'_>, node: NodeId, reply: Reply) -> fmt::Result {
+    match reply {
+        Reply::Answered(_) => write!(f, "{node} answered the client."),
+        Reply::SessionOpened(_) => write!(f, "{node} opened a session for the client, which a first write needs."),
+        Reply::NotLeader { leader: Some(leader) } | Reply::Lost { leader: Some(leader) } => {
+            write!(f, "{node} did not lead, and sent the client to {leader}.")
+        }
+        Reply::NotLeader { leader: None } | Reply::Lost { leader: None } => {
+            write!(f, "{node} told the client that it knows no leader.")
+        }
+        reply => write!(f, "{node} refused a request of the client: {reply}"),
+    }
+}
+
+impl Phase {
+    /// Returns the key for scripts and style sheets.
+    pub fn key(self) -> &'static str {
+        match self {
+            Phase::NoLeader => "no_leader",
+            Phase::Unanswered => "no_answer",
+            Phase::Redirected => "redirected",
+            Phase::Session => "session",
+            Phase::Network => "network",
+            Phase::InLeader => "in_leader",
+            Phase::Flush => "flush",
+            Phase::Majority => "majority",
+        }
+    }
+}
+
+impl Display for Phase {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Phase::NoLeader => "the wait for a leader",
+            Phase::Unanswered => "requests without an answer",
+            Phase::Redirected => "redirections",
+            Phase::Session => "opening the session",
+            Phase::Network => "the network",
+            Phase::InLeader => "waiting in the leader",
+            Phase::Flush => "the flush",
+            Phase::Majority => "the wait for a majority",
+        })
+    }
+}

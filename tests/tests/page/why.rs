@@ -1,0 +1,119 @@
+//! *Why?*: a click, a key or a long press on a value explains it.
+
+use tests::{Page, drive, eventually};
+use thirtyfour::Key;
+
+use crate::learning::says;
+use crate::simple_layout::{first_screen, flaws};
+use crate::time::past;
+
+fn key(page: &Page, key: Key) {
+    page.press(char::from(key).to_string());
+}
+
+/// Waits until a node knows that all entries of its log are committed, and that there are at least so many.
+fn knows_all(page: &Page, id: u8, count: u64) -> u64 {
+    eventually(20.0, "the commit on the follower", || {
+        let node = page.eval(&format!("return (await ftqueue.status()).nodes[{id} - 1]"));
+        node["commit_index"]
+            .as_u64()
+            .filter(|index| *index >= count && node["last_index"] == *index)
+    })
+}
+
+#[test]
+fn a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited() {
+    drive("?view=simple&speed=1", |page| {
+        first_screen(page);
+        let old = page.leader_within(10.0);
+        page.click(&format!("[data-node='{old}']"));
+        page.other_leader_within(20.0, old);
+        let follower = page.follower();
+        let last = knows_all(page, follower, 2);
+
+        page.click(".pace [data-do=why]");
+        page.click(&format!("[data-copy='{follower}'] .firm:not(:has(~ .firm))"));
+        says(
+            page,
+            ".answer h3",
+            &format!("Why does Node {follower} know that entry {last} is committed?"),
+        );
+        says(page, ".causes li:first-child", "committed up to");
+        says(page, ".causes", "won term");
+        assert_eq!(flaws(page), Vec::<String>::new());
+
+        let answer = page.eval(&format!(
+            "return await ftqueue.why('entry {last} is committed on node {follower}')"
+        ));
+        assert!(
+            page.text(".causes li:first-child")
+                .contains(answer["answer"].as_str().unwrap())
+        );
+        let message = &answer["causes"][0]["message"];
+        let flight = message["sent_us"].as_u64().unwrap()..message["arrives_us"].as_u64().unwrap();
+        key(page, Key::Down);
+        eventually(10.0, "the message in flight", || {
+            past(page)["at_us"].as_u64().filter(|at| flight.contains(at))
+        });
+        key(page, Key::Left);
+        eventually(10.0, "the previous change", || {
+            (past(page)["at_us"] == flight.end).then_some(())
+        });
+        key(page, Key::Escape);
+        eventually(10.0, "the present", || past(page).is_null().then_some(()));
+
+        page.press("y");
+        page.click(&format!("[data-node='{old}']"));
+        says(page, ".causes", &format!("Node {old} crashed."));
+        page.press_while(&format!("[data-node='{follower}']"), || {
+            says(page, ".answer h3", &format!("Node {follower}"));
+        });
+        page.click_text(".answer-further button", "Term");
+        says(page, ".answer h3", &format!("Why is Node {follower} in term"));
+        page.resize(380, 800);
+        says(page, ".causes", &format!("Node {follower}"));
+        assert_eq!(
+            page.status().up().count(),
+            4,
+            "no question has crashed or started a node"
+        );
+    });
+}
+
+#[test]
+fn the_slowest_call_is_found_and_its_time_is_divided() {
+    drive("?nodes=3", |page| {
+        let leader = page.leader_within(10.0);
+        page.submit("create_queue 7");
+        let others: Vec<u8> = (1..=3).filter(|id| *id != leader).collect();
+        page.crash(others[0]);
+        page.crash(leader);
+        page.eval("window.slow = ftqueue.submit('push 1 42')");
+        page.press("y");
+        page.click(".res-line.waiting");
+        says(page, ".causes", "1 of 3 voters run");
+        page.click("[data-do=close-answer]");
+        page.restart(others[0]);
+        let took_ms = page.eval("return (await slow).virtual_ms").as_f64().unwrap();
+        page.submit("push 1 7");
+
+        page.click("[data-do=sort-results]");
+        let slowest = page.eval("return await ftqueue.why('slowest call')");
+        let called = slowest["answer"].as_str().unwrap().split(['“', '”']).nth(1).unwrap();
+        says(page, ".empty + .res-line", called);
+        page.click(".ring-space [data-do=why]");
+        page.click_text(".res-line .line", "push 1 42");
+        says(page, ".time-parts", "the wait for a leader");
+        let sum_ms = page.eval("return [...document.querySelectorAll('.time-parts dd')].reduce((sum, it) => sum + parseFloat(it.innerText), 0)");
+        assert!(
+            (sum_ms.as_f64().unwrap() - took_ms).abs() < 0.06,
+            "{sum_ms} of {took_ms}"
+        );
+
+        page.click(".ring-space [data-do=why]");
+        page.click(".queues .items i");
+        says(page, ".causes", "A client called “push 1 42”.");
+        let refusal = page.try_eval("return await ftqueue.why('the weather')").unwrap_err();
+        assert!(refusal.contains("commit index of node 2"), "{refusal}");
+    });
+}
