@@ -9,7 +9,7 @@ use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::Path;
 
 use raft_core::Instant;
-use recorder::ReplayedRun;
+use recorder::{Boots, ReplayedRun};
 use sim::{FaultSpec, Progress, Scenario, run_observed, run_with_states};
 use trace::RunEvent;
 use trace::export::tracks::Tracks;
@@ -46,12 +46,21 @@ impl Source {
 
     /// Returns the numbers of the faults that roll the cluster back.
     fn rollbacks(&self) -> BTreeSet<usize> {
-        let Source::Simulated(scenario) = self else {
-            return BTreeSet::new();
+        let scenario = match self {
+            Source::Simulated(scenario) => Some(&**scenario),
+            Source::Recorded(run) => run.scenario(),
         };
-        let faults = scenario.faults.iter().enumerate();
+        let faults = scenario.into_iter().flat_map(|it| &it.faults).enumerate();
         let rollbacks = faults.filter(|(_, fault)| matches!(fault.what, FaultSpec::GoBack { .. }));
         rollbacks.map(|(number, _)| number).collect()
+    }
+
+    /// Returns the boots that the events do not report.
+    fn boots(&self) -> Boots {
+        match self {
+            Source::Simulated(_) => Boots::new(),
+            Source::Recorded(run) => run.boots(),
+        }
     }
 
     /// Passes all events for this format to `on_event`, as long as `goes_on` returns true. Returns whether the run violates a guarantee.
@@ -87,7 +96,7 @@ impl To {
         match self {
             To::Text(format) => format.exporter(out),
             To::Perfetto => Box::new(Tracks::new(Perfetto::new(out))),
-            To::Tla => Box::new(Tla::new(out, source.rollbacks())),
+            To::Tla => Box::new(Tla::new(out, source.rollbacks(), source.boots())),
         }
     }
 }

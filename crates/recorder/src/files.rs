@@ -1,11 +1,13 @@
 //! [`RunFiles`]: opens runs from files and links, exports them, and saves them for the next visit.
 
+mod boots;
 mod exports;
 mod opening;
 mod persisted_runs;
 mod replayed_run;
 mod saved_runs;
 
+pub use boots::{Boot, Boots};
 pub use exports::FilePart;
 pub(crate) use opening::{OpenedRuns, add_opened, runs_of_link};
 pub use replayed_run::ReplayedRun;

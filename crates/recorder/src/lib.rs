@@ -38,7 +38,7 @@ mod timeline_control;
 mod words;
 
 pub use fault_search::Search;
-pub use files::{FilePart, OPENED_BYTES_MAX, ReplayedRun, RunFiles};
+pub use files::{Boot, Boots, FilePart, OPENED_BYTES_MAX, ReplayedRun, RunFiles};
 pub use recorder::Recorder;
 pub use recording::{FileCommand, KEPT_BYTES_MAX, Recording};
 pub use run_file::{FILE_BYTES_MAX, RUN_BYTES_MAX, RunFileError, body_of, with_head};

@@ -28,5 +28,6 @@ mod signals;
 mod stops;
 mod stored;
 mod supervisor;
+mod tla;
 mod tls;
 mod upgrade;

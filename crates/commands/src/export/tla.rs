@@ -12,6 +12,7 @@ use cluster::protocol::{MessageId, NodeEvent, Recovery};
 use raft_core::{
     Configuration, Event, FollowReason, LeadershipEvent, LogIndex, MembershipEvent, NodeId, RejoinEnd, Term,
 };
+use recorder::Boots;
 use trace::export::Exporter;
 use trace::{NodeState, RunEvent, RunEventKind};
 
@@ -25,6 +26,8 @@ const RECOVERED: &str = "the cluster is recovered, and begins a new history";
 /// What the translation remembers of a node.
 #[derive(Clone, Default)]
 struct Known {
+    /// The number of its latest start.
+    boot: Option<u32>,
     leads: bool,
     leader: Option<NodeId>,
     /// The index of the configuration that it uses.
@@ -53,6 +56,8 @@ pub(super) struct Tla<W> {
     out: W,
     /// The numbers of the faults that roll the cluster back.
     rollbacks: BTreeSet<usize>,
+    /// The boots of a recording. Its events do not report them.
+    boots: Boots,
     founders: Option<Vec<NodeId>>,
     /// All nodes that have started, or are in a configuration.
     named: BTreeSet<NodeId>,
@@ -70,10 +75,11 @@ pub(super) struct Tla<W> {
 }
 
 impl<W: Write> Tla<W> {
-    pub(super) fn new(out: W, rollbacks: BTreeSet<usize>) -> Tla<W> {
+    pub(super) fn new(out: W, rollbacks: BTreeSet<usize>, boots: Boots) -> Tla<W> {
         Tla {
             out,
             rollbacks,
+            boots,
             founders: None,
             named: BTreeSet::new(),
             nodes: BTreeMap::new(),
@@ -133,6 +139,7 @@ impl<W: Write> Tla<W> {
                 let is_wiped = known.is_lost && found.hard_state.term == Term(0);
                 let wipes = known.wipes + u32::from(is_wiped);
                 *known = Known {
+                    boot: known.boot,
                     wipes,
                     ..Known::default()
                 };
@@ -304,17 +311,38 @@ impl<W: Write> Exporter for Tla<W> {
             RunEventKind::Recovered { .. } => self.ends_early = Some(RECOVERED),
             RunEventKind::Started {
                 node,
+                boot,
                 recovery,
                 membership,
                 ..
             } => {
-                if self.named.is_empty() && recovery.hard_state.term > Term(0) {
+                let known = self.nodes.entry(*node).or_default();
+                let (before, recorded) = (known.boot.replace(*boot), self.boots.remove(&(*node, *boot)));
+                if before == Some(*boot) {
+                    self.ends_early = Some("a node has run on while it was not recorded");
+                    return Ok(());
+                }
+                let is_first = self.named.is_empty() || before.is_none() && recorded.is_some();
+                if is_first && recovery.hard_state.term > Term(0) {
                     let why = "the specification starts with empty disks, and this run does not";
                     return Err(io::Error::new(ErrorKind::InvalidInput, why));
                 }
                 self.founders.get_or_insert_with(|| membership.voters.clone());
                 self.named.extend(membership.voters.iter().chain([node]));
-                self.open = Some((*node, Open::Start(recovery.clone()), event.clone()));
+                let mut found = recovery.clone();
+                if let Some(recorded) = &recorded {
+                    // A disk that is only in memory is also empty at the first start.
+                    known.is_lost |= recorded.has_lost_data && before.is_some();
+                    // The node has taken this mark from its disk, and shows no vote.
+                    if recorded.is_rejoining && found.hard_state.term > Term(0) {
+                        found.hard_state.voted_for = Some(NodeId::NOBODY);
+                    }
+                }
+                self.open = Some((*node, Open::Start(found), event.clone()));
+                for fact in recorded.into_iter().flat_map(|recorded| recorded.facts) {
+                    let what = RunEventKind::Reported { node: *node, fact };
+                    self.write_event(&RunEvent { at: event.at, what })?;
+                }
             }
             RunEventKind::State { node, state } => {
                 let before = self.nodes.entry(*node).or_default().state.replace(*state);

@@ -4,9 +4,11 @@ use std::io::ErrorKind;
 
 use cluster::clock::Clock;
 use raft_core::{Instant, NodeId};
+use sim::Scenario;
 use trace::RunEvent;
 use trace::protocol::Verdict;
 
+use super::boots::{Boots, boots_of};
 use super::exports::events_of;
 use super::opening::open_saved;
 use crate::recording::{KEPT_BYTES_MAX, Recording};
@@ -81,6 +83,17 @@ impl ReplayedRun {
         let handle = |event: &RunEvent| goes_on(event).then_some(()).ok_or(ErrorKind::Interrupted.into());
         // The only error is the one that ends the replay.
         let _ = run_to_completion(events.replay(&Yielder::default(), handle));
+    }
+
+    /// Returns which starts among these events are boots, and what the events do not say about them.
+    pub fn boots(&self) -> Boots {
+        boots_of(&self.recording)
+    }
+
+    /// Returns the scenario with which these events begin, if the first run is a simulation.
+    pub fn scenario(&self) -> Option<&Scenario> {
+        let lineage = self.recording.lineage(self.recording.run_shown(), Instant::NEVER);
+        lineage.last()?.0.scenario.as_ref()
     }
 
     /// Returns the verdict that the page shows.

@@ -93,7 +93,7 @@ enum Task {
     /// Checks the TLA+ specification, and holds runs of the real code against it
     ///
     /// TLC visits every state of a small model of spec/Raft.tla. It then accepts or rejects runs step
-    /// by step: simulated ones under all faults, one of Workers, one of processes, and runs without a
+    /// by step: simulated ones under all faults, some of Workers and of processes, and runs without a
     /// rule, which it must reject. A rejection names the instant, the node and the action.
     ///
     /// TLC needs Java. Without --tlc, pip installs a copy of 2020 that is pinned by its hash.
@@ -283,7 +283,7 @@ enum TestGroup {
     Native,
     /// Simulated clusters: fixed seeds, new seeds, and runs with one rule of Raft off
     Simulation,
-    /// The TLA+ specification: its smallest model, and runs against it; needs Java
+    /// The TLA+ specification: one of its models, and runs against it; needs Java
     Spec,
     /// A minute of server processes under load and faults; needs root
     Endurance,

@@ -16,7 +16,7 @@ pub use tlc::{Tlc, to_prepare};
 /// How much is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extent {
-    /// The smallest model, a few runs and a few rules.
+    /// One model, a few runs and a few rules.
     Quick,
     /// All models, many runs and all rules.
     Long,
@@ -30,8 +30,18 @@ const LONG_SEEDS: Range<u64> = 0..60;
 /// The size of each simulated run.
 const RUN_FLAGS: [&str; 4] = ["--seconds", "15", "--rate", "10"];
 
-/// A run of Workers, and one of processes.
-const RECORDED_RUNS: [&str; 2] = ["tests/released/e1f0757/page-run.ftqr", "tests/released/e3649d1/run.ftq"];
+/// Runs of Workers and of processes. A run that must be rejected has the action and the words of its first wrong step.
+const RECORDED_RUNS: [(&str, Option<(&str, &str)>); 5] = [
+    ("tests/released/e1f0757/page-run.ftqr", None),
+    ("tests/released/e3649d1/run.ftq", None),
+    ("tests/recorded/restart.ftq", None),
+    ("tests/recorded/wipe.ftq", None),
+    // It lacks `rejoin_as_learner`, so its wiped node acknowledges entries as if it had lost nothing.
+    (
+        "tests/released/7503e0a/branch.ftqr",
+        Some(("Send", "Node 2  Sent message 2-2-2 to Node 1: log matches")),
+    ),
+];
 
 /// Flags that make some rules needed more often.
 const BASIC_RAFT: &str = "--features none";
@@ -92,8 +102,12 @@ const SEEDS_FOR_RULE: u64 = 100;
 pub fn check(workspace: &Workspace, tlc: &Tlc, extent: Extent) -> Result<()> {
     let is_quick = extent == Extent::Quick;
     let ftq = workspace.program("ftq", "ftq")?;
-    for file in RECORDED_RUNS {
-        accept(tlc, &ftq, &workspace.root.join(file), file)?;
+    for (file, wrong_step) in RECORDED_RUNS {
+        let run = workspace.root.join(file);
+        match wrong_step {
+            None => accept(tlc, &ftq, &run, file)?,
+            Some(step) => reject_at(tlc, &ftq, &run, file, step)?,
+        }
     }
     for seed in if is_quick { QUICK_SEEDS } else { LONG_SEEDS } {
         let flags = ["--faults", "all", "--features", "all"];
@@ -125,6 +139,16 @@ fn accept(tlc: &Tlc, ftq: &Path, run: &Path, name: &str) -> Result<()> {
     let verdict = judge(tlc, ftq, run)?;
     ensure!(matches!(verdict, Verdict::Accepted { .. }), "{name}: {verdict}");
     println!("{name}: {verdict}");
+    Ok(())
+}
+
+fn reject_at(tlc: &Tlc, ftq: &Path, run: &Path, name: &str, (wrong, words): (&str, &str)) -> Result<()> {
+    let verdict = judge(tlc, ftq, run)?;
+    ensure!(
+        matches!(&verdict, Verdict::Rejected { action, event, .. } if action == wrong && event.contains(words)),
+        "{name} must fail at the action {wrong} of \"{words}\", and is {verdict}"
+    );
+    println!("{name}, which breaks a rule on purpose: {verdict}");
     Ok(())
 }
 
