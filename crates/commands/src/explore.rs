@@ -14,7 +14,7 @@ use crate::seeds::processors;
 use crate::signals::Signals;
 use crate::{files, out};
 pub(crate) use flags::Explore;
-use report::{Answer, Saved, grouped};
+use report::{Answer, Saved, progress_text};
 
 /// Runs the command.
 ///
@@ -38,10 +38,7 @@ pub(crate) fn explore(args: &Explore) -> Result<Exit, String> {
     let report = threads.install(|| {
         let mut line = Line::new();
         search(&start, &bounds, (args.memory * 1e9) as usize, |progress| {
-            line.update(|| {
-                let (states, gigabytes) = (grouped(progress.states), progress.bytes as f64 / 1e9);
-                format!("depth {}: {states} states, {gigabytes:.1} GB", progress.depth)
-            });
+            line.update(|| progress_text(progress));
             !signals.received() && args.minutes.is_none_or(|minutes| seconds() < minutes * 60.0)
         })
     });
@@ -65,7 +62,7 @@ pub(crate) fn explore(args: &Explore) -> Result<Exit, String> {
     }
     Ok(match (&report.end, signals.exit_code()) {
         (End::Violated(_), _) => Exit::Violation,
-        (End::Complete, _) if answer.missing().is_empty() => Exit::Clean,
+        (End::Complete, _) if answer.keeps_its_promise() => Exit::Clean,
         (End::Complete, _) => Exit::Violation,
         (_, Some(code)) => Exit::Interrupted(code),
         (End::OutOfMemory | End::Stopped, None) => Exit::Unknown,

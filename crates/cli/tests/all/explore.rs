@@ -1,5 +1,7 @@
 //! Tests `ftq explore` as people and scripts use it.
 
+use std::path::Path;
+
 use crate::command::{ftq, json, refused, temporary};
 
 #[test]
@@ -31,6 +33,8 @@ fn a_complete_search_names_its_bounds_and_what_it_leaves_out() {
         "--terms 1 --commands 1",
         "seen: a follower installs a snapshot",
         "left out: ",
+        "between two deadlines",
+        "three questions",
         "fingerprint",
     ] {
         assert!(text.contains(said), "{said} is not in {text}");
@@ -80,6 +84,94 @@ fn a_violation_is_saved_as_a_run_from_which_another_search_can_start() {
     assert!(why.contains("must start earlier: Leader Completeness"), "{why}");
 }
 
+/// The command of the manual.
+#[test]
+fn figure_8_follows_from_a_file_of_the_repository() {
+    let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/searches/figure-8.ftq");
+    let trace = temporary("figure 8.ftq");
+    let mut arguments = vec![
+        "explore",
+        "--from",
+        from.to_str().unwrap(),
+        "--trace",
+        trace.to_str().unwrap(),
+    ];
+    arguments.extend("--at 0.014 --commands 0 --crashes 1 --ablate commit_own_term_only --json".split(' '));
+    let (code, answer) = json(&arguments);
+    assert_eq!(
+        (code, &answer["violation"]["property"]),
+        (1, &"Leader Completeness".into()),
+        "{answer}"
+    );
+}
+
+#[test]
+fn a_changed_case_that_misses_its_subject_says_so_and_succeeds() {
+    for (flags, name, words) in [
+        (
+            "snapshot --terms 1 --snapshot-after 9",
+            "snapshot",
+            "a follower installs a snapshot",
+        ),
+        ("members --nodes 1", "change", "a change of the members is complete"),
+    ] {
+        let arguments: Vec<&str> = ["explore"].into_iter().chain(flags.split(' ')).collect();
+        let text = String::from_utf8(ftq(&arguments).stdout).unwrap();
+        assert!(text.contains(&format!("not seen: {words}")), "{text}");
+        let (code, answer) = json(&[&arguments[..], &["--json"]].concat());
+        assert_eq!((code, &answer["not_seen"]), (0, &vec![name].into()), "{answer}");
+    }
+}
+
+#[test]
+fn the_warnings_fit_the_saved_run_from_which_a_search_starts() {
+    let (from, trace) = (temporary("led.ftq"), temporary("led further.ftq"));
+    let (from, trace) = (from.to_str().unwrap(), trace.to_str().unwrap());
+    for (nodes, flags, warning) in [
+        ("3", "--at 2 --terms 0", "[]"),
+        ("3", "--at 0 --terms 0", "no leader is elected"),
+        ("5", "--at 2 --terms 1 --commands 0 --writes 0", "no further leader"),
+        (
+            "3",
+            "wipe --at 2 --terms 1",
+            "the saved run lacks the feature rejoin_as_learner",
+        ),
+    ] {
+        let mut sim = vec!["sim", "--nodes", nodes, "--trace", from];
+        sim.extend("--seed 1 --seconds 3 --rate 10 --faults none --features none".split(' '));
+        assert!(ftq(&sim).status.success());
+        let mut arguments = vec!["explore", "--from", from, "--trace", trace, "--json"];
+        arguments.extend(flags.split(' '));
+        let (_, answer) = json(&arguments);
+        assert!(answer["warnings"].to_string().contains(warning), "{flags}: {answer}");
+    }
+}
+
+#[test]
+fn the_help_lists_only_bounds_as_bounds() {
+    let help = String::from_utf8(ftq(&["explore", "-h"]).stdout).unwrap();
+    let bounds = help.split("\n\n").find(|part| part.starts_with("Bounds")).unwrap();
+    let (_, answer) = json(&["explore", "--terms", "0", "--json"]);
+    let flags = bounds
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("--")?.split(' ').next());
+    let others: Vec<&str> = flags.filter(|flag| answer["bounds"].get(flag).is_none()).collect();
+    assert_eq!(others, [""; 0]);
+}
+
+#[test]
+fn the_manual_has_every_key_of_the_answer() {
+    let manual = include_str!("../../../../docs/reference/command-line.md");
+    let row = manual
+        .lines()
+        .find(|line| line.starts_with("| `explore` | `complete`"))
+        .unwrap();
+    let (_, answer) = json(&["explore", "--terms", "0", "--json"]);
+    for key in answer.as_object().unwrap().keys() {
+        assert!(row.contains(&format!("`{key}`")), "{key}");
+    }
+}
+
 #[test]
 fn a_search_that_a_limit_stops_does_not_succeed() {
     for (limit, name) in [(["--memory", "0.005"], "memory"), (["--minutes", "0.001"], "time")] {
@@ -120,7 +212,7 @@ fn a_result_that_could_mislead_has_a_warning() {
         (["--nodes", "3"], "[]"),
         (["--nodes", "4"], "no leader is elected"),
         (["--ablate", "commit_by_both_majorities"], "beyond these bounds"),
-        (["--wipes", "1"], "rejoin_as_learner"),
+        (["--wipes", "1"], "Add rejoin_as_learner to --features"),
     ] {
         let small = [
             "explore",

@@ -67,13 +67,13 @@ pub(crate) struct Explore {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=JOBS_MAX), help_heading = "Limits")]
     pub(super) jobs: Option<u16>,
     /// Also visits states that differ only in the numbers of their nodes
-    #[arg(long)]
+    #[arg(long, help_heading = "Limits")]
     no_symmetry: bool,
     /// The file for the run to a violation
-    #[arg(long, value_name = "FILE", default_value = "failure.ftq")]
+    #[arg(long, value_name = "FILE", default_value = "failure.ftq", help_heading = "Output")]
     pub(super) trace: PathBuf,
     /// Prints one JSON object
-    #[arg(long)]
+    #[arg(long, help_heading = "Output")]
     pub(super) json: bool,
 }
 

@@ -1,6 +1,7 @@
 //! The answer of `ftq explore`, for people and as JSON.
 
-use explore::{Bounds, Counterexample, End, Milestone, Report, Start};
+use explore::{Bounds, Counterexample, End, Milestone, Progress, Report, Start, walk};
+use raft_core::{Instant, Role};
 use serde_json::{Map, Value, json};
 use sim::check::Violation;
 
@@ -9,8 +10,9 @@ use crate::extension_flags::{list, names};
 use crate::out::{counted, quoted, violation_to_json};
 
 /// What no search covers.
-const LEFT_OUT: &str =
-    "runs beyond the bounds, reads, retries of clients, damaged disks, and whether the cluster makes progress";
+const LEFT_OUT: &str = "runs beyond the bounds, steps between two deadlines of a node (each is before all or after all of them), \
+                        more than three questions of leaders about a snapshot, reads, retries of clients, damaged disks, and \
+                        whether the cluster makes progress";
 
 /// What became of the run to a violation.
 pub(super) struct Saved {
@@ -32,18 +34,38 @@ pub(super) struct Answer<'a> {
 }
 
 impl Answer<'_> {
-    /// Returns what the case promises and the search has not seen.
-    pub(super) fn missing(&self) -> Vec<Milestone> {
-        let promised = self.args.promised().iter().copied();
-        promised.filter(|it| !self.report.milestones.contains_key(it)).collect()
+    /// Returns what the case is about and the search has not seen.
+    fn missing(&self) -> Vec<Milestone> {
+        let subjects = self.args.case.shows.iter().copied();
+        subjects.filter(|it| !self.report.milestones.contains_key(it)).collect()
+    }
+
+    /// Reports whether the search has seen all that its case promises.
+    pub(super) fn keeps_its_promise(&self) -> bool {
+        self.missing().iter().all(|it| !self.args.promised().contains(it))
+    }
+
+    /// Reports whether a node leads in the first state.
+    fn starts_with_leader(&self) -> bool {
+        let scenario = walk(self.start, &self.bounds, 0, |_| 0).scenario;
+        let at = scenario.moves.last().map_or(Instant(0), |(at, _)| *at);
+        let (world, _) = sim::run_up_to(&scenario, at, |_| true);
+        world.nodes().any(|node| node.view().role == Role::Leader)
     }
 
     /// Returns why the result says less about the core than it seems to.
     fn warnings(&self) -> Vec<&'static str> {
         let (is_complete, settings) = (self.report.end == End::Complete, self.start.settings());
+        let elects_nobody = is_complete && !self.report.milestones.contains_key(&Milestone::Election);
+        let keeps_leader = elects_nobody && self.starts_with_leader();
+        let cannot_rejoin = self.saved.is_some() && self.bounds.wipes > 0 && !settings.features.rejoin_as_learner;
         let warnings = [
             (
-                is_complete && !self.report.milestones.contains_key(&Milestone::Election),
+                keeps_leader && self.bounds.terms > 0,
+                "no further leader is elected in any of these states. An election needs room for a message to each further voter of a majority: raise --messages",
+            ),
+            (
+                elects_nobody && !keeps_leader,
                 "no leader is elected in any of these states. An election needs a new term, and room for a message to each further voter of a majority: raise --terms or --messages",
             ),
             (
@@ -51,8 +73,12 @@ impl Answer<'_> {
                 "this does not show that the rule is needless: its case can lie beyond these bounds",
             ),
             (
-                self.saved.is_some() && self.bounds.wipes > 0 && !settings.features.rejoin_as_learner,
-                "basic Raft does not survive a wiped disk. `ftq explore wipe` has the feature rejoin_as_learner for that",
+                cannot_rejoin && self.args.from.is_none(),
+                "basic Raft does not survive a wiped disk. Add rejoin_as_learner to --features",
+            ),
+            (
+                cannot_rejoin && self.args.from.is_some(),
+                "basic Raft does not survive a wiped disk, and the saved run lacks the feature rejoin_as_learner. Save a run that has it, with `ftq sim --features`",
             ),
         ];
         warnings
@@ -72,8 +98,7 @@ impl Answer<'_> {
 
     pub(super) fn to_text(&self) -> String {
         let progress = self.report.progress;
-        let plural = if progress.states == 1 { "" } else { "s" };
-        let states = format!("{} state{plural}", grouped(progress.states));
+        let states = many(progress.states, "state");
         let stopped = |why: String, advice: &str| {
             let depth = counted(progress.depth, "step");
             format!("stopped {why}: {states}, no violation in any run of up to {depth}{advice}")
@@ -113,12 +138,12 @@ impl Answer<'_> {
             lines.push(format!("with the nodes in every order, the {states} stand for {all}"));
         }
         lines.push(format!(
-            "{states} in {:.1} s, {} a second, {:.2} GB; {} steps of the core served {} transitions",
+            "{states} in {:.1} s, {} a second, {:.2} GB; {} of the core served {}",
             self.wall_seconds,
             grouped((progress.states as f64 / self.wall_seconds) as u64),
             progress.bytes as f64 / 1e9,
-            grouped(progress.real_steps),
-            grouped(progress.transitions),
+            many(progress.real_steps, "step"),
+            many(progress.transitions, "transition"),
         ));
         lines.join("\n") + "\n"
     }
@@ -236,10 +261,39 @@ impl Answer<'_> {
     }
 }
 
+/// Returns the line that shows a running search.
+pub(super) fn progress_text(progress: &Progress) -> String {
+    let (states, gigabytes) = (many(progress.states, "state"), progress.bytes as f64 / 1e9);
+    format!("depth {}: {states}, {gigabytes:.1} GB", progress.depth)
+}
+
+/// Returns a number that can be large, with its noun.
+fn many(count: u64, name: &str) -> String {
+    let plural = if count == 1 { "" } else { "s" };
+    format!("{} {name}{plural}", grouped(count))
+}
+
 /// Returns a number with commas between its thousands.
-pub(super) fn grouped(number: u64) -> String {
+fn grouped(number: u64) -> String {
     match number {
         0..1_000 => number.to_string(),
         _ => format!("{},{:03}", grouped(number / 1_000), number % 1_000),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_progress_counts_its_states() {
+        let line = |states| {
+            progress_text(&Progress {
+                states,
+                ..Progress::default()
+            })
+        };
+        assert_eq!(line(1), "depth 0: 1 state, 0.0 GB");
+        assert_eq!(line(1_001), "depth 0: 1,001 states, 0.0 GB");
     }
 }

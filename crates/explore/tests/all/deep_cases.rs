@@ -1,5 +1,8 @@
 //! Violations that are too far from empty disks. A search finds each from an instant of a run.
 
+use std::fs;
+use std::path::Path;
+
 use explore::{Bounds, End, Mistakes, Progress, Start, search, walk};
 use ftqueue::{Label, Operation, Write};
 use raft_core::{Duration, Features, Instant, NodeId, Rule};
@@ -43,6 +46,7 @@ fn figure_8_follows_from_two_leaders_that_reached_nobody() {
     let mut scenario = walk(&empty, &TWO_TERMS, 0, |_| 0).scenario;
     let instants = (1..).map(|number| Instant(number * 1_000));
     scenario.moves.extend(instants.zip(moves.concat()));
+    assert_is_kept("figure-8.ftq", &scenario);
 
     let bounds = Bounds {
         writes: 1,
@@ -61,6 +65,17 @@ fn figure_8_follows_from_two_leaders_that_reached_nobody() {
         Property::LeaderCompleteness,
     );
     assert!(steps.iter().any(|step| step.ends_with("commits entry 1")), "{steps:#?}");
+}
+
+/// Checks that `tests/searches` has this run, so that people can search from it with `ftq explore --from`.
+fn assert_is_kept(name: &str, scenario: &Scenario) {
+    let kept = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/searches");
+    let bytes = sim::file::write(scenario).unwrap();
+    if fs::read(kept.join(name)).ok().as_ref() != Some(&bytes) {
+        let new = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+        fs::write(&new, bytes).unwrap();
+        panic!("the run has changed: copy {} to tests/searches", new.display());
+    }
 }
 
 /// Returns the steps after which a leader lacks a committed entry. Checks that no run of this length has that without the mistakes.
@@ -141,6 +156,7 @@ fn a_wiped_node_that_guesses_believes_the_answers_of_removed_nodes() {
     let mut scenario = with_faults(3, 2, &faults);
     let create = Operation::Write(Write::CreateQueue { label: Label(7) });
     scenario.operations.push((Instant(7_001_000), 0, create));
+    assert_is_kept("removed-nodes.ftq", &scenario);
 
     let bounds = Bounds { wipes: 1, ..TWO_TERMS };
     let steps = steps_to_a_lost_commit(
@@ -175,6 +191,7 @@ fn a_wiped_node_that_guesses_believes_its_half_received_log() {
         )
     };
     scenario.operations.extend((0..15).map(create));
+    assert_is_kept("half-received-log.ftq", &scenario);
 
     let bounds = Bounds {
         wipes: 1,
