@@ -42,7 +42,7 @@ pub mod why;
 mod words;
 
 pub use fault_search::Search;
-pub use files::{FilePart, OPENED_BYTES_MAX, ReplayedRun, RunFiles, open_recording};
+pub use files::{Boot, Boots, FilePart, OPENED_BYTES_MAX, ReplayedRun, RunFiles, open_recording};
 pub use pictures::Picture;
 pub use recorder::Recorder;
 pub use recording::{FileCommand, KEPT_BYTES_MAX, Recording};
