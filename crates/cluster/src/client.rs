@@ -181,6 +181,11 @@ impl Client {
         }
     }
 
+    /// Gives an idle client the session of another one, with the number of its next write, or takes its session away.
+    pub fn set_session(&mut self, session: Option<(SessionId, Sequence)>) {
+        self.session = session;
+    }
+
     /// Starts an operation.
     ///
     /// # Errors

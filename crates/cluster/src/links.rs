@@ -33,13 +33,20 @@ impl Links {
 
     /// Returns the link to a peer. If there is none yet, creates it with these settings.
     fn to(&mut self, peer: NodeId, settings: LinkSettings, seed: u64) -> &mut Link {
-        let seed = seed.wrapping_add(SEED_STRIDE.wrapping_mul(u64::from(peer.0) + 1));
+        let seed = seed_of_link(seed, peer);
         self.links.entry(peer).or_insert_with(|| Link::new(settings, seed))
     }
 
     /// Changes the settings of the link to a peer.
     pub(crate) fn set(&mut self, peer: NodeId, settings: LinkSettings, seed: u64) {
         self.to(peer, settings, seed).set(settings);
+    }
+
+    /// Gives every link other random numbers.
+    pub(crate) fn reseed(&mut self, seed: u64) {
+        for (peer, link) in &mut self.links {
+            link.reseed(seed_of_link(seed, *peer));
+        }
     }
 
     /// Returns the peers with the settings of their links.
@@ -51,4 +58,8 @@ impl Links {
     pub(crate) fn send(&mut self, to: NodeId, now: Instant, seed: u64) -> Fate {
         self.to(to, LinkSettings::PERFECT, seed).send(now.0)
     }
+}
+
+fn seed_of_link(seed: u64, peer: NodeId) -> u64 {
+    seed.wrapping_add(SEED_STRIDE.wrapping_mul(u64::from(peer.0) + 1))
 }

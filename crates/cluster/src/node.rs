@@ -468,6 +468,12 @@ impl Node {
         self.messages_sent = 0;
     }
 
+    /// Makes the node draw its further timeouts, and the fates of its further messages, from another seed. No recording has this step.
+    pub fn reseed(&mut self, seed: u64) {
+        self.raft.reseed(seed);
+        self.links.reseed(seed);
+    }
+
     /// Moves the node to another epoch of the cluster. Its log file still belongs to the old epoch; [`Node::move_to_new_disk`] returns
     /// one for the new epoch.
     pub fn set_epoch(&mut self, epoch: Epoch) {

@@ -8,7 +8,7 @@ use raft_core::{Duration, Instant, NodeId};
 ///
 /// A node is slow if its flush takes at least the shortest election timeout. Slow nodes are too many if the others are not a majority.
 /// Call [`SlowDisks::set`] after each flush; [`SlowDisks::seen`] returns the result.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct SlowDisks {
     /// The slow nodes, in rising order, with the duration of the last flush.
     slow: Vec<(NodeId, Duration)>,

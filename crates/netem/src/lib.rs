@@ -89,6 +89,14 @@ impl Link {
         self.settings = settings.clamped();
     }
 
+    /// Makes the fates of all further messages follow from another seed. Messages in flight keep theirs.
+    pub fn reseed(&mut self, seed: u64) {
+        *self = Link {
+            latest_arrival_us: self.latest_arrival_us,
+            ..Link::new(self.settings, seed)
+        };
+    }
+
     /// Decides the fate of a message that is sent at `now_us`.
     ///
     /// Unless the link reorders, a message never arrives before an earlier message or its duplicate. If several messages arrive in the
@@ -184,16 +192,27 @@ struct SerializedLink {
     latest_arrival_us: u64,
 }
 
+impl SerializedLink {
+    fn of(link: &Link) -> SerializedLink {
+        SerializedLink {
+            settings: link.settings,
+            seed: link.random.get_seed(),
+            sent: link.sent,
+            drawn: link.drawn,
+            latest_arrival_us: link.latest_arrival_us,
+        }
+    }
+}
+
 impl Serialize for Link {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let written = SerializedLink {
-            settings: self.settings,
-            seed: self.random.get_seed(),
-            sent: self.sent,
-            drawn: self.drawn,
-            latest_arrival_us: self.latest_arrival_us,
-        };
-        written.serialize(serializer)
+        SerializedLink::of(self).serialize(serializer)
+    }
+}
+
+impl Clone for Link {
+    fn clone(&self) -> Link {
+        SerializedLink::of(self).into()
     }
 }
 

@@ -4,6 +4,7 @@
 //! serves for all of them. It replays the inputs, passes each event to its caller as a [`RunEvent`], and checks Raft's
 //! guarantees and the clients' answers.
 
+mod continuation;
 mod gaps;
 mod losses;
 mod recovery;

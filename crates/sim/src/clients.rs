@@ -22,7 +22,7 @@ const WAITING_MAX: usize = 1024;
 ///
 /// Give it operations with `enqueue`, and call `work` after everything that happens to `client`: it reports results to
 /// the history and returns the requests to send.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct SimClient {
     pub(crate) client: Client,
     members: Vec<NodeId>,

@@ -12,7 +12,7 @@ const SOON_MAX: usize = 32;
 ///
 /// Most events happen within milliseconds, while a few wait for minutes. So the next ones have a short list of their own,
 /// and need not pass the others in the heap.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct EventQueue<T> {
     /// Events that are before all of `later`, the next one last.
     soon: Vec<Time>,

@@ -23,6 +23,7 @@ mod histories;
 mod in_progress;
 mod leadership;
 mod liveness;
+mod luck;
 mod members;
 mod moves;
 mod nodes;
@@ -185,7 +186,7 @@ struct NodeSlot {
     /// The duration of each flush, if a person has made the disk slow.
     flush_takes: Option<Duration>,
     boot: u32,
-    /// The configuration of each boot, except for the boot's number and seed.
+    /// The configuration of each boot, except for the boot's number. Its seed is mixed into that of each boot: 0 until the luck changes.
     config: NodeConfig,
     /// Whether the member is lost: it never runs again, unless a person empties its disk.
     lost: bool,

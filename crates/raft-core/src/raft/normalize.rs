@@ -1,4 +1,4 @@
-//! Removes from a node what a search of all states need not tell apart. No host calls this.
+//! Prepares a node for a search: removes what a search of all states need not tell apart, or gives it other random numbers. No host calls this.
 
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
@@ -8,6 +8,11 @@ use super::{Raft, RoleState};
 use crate::{Duration, EmptyDisk, Instant, Machine};
 
 impl<M: Machine> Raft<M> {
+    /// Makes the node draw its further random numbers from another seed. The running timer keeps its timeout.
+    pub fn reseed(&mut self, seed: u64) {
+        (self.config.seed, self.rng) = (seed, ChaCha8Rng::seed_from_u64(seed));
+    }
+
     /// Gives nodes that would act alike the same serialized state. This is for a search of all states, which would otherwise never end.
     ///
     /// The search must give the next input one `step` after `now`, with a [`Timing`](crate::Timing) that is far longer or far shorter
@@ -22,7 +27,7 @@ impl<M: Machine> Raft<M> {
         self.normalize_deadlines(now, step);
         self.normalize_role(now, step);
 
-        (self.config.seed, self.rng) = (0, ChaCha8Rng::seed_from_u64(0));
+        self.reseed(0);
         self.proposals.clear();
         self.withheld.sort_by_key(|waiting| waiting.to);
 

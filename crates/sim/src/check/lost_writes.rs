@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use cluster::node::Node;
 use ftqueue::{Answer, Command, Operation, SESSIONS_MAX, Sequence, SessionId, Write};
 use raft_core::{Instant, LogIndex, Role};
+use serde::{Deserialize, Serialize};
 
 use super::{Call, HistoryChecker};
 
@@ -23,6 +24,26 @@ struct AnsweredWrite {
     write: Write,
     /// `None`: the write was in the log before the run began, so only its commit is known.
     answer: Option<Answer>,
+}
+
+/// A write that was answered, and that the cluster no longer has.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LostWrite {
+    /// The instant of its answer.
+    pub answered: Instant,
+    /// Its session and number.
+    pub key: (SessionId, Sequence),
+    /// The operation.
+    pub write: Write,
+}
+
+/// Reports whether a leader lacks the write with this session and number, and so does a majority that follows it.
+pub fn is_write_lost(running: &[&Node], key: (SessionId, Sequence), write: &Write) -> bool {
+    let (at, write, answer) = (Instant(0), write.clone(), None);
+    let mut writes = LostWrites::default();
+    writes.remember(AnsweredWrite { at, key, write, answer });
+    writes.search(running, at);
+    !writes.lost.is_empty()
 }
 
 /// The latest answered writes of a run. Add each call when it returns, and call [`LostWrites::search`] now and then.
@@ -115,12 +136,25 @@ impl LostWrites {
         }
     }
 
-    /// Returns a sentence about the lost write that tells a person most: the first push, else the first write.
-    pub(crate) fn describe(&self) -> Option<String> {
-        let lost = self
-            .lost
+    /// Returns the lost write that tells a person most: the first push, else the first write.
+    fn most_telling(&self) -> Option<&AnsweredWrite> {
+        self.lost
             .iter()
-            .min_by_key(|lost| (lost.write.pushes().is_none(), lost.answer.is_none(), lost.at))?;
+            .min_by_key(|lost| (lost.write.pushes().is_none(), lost.answer.is_none(), lost.at))
+    }
+
+    /// Returns the write that [`LostWrites::describe`] names.
+    pub(crate) fn named(&self) -> Option<LostWrite> {
+        self.most_telling().map(|lost| LostWrite {
+            answered: lost.at,
+            key: lost.key,
+            write: lost.write.clone(),
+        })
+    }
+
+    /// Returns a sentence about the lost write that tells a person most.
+    pub(crate) fn describe(&self) -> Option<String> {
+        let lost = self.most_telling()?;
         let fate = match lost.write {
             Write::Pop { .. } => "undone",
             Write::CreateQueue { .. } | Write::Push { .. } | Write::PushAll { .. } => "gone",

@@ -32,6 +32,7 @@ pub(crate) use history_checker::CLOCKS_DIFFER;
 pub use history_checker::{HistoryChecker, Judged};
 pub use linearizability::{Verdict, Window, judge};
 pub(crate) use lost_writes::LostWrites;
+pub use lost_writes::{LostWrite, is_write_lost};
 pub use safety::Checker;
 pub(crate) use steps::StepChecker;
 pub use steps::WrongStep;

@@ -13,7 +13,7 @@ use crate::scenario::{Fault, FaultSpec};
 use crate::settings::FaultKind;
 
 /// An event whose time is known.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Event {
     Frame {
         from: NodeId,
@@ -60,6 +60,10 @@ pub(super) enum Event {
     /// A fault that changes over time cuts or restores links.
     Flap {
         fault: usize,
+    },
+    /// All further draws follow from this seed.
+    OtherLuck {
+        seed: u64,
     },
 }
 
@@ -162,6 +166,7 @@ impl<'a> World<'a> {
             | Event::Leading { .. }
             | Event::Boot { .. }
             | Event::FaultEnds { .. }
+            | Event::OtherLuck { .. }
             | Event::Flap { .. } => Touched::Many,
         }
     }
@@ -209,6 +214,10 @@ impl<'a> World<'a> {
             }
             Event::Reply { request, reply, .. } if number_of(request) == DIRECT_NUMBER => {
                 self.direct_replies.push((request, reply));
+                Ok(())
+            }
+            Event::OtherLuck { seed } => {
+                self.change_luck(seed);
                 Ok(())
             }
             Event::Ask { fault } => {

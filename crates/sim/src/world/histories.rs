@@ -22,7 +22,7 @@ const LATE_US_MAX: u64 = 20_000_000;
 const FOREIGN_RUN_MAX: Duration = Duration::from_millis(3_000);
 
 /// What a world knows about the histories of its nodes.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct HistoryWatch {
     lineages: Lineages,
     /// The founders that have lost everything, also the knowledge that they have run.

@@ -21,7 +21,7 @@ pub(super) const PROBE: RequestId = RequestId((FAULTS_NUMBER as u64) << 40 | u32
 const ASKS_EVERY: Duration = Duration::from_millis(10);
 
 /// A check in progress.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Trial {
     pub(super) healthy: HealthySet,
     /// When the flushes and the links of the set have caught up with their earlier faults.

@@ -15,7 +15,7 @@ use crate::check::Violation;
 use crate::moves::{Move, SLOW_TIMING};
 
 /// The network after a [`Move::TakeOver`]: it holds every message until a move delivers it.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct HeldFrames {
     /// The messages of each sender and receiver, in their order.
     sent: BTreeMap<(NodeId, NodeId), Vec<Vec<u8>>>,

@@ -146,7 +146,7 @@ impl World<'_> {
         }
         let raft = Config {
             timing: self.timing(id),
-            seed: node_seed(self.scenario.settings.seed, id, boot),
+            seed: node_seed(self.scenario.settings.seed ^ config.raft.seed, id, boot),
             ..config.raft
         };
         NodeConfig { raft, boot, ..config }

@@ -25,7 +25,7 @@ use crate::settings::FaultKind;
 const BROUGHT_OVER_AFTER: Duration = Duration::from_millis(100);
 
 /// The saved state of the whole cluster.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Checkpoint {
     /// The fault at whose end the cluster is rolled back.
     fault: usize,
@@ -35,7 +35,7 @@ pub(super) struct Checkpoint {
 }
 
 /// The saved state of one member.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct NodeCheckpoint {
     /// The state of its node, if it ran.
     state: Option<Vec<u8>>,

@@ -1,7 +1,7 @@
 //! Starts to check a cluster that already runs.
 
 use cluster::node::Node;
-use raft_core::{Entry, Instant, NodeId, Role};
+use raft_core::{Entry, Instant, LogIndex, NodeId, Payload, Role};
 
 use super::disks::{ExpectedDisk, Unflushed};
 use super::logs::{Link, chained};
@@ -145,6 +145,19 @@ impl Checker {
             ..NodeSlot::default()
         };
         Ok(())
+    }
+
+    /// Makes [`Checker::take_commands`] return the committed commands after an index again, as far as these nodes have them.
+    pub(crate) fn repeat_commands(&mut self, after: LogIndex, nodes: &[&Node]) {
+        self.commands.clear();
+        for (position, committed) in self.committed.since(after.0 as usize) {
+            let index = LogIndex(position as u64 + 1);
+            let mut entries = nodes.iter().filter_map(|node| node.view().entry(index).cloned());
+            let entry = entries.find(|entry| entry.term == committed.link.term);
+            if let Some(Payload::Command(command)) = entry.map(|entry| entry.payload) {
+                self.commands.push((index, command));
+            }
+        }
     }
 
     /// Takes over the losses of data that an earlier checker recorded up to an instant.
