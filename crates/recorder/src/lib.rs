@@ -10,7 +10,7 @@
 //! | [`Recording`] | the runs, the shown instant, the timeline, rollbacks |
 //! | [`RunFiles`] | files and links that are being opened or created; the runs for the next visit |
 //! | `Learning` | the open lesson, the gallery, the editor's work |
-//! | `Searches` | repetitions of a run with other rules |
+//! | `Searches` | repetitions of a run with other rules, or with other luck |
 
 pub mod claims;
 mod cluster_names;
@@ -43,6 +43,7 @@ pub use recorder::Recorder;
 pub use recording::{FileCommand, KEPT_BYTES_MAX, Recording};
 pub use run_file::{FILE_BYTES_MAX, RUN_BYTES_MAX, RunFileError, body_of, with_head};
 pub use scenario_cuts::ScenarioCuts;
+pub use searches::OtherLuck;
 pub use server_run::ServerRun;
 
 /// The former name of [`ReplayedRun`]. Rust tests that earlier builds of the page exported import it, so it must keep working.

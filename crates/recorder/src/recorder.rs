@@ -91,6 +91,7 @@ impl Recorder {
         learning.judge_live_task(recording, wall_ms);
         let was_stale = recording.send_instant(wall_ms);
         learning.send_lesson(recording);
+        searches.show_likelihood(recording);
         recording.send_panel(was_stale, |recording| LongWork {
             opening: files.opening_progress().or(learning.progress()).or(searches.progress()),
             exporting: files.export_progress(),
@@ -205,6 +206,7 @@ impl Recorder {
             Question::FutureStart(goal) => send_future_start(&mut self.recording, number, &goal),
             Question::Logs(text) => logs_questions::send_report(&mut self.recording, number, &text),
             Question::RunLogs(text, wanted) => logs_questions::show_run(&mut self.recording, number, &text, wanted),
+            Question::Decision(request) => self.searches.decide(&mut self.recording, number, &request),
             Question::Trace => self.files.trace(&mut self.recording, number),
             Question::Timings => {
                 let timings = self.recording.timings();

@@ -1,10 +1,12 @@
-//! [`Searches`]: repeats the shown run with other rules, and connects it with the search for futures, which has Workers of its own.
+//! [`Searches`]: repeats the shown run with other rules or other luck, and connects it with the search for futures, which has Workers of its own.
 
+mod decision;
 mod found_futures;
 mod missing_rule;
 mod schedule;
 mod with_and_without;
 
+pub use decision::OtherLuck;
 pub(crate) use found_futures::{open_future, send_future_start};
 
 use trace::protocol::Progress;
@@ -19,6 +21,7 @@ use crate::recording::Recording;
 pub(crate) struct Searches {
     missing_rule: Option<missing_rule::Search>,
     twins: with_and_without::Twins,
+    decision: Option<decision::Decision>,
 }
 
 impl Searches {

@@ -194,8 +194,8 @@ impl TimelineControl {
         let compared_px = (self.scene.beside_px > 0.0).then(|| Layout::compared(members).height + self.scene.beside_px);
         let usual = Layout::new(members);
         TimelineView {
-            height_px: compared_px.unwrap_or(usual.height),
-            squeezed_px: compared_px.unwrap_or(Layout::squeezed(members).height),
+            height_px: compared_px.unwrap_or(usual.height) + self.scene.likelihood_px(),
+            squeezed_px: compared_px.unwrap_or(Layout::squeezed(members).height) + self.scene.likelihood_px(),
             below_lanes_px: usual.height - usual.heartbeats,
             members: members.to_vec(),
             follows: self.scene.viewport.follows() && self.scene.playhead.is_none(),

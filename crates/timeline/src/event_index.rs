@@ -7,6 +7,7 @@ mod compact_list;
 mod events;
 mod lanes;
 mod leaders;
+mod listings;
 mod news;
 mod packed;
 

@@ -125,6 +125,21 @@ impl Layout {
         }
     }
 
+    /// Returns the same rows with this much room between the overview and the axis, in pixels.
+    pub(crate) fn lowered(self, px: f64) -> Layout {
+        Layout {
+            axis: self.axis + px,
+            term: self.term + px,
+            clients: self.clients + px,
+            heartbeats: self.heartbeats + px,
+            faults: self.faults + px,
+            violations: self.violations + px,
+            height: self.height + px,
+            first_lane: self.first_lane + px,
+            ..self
+        }
+    }
+
     /// Creates rows for the terms and lanes of the other run, from `top` on.
     pub(crate) fn beside(members: &[NodeId], top: f64) -> Layout {
         let term = top + TITLE;

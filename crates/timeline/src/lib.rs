@@ -15,6 +15,7 @@ mod axis;
 mod causes;
 mod event_index;
 mod layout;
+mod likelihood;
 mod paint;
 mod run_tree;
 mod scene;
@@ -30,6 +31,7 @@ pub use event_index::{
     CallOutcome, ChangeStep, ClientOperation, EventIndex, Fault, Flight, FlightEnd, Leaderless, Mark, MarkKind, Span,
 };
 pub use layout::{LEFT, Layout, OVERVIEW, RIGHT};
+pub use likelihood::{Estimate, LIKELIHOOD_ROW, Likelihood};
 pub use paint::{RunLine, paint, paint_beside, paint_runs};
 pub use run_tree::{ROWS_MAX, RunTree};
 pub use scene::{Hit, Jump, Look, Scene};

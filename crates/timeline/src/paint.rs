@@ -5,6 +5,7 @@
 
 mod clients;
 mod labels;
+mod likelihood;
 mod marks;
 mod messages;
 mod names;
@@ -57,6 +58,7 @@ pub fn paint(
     let brush = painter.overview();
     painter.axis_lines();
     painter.names();
+    painter.likelihood_names();
     let height = painter.layout.height;
     painter.surface.clip(Some([
         painter.left,
@@ -64,6 +66,7 @@ pub fn paint(
         (width - painter.left - RIGHT).max(0.0),
         height,
     ]));
+    painter.likelihood();
     painter.terms();
     let left_out = painter.clients();
     painter.lanes();

@@ -11,6 +11,7 @@ use crate::axis::Axis;
 use crate::causes::Cone;
 use crate::event_index::{CompactList, EventIndex, Flight, FlightEnd, Mark, MarkKind};
 use crate::layout::{LEFT, Layout, OVERVIEW};
+use crate::likelihood::{LIKELIHOOD_ROW, Likelihood};
 use crate::run_tree::RunTree;
 use crate::subject::Subject;
 use crate::viewport::Viewport;
@@ -57,6 +58,8 @@ pub struct Scene {
     pub hovered: Option<Subject>,
     /// The runs in the overview; empty if the painted run is the only one.
     pub tree: RunTree,
+    /// The curve between the overview and the axis, if there is one.
+    pub likelihood: Option<Likelihood>,
     /// The position where time begins in the last picture, in pixels.
     pub left_px: f64,
     pub(crate) shapes: Vec<(Outline, Subject)>,
@@ -146,6 +149,7 @@ impl Scene {
             chosen: None,
             hovered: None,
             tree: RunTree::default(),
+            likelihood: None,
             left_px: LEFT,
             shapes: Vec::new(),
             axis: None,
@@ -157,11 +161,17 @@ impl Scene {
 
     /// Returns the positions of the rows.
     pub fn layout(&self, members: &[NodeId]) -> Layout {
+        let above_px = self.likelihood_px();
         if self.beside_px > 0.0 {
-            Layout::compared(members)
+            Layout::compared(members).lowered(above_px)
         } else {
-            Layout::filling(members, self.height_px)
+            Layout::filling(members, self.height_px - above_px).lowered(above_px)
         }
+    }
+
+    /// Returns the height of the row of the likelihood, in pixels; 0 if there is none.
+    pub fn likelihood_px(&self) -> f64 {
+        self.likelihood.as_ref().map_or(0.0, |_| LIKELIHOOD_ROW)
     }
 
     /// Returns the part of the view that a link contains.

@@ -4,6 +4,7 @@ mod accessible;
 mod bench;
 mod causes;
 mod controls;
+mod decision;
 mod deleting;
 mod delivery;
 mod elections;

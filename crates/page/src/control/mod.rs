@@ -7,6 +7,7 @@ pub(crate) mod browser;
 pub(crate) mod builds;
 pub(crate) mod clients;
 pub(crate) mod cluster_slot;
+pub(crate) mod decision;
 pub(crate) mod deferred;
 pub(crate) mod fault_search;
 pub(crate) mod fleet;

@@ -10,6 +10,7 @@
 pub(crate) mod canvas;
 pub(crate) mod confirmations;
 pub(crate) mod console;
+mod decision;
 pub(crate) mod delete_dialogs;
 pub(crate) mod dialog;
 mod editor;

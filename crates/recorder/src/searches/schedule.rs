@@ -195,7 +195,7 @@ fn recorded_leg(run: &Run, until: Instant) -> Leg {
         ClientEvent::Invoked(operation) if at <= until => Some((at, UserAction::Submit(operation))),
         _ => None,
     });
-    let mut acts: Vec<(Instant, UserAction)> = calls.collect();
+    let acts: Vec<(Instant, UserAction)> = calls.collect();
     // The page marks a change of the rules a moment before it reaches the nodes.
     let marked = run
         .fault_events()
@@ -215,8 +215,25 @@ fn recorded_leg(run: &Run, until: Instant) -> Leg {
         run.event_index.first(),
     ];
     let from = bounds.into_iter().fold(run.first(), Instant::max).min(until);
+    Leg {
+        name: run.name.clone(),
+        from,
+        until,
+        seed: from.0,
+        takes_over: true,
+        acts: with_recorded_actions(run, acts, from, until),
+    }
+}
+
+/// Returns `acts` and the actions that the inputs of recorded nodes show, in order, from after `from` up to `until`.
+pub(super) fn with_recorded_actions(
+    run: &Run,
+    mut acts: Vec<(Instant, UserAction)>,
+    from: Instant,
+    until: Instant,
+) -> Vec<(Instant, UserAction)> {
     let mut options = Vec::new();
-    for NodeSegment { node, segment, .. } in tape.reader(from, until) {
+    for NodeSegment { node, segment, .. } in run.checked_run.tape.reader(from, until) {
         match segment {
             TapeSegment::Began { at, origin } => {
                 // The settings can have changed while all nodes were down.
@@ -252,14 +269,7 @@ fn recorded_leg(run: &Run, until: Instant) -> Leg {
         UserAction::SetTiming(new) => timing.replace(*new) != Some(*new),
         _ => true,
     });
-    Leg {
-        name: run.name.clone(),
-        from,
-        until,
-        seed: from.0,
-        takes_over: true,
-        acts,
-    }
+    acts
 }
 
 fn settings_of(origin: Origin) -> Option<(Rules, Options)> {

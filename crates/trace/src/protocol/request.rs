@@ -162,6 +162,8 @@ pub enum Question {
     Logs(String),
     /// Shows a run for the logs in this text.
     RunLogs(String, LogsRun),
+    /// Carries out an encoded [`super::DecisionRequest`].
+    Decision(Vec<u8>),
 }
 
 /// An answer of the recorder.
