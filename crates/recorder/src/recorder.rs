@@ -92,6 +92,7 @@ impl Recorder {
         learning.judge_live_task(recording, wall_ms);
         let was_stale = recording.send_instant(wall_ms);
         learning.send_lesson(recording);
+        searches.show_likelihood(recording);
         recording.send_panel(was_stale, |recording| LongWork {
             opening: files.opening_progress().or(learning.progress()).or(searches.progress()),
             exporting: files.export_progress(),
@@ -208,6 +209,7 @@ impl Recorder {
             Question::RunLogs(text, wanted) => logs_questions::show_run(&mut self.recording, number, &text, wanted),
             Question::Why(text, as_json) => why::send_explanation(&mut self.recording, number, &text, as_json),
             Question::Picture(request) => self.files.save_picture(&mut self.recording, number, &request),
+            Question::Decision(request) => self.searches.decide(&mut self.recording, number, &request),
             Question::Trace => self.files.trace(&mut self.recording, number),
             Question::Timings => {
                 let timings = self.recording.timings();

@@ -8,6 +8,7 @@ mod events;
 mod lanes;
 mod latest;
 mod leaders;
+mod listings;
 mod news;
 mod packed;
 

@@ -166,6 +166,8 @@ pub enum Question {
     Why(String, bool),
     /// Asks for the picture of an encoded [`super::PictureRequest`].
     Picture(Vec<u8>),
+    /// Carries out an encoded [`super::DecisionRequest`].
+    Decision(Vec<u8>),
 }
 
 /// An answer of the recorder.
