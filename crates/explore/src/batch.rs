@@ -1,5 +1,6 @@
 //! The work of one thread on a part of a batch: it finds the next states, and later checks the new ones among them.
 
+use foldhash::fast::RandomState;
 use hashbrown::HashSet;
 use smallvec::SmallVec;
 
@@ -31,8 +32,8 @@ pub(crate) struct Found {
     /// The number of states for which the new states stand.
     pub(crate) represented: u64,
     pub(crate) milestones: Vec<Milestone>,
-    /// A parent that has a step to a violation.
-    pub(crate) violated_after: Option<u32>,
+    /// A parent that has a step to the goal.
+    pub(crate) goal_after: Option<u32>,
 }
 
 impl Found {
@@ -55,8 +56,8 @@ impl Found {
                         self.milestones.push(*milestone);
                     }
                 }
-                if effect.breach.is_some() {
-                    self.violated_after.get_or_insert(parent);
+                if space.goal.is_step(effect) {
+                    self.goal_after.get_or_insert(parent);
                 }
                 let fingerprint = space.fingerprint(next);
                 if std::mem::replace(&mut recent[fingerprint as usize % RECENT], fingerprint) != fingerprint {
@@ -73,16 +74,13 @@ impl Found {
     /// Drops the states that were visited before, and checks the others.
     pub(crate) fn keep_new(&mut self, space: &Space) {
         let (width, mut kept) = (space.width(), 0);
-        let mut checked: HashSet<SmallVec<[u32; 4]>> = HashSet::new();
+        let mut checked: HashSet<SmallVec<[u32; 4]>, RandomState> = HashSet::default();
         for position in self.candidates.new_positions() {
             let row = position * width..(position + 1) * width;
             let state = &self.states[row.clone()];
             self.represented += space.renamings_of(state);
-            if self.may_differ[position]
-                && checked.insert(space.summaries(state).collect())
-                && space.check(state).is_err()
-            {
-                self.violated_after.get_or_insert(self.trails[position].parent);
+            if self.may_differ[position] && checked.insert(space.summaries(state).collect()) && space.is_goal(state) {
+                self.goal_after.get_or_insert(self.trails[position].parent);
             }
             self.states.copy_within(row, kept * width);
             self.trails[kept] = self.trails[position];

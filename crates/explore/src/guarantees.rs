@@ -281,6 +281,15 @@ impl Summary {
         self.id
     }
 
+    pub(crate) fn leads(&self) -> bool {
+        self.leads.is_some()
+    }
+
+    /// Returns a term that both nodes have led.
+    pub(crate) fn shared_term(&self, other: &Summary) -> Option<Term> {
+        self.past.led.iter().copied().find(|term| other.past.led.contains(term))
+    }
+
     /// Returns the approximate memory of the summary.
     pub(crate) fn bytes(&self) -> usize {
         size_of::<Summary>() + size_of_val(&self.log.entries[..]) + size_of_val(&self.disk.entries[..])
@@ -308,8 +317,7 @@ pub(crate) fn check_state(nodes: &[&Summary]) -> Result<(), Breach> {
 }
 
 fn check_pair(one: &Summary, other: &Summary) -> Result<(), Breach> {
-    let shared = one.past.led.iter().find(|term| other.past.led.contains(term));
-    if let Some(term) = shared {
+    if let Some(term) = one.shared_term(other) {
         return require(false, Property::ElectionSafety, || format!("two nodes lead {term}"));
     }
     require(one.log.matches(&other.log), Property::LogMatching, || {

@@ -7,6 +7,7 @@ use raft_core::{Duration, Instant, LogIndex, NodeId, Role, Standing, Term, Timin
 use sim::{Move, SLOW_TIMING, Scenario};
 
 use crate::bounds::Bounds;
+use crate::goal::Goal;
 use crate::guarantees::Breach;
 use crate::milestones::Milestone;
 use crate::space::Space;
@@ -27,6 +28,8 @@ pub(crate) struct Choice {
     /// The fingerprint under which the search knows the next state.
     pub(crate) fingerprint: u64,
     pub(crate) breach: Option<Breach>,
+    /// Whether the goal holds in this step, or after it.
+    pub(crate) is_goal: bool,
 }
 
 /// A run from the first state of a space.
@@ -62,6 +65,7 @@ impl Path<'_> {
                 state: next.to_vec(),
                 fingerprint: self.space.fingerprint(next),
                 breach: effect.breach.as_deref().cloned().or(self.space.check(next).err()),
+                is_goal: self.space.goal.is_step(effect) || self.space.is_goal(next),
             });
         });
         choices
@@ -69,6 +73,11 @@ impl Path<'_> {
 
     pub(crate) fn take(&mut self, choice: Choice) {
         self.taken.push(choice);
+    }
+
+    /// Returns the violation in the last step, or after it.
+    pub(crate) fn breach(&self) -> Option<Breach> {
+        self.taken.last()?.breach.clone()
     }
 
     /// Returns the run of the start, continued with these steps.
@@ -253,7 +262,7 @@ pub struct Walk {
 /// Takes up to `steps` steps, to compare the search with the simulator. `choose` gets the number of possible steps, and returns the
 /// position of one.
 pub fn walk(start: &Start, bounds: &Bounds, steps: usize, mut choose: impl FnMut(usize) -> usize) -> Walk {
-    let mut space = Space::new(start, bounds);
+    let mut space = Space::new(start, bounds, Goal::Violation);
     let (mut path, mut breach) = (Path::new(&mut space), None);
     while path.taken.len() < steps && breach.is_none() {
         let mut choices = path.next_steps();

@@ -10,6 +10,7 @@ use sim::Scenario;
 
 use crate::batch::{Found, Trail};
 use crate::bounds::Bounds;
+use crate::goal::Goal;
 use crate::guarantees::Breach;
 use crate::milestones::Milestone;
 use crate::path::Path;
@@ -88,14 +89,37 @@ pub struct Counterexample {
     pub scenario: Scenario,
 }
 
-impl From<Full> for End {
-    fn from(_: Full) -> End {
-        End::OutOfMemory
+/// Whether a run within the bounds leads to a [`Goal`].
+#[derive(Debug, PartialEq, Eq)]
+pub enum Reach {
+    /// No run does.
+    Never,
+    /// This is a shortest one.
+    By {
+        /// A sentence for each step.
+        steps: Vec<String>,
+        /// The same run for the simulator; `None` after [`Start::of_world`].
+        scenario: Option<Box<Scenario>>,
+    },
+    /// The memory does not suffice, or the caller has stopped the search.
+    Unknown,
+}
+
+/// Why a search ends before it has visited all states.
+enum Halt {
+    OutOfMemory,
+    Stopped,
+    /// The state at this position of the present depth has a step to the goal.
+    GoalAfter(u32),
+}
+
+impl From<Full> for Halt {
+    fn from(_: Full) -> Halt {
+        Halt::OutOfMemory
     }
 }
 
-struct Search<'a, F> {
-    start: &'a Start,
+struct Search<F> {
     space: Space,
     visited: Visited,
     /// For each depth from 1 on, the trail of each state.
@@ -110,25 +134,71 @@ struct Search<'a, F> {
 ///
 /// Calls `goes_on` many times a second. The search stops when it returns false.
 pub fn search(start: &Start, bounds: &Bounds, bytes_max: usize, goes_on: impl FnMut(&Progress) -> bool) -> Report {
-    let mut search = Search {
-        start,
-        space: Space::new(start, bounds),
-        visited: Visited::new(),
-        trails: Vec::new(),
-        bytes_max,
-        goes_on,
-        progress: Progress::default(),
-        milestones: BTreeMap::new(),
+    let mut search = Search::new(Space::new(start, bounds, Goal::Violation), bytes_max, goes_on);
+    let end = match search.visit_all() {
+        Ok(()) => End::Complete,
+        Err(Halt::OutOfMemory) => End::OutOfMemory,
+        Err(Halt::Stopped) => End::Stopped,
+        Err(Halt::GoalAfter(state)) => {
+            let path = search.path_through(state);
+            End::Violated(Box::new(Counterexample {
+                breach: path.breach().expect("the goal is a violation"),
+                steps: path.sentences(),
+                scenario: path.scenario(start),
+            }))
+        }
     };
     Report {
-        end: search.visit_all().err().unwrap_or(End::Complete),
+        end,
         progress: search.progress,
         milestones: search.milestones,
     }
 }
 
-impl<F: FnMut(&Progress) -> bool> Search<'_, F> {
-    fn visit_all(&mut self) -> Result<(), End> {
+/// Searches like [`search()`], for a shortest run to a goal. A violation ends a run only if it is the goal.
+pub fn reach(
+    start: &Start,
+    bounds: &Bounds,
+    goal: Goal,
+    bytes_max: usize,
+    goes_on: impl FnMut(&Progress) -> bool,
+) -> (Reach, Progress) {
+    let space = match goal {
+        // A renaming would turn this goal into another one.
+        Goal::Leads(_) => Space::new(&start.clone().without_symmetry(), bounds, goal),
+        _ => Space::new(start, bounds, goal),
+    };
+    let by = |path: Path| Reach::By {
+        steps: path.sentences(),
+        scenario: start.has_run.then(|| Box::new(path.scenario(start))),
+    };
+    let mut search = Search::new(space, bytes_max, goes_on);
+    let reach = if search.space.is_goal(&search.space.first()) {
+        by(Path::new(&mut search.space))
+    } else {
+        match search.visit_all() {
+            Ok(()) => Reach::Never,
+            Err(Halt::OutOfMemory | Halt::Stopped) => Reach::Unknown,
+            Err(Halt::GoalAfter(state)) => by(search.path_through(state)),
+        }
+    };
+    (reach, search.progress)
+}
+
+impl<F: FnMut(&Progress) -> bool> Search<F> {
+    fn new(space: Space, bytes_max: usize, goes_on: F) -> Search<F> {
+        Search {
+            space,
+            visited: Visited::new(),
+            trails: Vec::new(),
+            bytes_max,
+            goes_on,
+            progress: Progress::default(),
+            milestones: BTreeMap::new(),
+        }
+    }
+
+    fn visit_all(&mut self) -> Result<(), Halt> {
         let (width, mut states) = (self.space.width(), self.space.first());
         let mut first = Candidates::default();
         first.push(self.space.fingerprint(&states));
@@ -170,7 +240,7 @@ impl<F: FnMut(&Progress) -> bool> Search<'_, F> {
     }
 
     /// Fills the tables for a batch. `open_bytes` is the memory of the two depths in progress.
-    fn learn_about(&mut self, batch: &[u32], open_bytes: usize) -> Result<(), End> {
+    fn learn_about(&mut self, batch: &[u32], open_bytes: usize) -> Result<(), Halt> {
         let space = &self.space;
         let open_in = |states: &[u32]| {
             let mut open = Vec::new();
@@ -192,36 +262,36 @@ impl<F: FnMut(&Progress) -> bool> Search<'_, F> {
         self.check_limits(open_bytes)
     }
 
-    fn check_limits(&mut self, open_bytes: usize) -> Result<(), End> {
+    fn check_limits(&mut self, open_bytes: usize) -> Result<(), Halt> {
         let tables = &self.space.tables;
         let trails: usize = self.trails.iter().map(|trail| size_of_val(&trail[..])).sum();
         self.progress.bytes = self.visited.bytes() + tables.bytes() + trails + open_bytes;
         (self.progress.node_states, self.progress.real_steps) = (tables.distinct_hosts() as u64, tables.real_steps);
         if self.progress.bytes > self.bytes_max {
-            return Err(End::OutOfMemory);
+            return Err(Halt::OutOfMemory);
         }
         if (self.goes_on)(&self.progress) {
             Ok(())
         } else {
-            Err(End::Stopped)
+            Err(Halt::Stopped)
         }
     }
 
-    fn count(&mut self, found: &Found) -> Result<(), End> {
+    fn count(&mut self, found: &Found) -> Result<(), Halt> {
         self.progress.transitions += found.transitions;
         for milestone in &found.milestones {
             self.milestones.entry(*milestone).or_insert(self.progress.depth + 1);
         }
-        if let Some(parent) = found.violated_after {
-            return Err(End::Violated(Box::new(self.counterexample(parent))));
+        if let Some(parent) = found.goal_after {
+            return Err(Halt::GoalAfter(parent));
         }
         self.progress.states += found.trails.len() as u64;
         self.progress.represented += found.represented;
         Ok(())
     }
 
-    /// Returns the run to a state of the present depth, and on to the violation after it.
-    fn counterexample(&mut self, mut state: u32) -> Counterexample {
+    /// Returns the run to a state of the present depth, and on to the goal after it.
+    fn path_through(&mut self, mut state: u32) -> Path<'_> {
         let mut marks = Vec::new();
         for trail in self.trails.iter().rev() {
             marks.push(trail[state as usize].mark);
@@ -233,14 +303,8 @@ impl<F: FnMut(&Progress) -> bool> Search<'_, F> {
             let step = steps.find(|step| step.fingerprint as u32 == mark);
             path.take(step.expect("a renamed state has the renamed steps"));
         }
-        let violating = path.next_steps().into_iter().find(|step| step.breach.is_some());
-        let last = violating.expect("a renamed state has the same violations");
-        let breach = last.breach.clone().expect("this step has one");
-        path.take(last);
-        Counterexample {
-            breach,
-            steps: path.sentences(),
-            scenario: path.scenario(self.start),
-        }
+        let last = path.next_steps().into_iter().find(|step| step.is_goal);
+        path.take(last.expect("a renamed state has a step to the same goal"));
+        path
     }
 }

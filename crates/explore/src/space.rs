@@ -9,6 +9,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::bounds::{Bounds, Budget, MESSAGES_MAX};
 use crate::fingerprint::{Keys, combine};
+use crate::goal::Goal;
 use crate::guarantees::{Breach, check_state};
 use crate::start::Start;
 use crate::step::Packet;
@@ -24,15 +25,17 @@ pub(crate) type Row = [u32; WIDTH_MAX];
 /// All states within some bounds.
 pub(crate) struct Space {
     pub(crate) tables: Tables,
+    pub(crate) goal: Goal,
     nodes: usize,
     messages: usize,
     budget: Budget,
 }
 
 impl Space {
-    pub(crate) fn new(start: &Start, bounds: &Bounds) -> Space {
+    pub(crate) fn new(start: &Start, bounds: &Bounds, goal: Goal) -> Space {
         Space {
             tables: Tables::new(start, bounds),
+            goal,
             nodes: start.hosts.len(),
             messages: bounds.messages.clamp(1, MESSAGES_MAX).into(),
             budget: Budget::of(bounds),
@@ -185,6 +188,12 @@ impl Space {
     /// Returns all that the guarantees of a state depend on.
     pub(crate) fn summaries(&self, state: &[u32]) -> impl Iterator<Item = u32> {
         self.running(state).map(|host| self.tables.summary_number(host))
+    }
+
+    /// Reports whether the goal holds in a state.
+    pub(crate) fn is_goal(&self, state: &[u32]) -> bool {
+        let nodes = self.running(state).map(|host| self.tables.summary(host));
+        self.goal.is_state(&Vec::from_iter(nodes))
     }
 
     /// Checks the guarantees of a state.

@@ -1,7 +1,7 @@
-//! Where a search begins: with empty disks, or at an instant of a simulated run. The simulator provides the nodes in both cases.
+//! Where a search begins: with empty disks, or at an instant of a run. The simulator provides the nodes in both cases.
 
 use raft_core::{EmptyDisk, Features, Instant, NodeId, Rule, Rules};
-use sim::{MOVES_MAX, Move, Scenario, Settings, run_up_to};
+use sim::{MOVES_MAX, Move, Scenario, Settings, World, run_up_to};
 
 use crate::host::Host;
 
@@ -45,9 +45,12 @@ pub struct Mistakes {
 }
 
 /// The first state of a search.
+#[derive(Clone)]
 pub struct Start {
     /// The run that leads to this state. Its last move is a [`Move::TakeOver`].
     pub(crate) scenario: Scenario,
+    /// Whether `scenario` does lead to this state. Otherwise it has only the settings and the rules.
+    pub(crate) has_run: bool,
     /// The encoded nodes; `None` for one that never runs again.
     pub(crate) hosts: Vec<Option<Box<[u8]>>>,
     pub(crate) lost_disk: EmptyDisk,
@@ -115,14 +118,36 @@ impl Start {
         if world.has_two_histories() {
             return Err("the search must start earlier: the nodes have data of two histories".to_owned());
         }
-        let host = |id: NodeId| {
-            let node = world.nodes().find(|node| node.view().id == id)?;
-            Some(Host::of(node, world.next_config(id).options.empty_disk).encode())
-        };
-        let hosts = (1..=scenario.settings.nodes).map(NodeId).map(host).collect();
+        let hosts = hosts_of(&world, &[]);
         Ok(Start {
             scenario,
+            has_run: true,
             hosts,
+            lost_disk,
+            is_symmetric: false,
+        })
+    }
+
+    /// Starts at the present instant of a world, like [`Start::saved`]. Nodes that are down start again, except those in `left_down`.
+    ///
+    /// Returns `None` if a search cannot say what follows: a node is paused, or lacks a rule that no search uses.
+    pub fn of_world(mut world: World<'_>, left_down: &[NodeId]) -> Option<Start> {
+        let (rules, lost_disk) = (world.settings().rules, EmptyDisk::Wiped);
+        let is_unfit = world.nodes().any(|node| node.is_paused() || node.rules() != rules);
+        if is_unfit || RULES_OUTSIDE.iter().any(|rule| !rules.has(*rule)) {
+            return None;
+        }
+        let take_over = Move::TakeOver(rules, lost_disk);
+        world.make_move(take_over).ok()?;
+        Some(Start {
+            scenario: Scenario {
+                settings: world.settings().clone(),
+                faults: Vec::new(),
+                operations: Vec::new(),
+                moves: vec![(world.now(), take_over)],
+            },
+            has_run: false,
+            hosts: hosts_of(&world, left_down),
             lost_disk,
             is_symmetric: false,
         })
@@ -146,4 +171,12 @@ impl Start {
     pub fn rules(&self) -> Rules {
         self.scenario.last_rules()
     }
+}
+
+fn hosts_of(world: &World<'_>, left_down: &[NodeId]) -> Vec<Option<Box<[u8]>>> {
+    let host = |id: NodeId| {
+        let node = world.nodes().find(|node| node.view().id == id)?;
+        (!left_down.contains(&id)).then(|| Host::of(node, world.next_config(id).options.empty_disk).encode())
+    };
+    (1..=world.settings().nodes).map(NodeId).map(host).collect()
 }

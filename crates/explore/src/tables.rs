@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use foldhash::fast::RandomState;
 use ftqueue::Command;
 use hashbrown::HashMap;
 use indexmap::IndexSet;
@@ -77,7 +78,7 @@ pub(crate) struct Tables {
     /// For each node, the positions in `effects` of its steps without a message.
     own_steps: Vec<Option<Range<u32>>>,
     /// The same for a node and a message.
-    arrivals: HashMap<(u32, Packet), Range<u32>>,
+    arrivals: HashMap<(u32, Packet), Range<u32>, RandomState>,
     effects: Vec<Effect>,
     /// The number of steps that the core has taken.
     pub(crate) real_steps: u64,
@@ -135,7 +136,7 @@ impl Tables {
             contents: IndexSet::new(),
             outdated: Vec::new(),
             own_steps: Vec::new(),
-            arrivals: HashMap::new(),
+            arrivals: HashMap::default(),
             effects: Vec::new(),
             real_steps: 0,
             heap_bytes: 0,

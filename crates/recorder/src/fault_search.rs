@@ -17,7 +17,8 @@ use cluster::codec;
 use lessons::TimedActions;
 use raft_core::{Duration, Instant};
 use serde::{Deserialize, Serialize};
-use trace::protocol::{FUTURES_MAX, FoundFuture, FutureJob, FutureOutcome, FutureReport};
+use sim::World;
+use trace::protocol::{FUTURES_MAX, FoundFuture, FutureJob, FutureOutcome, FutureQuestion, FutureReport};
 
 use self::adversary::{Adversary, Workload};
 use self::change::{Change, Planned};
@@ -40,6 +41,13 @@ pub(crate) struct Recipe {
     pub(crate) actions: TimedActions,
     /// The instant at which the goal holds, and the hash of all nodes then.
     pub(crate) goal: (Instant, u64),
+}
+
+/// Returns the world at the instant from which the futures of a question continue.
+pub(crate) fn first_world(state: &[u8], question: &FutureQuestion) -> Result<World<'static>, String> {
+    let start = codec::decode(state).map_err(|why| why.to_string())?;
+    let ground = Ground::new(start, Goal::parse(&question.goal)?, Duration(0))?;
+    Ok(Trial::quick(&ground, 0).world)
 }
 
 /// One Worker's share of a search. Call [`Search::try_next`] until it reports an outcome.

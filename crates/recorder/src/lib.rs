@@ -15,6 +15,7 @@
 pub mod claims;
 mod cluster_names;
 mod event_stream;
+mod exhaustive;
 mod fault_search;
 mod files;
 mod format;
@@ -37,6 +38,7 @@ mod task;
 mod timeline_control;
 mod words;
 
+pub use exhaustive::{STATES_MAX, broken_run, possibility};
 pub use fault_search::Search;
 pub use files::{FilePart, OPENED_BYTES_MAX, ReplayedRun, RunFiles};
 pub use recorder::Recorder;

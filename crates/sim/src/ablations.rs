@@ -137,6 +137,41 @@ pub fn special(rule: Rule, seed: u64) -> Option<Scenario> {
     Some(Scenario::of(settings))
 }
 
+/// A row of the table that `ftq ablations --table` writes: without this rule, a seed violates this guarantee.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KnownRun {
+    /// The rule that is switched off.
+    pub rule: Rule,
+    /// The name of the guarantee.
+    pub guarantee: String,
+    seed: u64,
+    is_special: bool,
+}
+
+impl KnownRun {
+    /// Reads one row: `| rule | guarantee | seeds needed | in a special mixture | Raft |`. Returns `None` for any other line.
+    pub fn read(line: &str) -> Option<KnownRun> {
+        let cells: Vec<&str> = line.split('|').map(str::trim).collect();
+        let [_, rule, guarantee, needed, in_special, ..] = cells[..] else {
+            return None;
+        };
+        // The last of the seeds that were needed is the one that showed it.
+        let seed = |needed: &str| needed.parse::<u64>().ok()?.checked_sub(1);
+        Some(KnownRun {
+            rule: *Rule::ALL.iter().find(|known| known.name() == rule.trim_matches('`'))?,
+            guarantee: guarantee.to_owned(),
+            seed: seed(in_special).or(seed(needed))?,
+            is_special: seed(in_special).is_some(),
+        })
+    }
+
+    /// Draws the run.
+    pub fn scenario(&self) -> Scenario {
+        let special = self.is_special.then(|| special(self.rule, self.seed)).flatten();
+        special.unwrap_or_else(|| ordinary(self.rule, self.seed))
+    }
+}
+
 /// Switches a rule off and tries seeds from 0 on, until one violates a guarantee. If the ordinary faults show no harm,
 /// it tries the special ones.
 ///

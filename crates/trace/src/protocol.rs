@@ -3,6 +3,7 @@
 //!
 //! Both directions are bytes of [`cluster::codec`]. A port, canvas or file is transferred with its message.
 
+mod exhaustive;
 mod future;
 mod given_logs;
 mod learn;
@@ -18,6 +19,7 @@ use cluster::protocol::{AdminRequest, Resume, ToNode};
 use raft_core::{Instant, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 
+pub use self::exhaustive::*;
 pub use self::future::*;
 pub use self::given_logs::*;
 pub use self::learn::*;

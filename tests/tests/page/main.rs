@@ -42,6 +42,7 @@ mod reload;
 mod rollback;
 mod rules;
 mod servers;
+mod shortest;
 mod simple_layout;
 mod site;
 mod sizes;

@@ -8,19 +8,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::{fs, thread};
 
 use raft_core::Rule;
-use sim::ablations::{ordinary, special};
-use sim::{Scenario, run};
+use sim::ablations::KnownRun;
+use sim::run;
 
 use crate::exit::Exit;
 use crate::out;
 use crate::seeds::processors;
-
-/// A row of the table: without this rule, the run violates this guarantee.
-struct Row {
-    rule: Rule,
-    guarantee: String,
-    scenario: Scenario,
-}
 
 /// Repeats the runs of a table that `ftq ablations --table` wrote.
 ///
@@ -28,7 +21,7 @@ struct Row {
 /// The file is no such table, or lacks a rule.
 pub(super) fn check(table: &Path, jobs: Option<u16>) -> Result<Exit, String> {
     let text = fs::read_to_string(table).map_err(|error| format!("{}: {error}", table.display()))?;
-    let rows: Vec<Row> = text.lines().filter_map(read).collect();
+    let rows: Vec<KnownRun> = text.lines().filter_map(KnownRun::read).collect();
     let is_there = |rule: &&Rule| rows.iter().any(|row| row.rule == **rule);
     if let Some(missing) = Rule::ALL.iter().find(|rule| !is_there(rule)) {
         return Err(format!(
@@ -41,7 +34,7 @@ pub(super) fn check(table: &Path, jobs: Option<u16>) -> Result<Exit, String> {
     let differing = || {
         let mut found = Vec::new();
         while let Some(row) = rows.get(next.fetch_add(1, Ordering::Relaxed)) {
-            let violated = run(&row.scenario, |_| true)
+            let violated = run(&row.scenario(), |_| true)
                 .violation
                 .map(|violation| violation.property.name());
             if violated != Some(row.guarantee.as_str()) {
@@ -71,24 +64,4 @@ pub(super) fn check(table: &Path, jobs: Option<u16>) -> Result<Exit, String> {
         found.join("\n")
     ));
     Ok(Exit::Violation)
-}
-
-/// Reads one row: `| rule | guarantee | seeds needed | in a special mixture | Raft |`.
-fn read(line: &str) -> Option<Row> {
-    let cells: Vec<&str> = line.split('|').map(str::trim).collect();
-    let [_, rule, guarantee, needed, in_special, ..] = cells[..] else {
-        return None;
-    };
-    let rule = *Rule::ALL.iter().find(|known| known.name() == rule.trim_matches('`'))?;
-    // The last of the seeds that were needed is the one that showed it.
-    let seed = |needed: &str| needed.parse::<u64>().ok()?.checked_sub(1);
-    let scenario = match seed(in_special) {
-        Some(seed) => special(rule, seed)?,
-        None => ordinary(rule, seed(needed)?),
-    };
-    Some(Row {
-        rule,
-        guarantee: guarantee.to_owned(),
-        scenario,
-    })
 }

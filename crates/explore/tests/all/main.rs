@@ -1,6 +1,7 @@
 //! Tests the search. They are one program, because each further program would need a long time to link.
 
 mod deep_cases;
+mod goals;
 mod random_runs;
 mod searches;
 

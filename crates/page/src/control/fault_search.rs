@@ -6,18 +6,18 @@ use std::sync::Arc;
 use cluster::codec;
 use js_sys::{Array, Uint8Array};
 use leptos::prelude::*;
-use trace::protocol::{FutureJob, FutureOutcome, FutureQuestion, FutureReport, FutureStart, Question};
+use trace::protocol::{ExhaustiveJob, FutureJob, FutureOutcome, FutureQuestion, FutureReport, FutureStart, Question};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Event, Worker, WorkerOptions, WorkerType};
 
 use super::app::app;
+use super::exhaustive::{self, NO_WORKER};
 use super::{announcer, browser};
-use crate::state::fault_search::{self, Inquiry};
+use crate::state::fault_search::{self, AllStates, Inquiry};
 
 /// The most searches that are listed. Each holds a copy of the cluster.
 const INQUIRIES_MAX: usize = 20;
-const NO_WORKER: &str = "A Worker of the search did not start, or has stopped. Check the connection and search again.";
 
 thread_local! {
     /// The Workers of the running search.
@@ -49,7 +49,7 @@ impl Searches {
                 return;
             }
             match answer.and_then(|bytes| codec::decode(&bytes_of(&bytes)).map_err(|why| why.to_string())) {
-                Ok(start) => self.search(number, question, name, Arc::new(start)),
+                Ok(start) => self.search(number, question, name, Arc::new(start), AllStates::Waiting),
                 Err(why) => {
                     self.running.set(None);
                     self.refusal.set(why);
@@ -60,7 +60,12 @@ impl Searches {
 
     /// Tries other futures for the same question, from the same instant.
     pub(crate) fn ask_again(self, earlier: Inquiry) {
-        self.search(self.begin(), earlier.question, earlier.name, earlier.start);
+        // A second search of all states would have the same result.
+        let all_states = match earlier.all_states {
+            AllStates::Running(_) => AllStates::Waiting,
+            known => known,
+        };
+        self.search(self.begin(), earlier.question, earlier.name, earlier.start, all_states);
     }
 
     /// Ends the running search, if there is one.
@@ -83,7 +88,14 @@ impl Searches {
         number
     }
 
-    fn search(self, number: u32, question: FutureQuestion, name: Option<String>, start: Arc<FutureStart>) {
+    fn search(
+        self,
+        number: u32,
+        question: FutureQuestion,
+        name: Option<String>,
+        start: Arc<FutureStart>,
+        all_states: AllStates,
+    ) {
         let workers = fault_search::workers(browser::window().navigator().hardware_concurrency() as u32);
         let state = Uint8Array::from(start.state.as_slice());
         let inquiry = Inquiry {
@@ -95,6 +107,7 @@ impl Searches {
             tried: 0,
             took_ms: 0,
             outcome: None,
+            all_states,
         };
         self.all.update(|all| {
             all.insert(0, inquiry);
@@ -127,17 +140,33 @@ impl Searches {
 
     /// Handles the report of a Worker; `None` means that the Worker has failed.
     fn receive(self, number: u32, began_ms: f64, report: Option<FutureReport>) {
-        if self.running.get_untracked() != Some(number) {
-            return;
-        }
         let report = report.unwrap_or_else(|| FutureReport {
             tried: 0,
             outcome: Some(FutureOutcome::Failed(NO_WORKER.to_owned())),
         });
+        self.update(number, began_ms, |latest, took_ms| {
+            if latest.begins_all_states(&report) {
+                let job = ExhaustiveJob::Future(latest.question.clone());
+                let searcher = exhaustive::start(&job, &latest.start.state, move |report| {
+                    self.update(number, began_ms, |latest, took_ms| {
+                        latest.add_of_all_states(report, took_ms)
+                    });
+                });
+                WORKERS.with_borrow_mut(|workers| workers.extend(searcher));
+            }
+            latest.add(report, took_ms);
+        });
+    }
+
+    /// Changes the search with this number, unless it has ended. `change` gets the wall time since its start, in milliseconds.
+    fn update(self, number: u32, began_ms: f64, change: impl FnOnce(&mut Inquiry, u32)) {
+        if self.running.get_untracked() != Some(number) {
+            return;
+        }
         let mut result = None;
         self.all.update(|all| {
             let Some(latest) = all.first_mut() else { return };
-            latest.add(report, (browser::wall_ms() - began_ms) as u32);
+            change(latest, (browser::wall_ms() - began_ms) as u32);
             result = latest.outcome.is_some().then(|| latest.headline());
         });
         if let Some(result) = result {

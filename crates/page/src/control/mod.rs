@@ -3,11 +3,13 @@
 
 pub(crate) mod announcer;
 pub(crate) mod app;
+pub(crate) mod broken_runs;
 pub(crate) mod browser;
 pub(crate) mod builds;
 pub(crate) mod clients;
 pub(crate) mod cluster_slot;
 pub(crate) mod deferred;
+pub(crate) mod exhaustive;
 pub(crate) mod fault_search;
 pub(crate) mod fleet;
 pub(crate) mod history;

@@ -3,7 +3,14 @@
 use std::sync::Arc;
 
 use raft_core::NodeId;
-use trace::protocol::{FoundFuture, FutureOutcome, FutureQuestion, FutureReport, FutureStart};
+use trace::protocol::{
+    Effort, ExhaustiveReport, FoundFuture, FutureOutcome, FutureQuestion, FutureReport, FutureStart, Possibility,
+};
+
+use super::exhaustive::grouped;
+
+/// The search of all states begins after so many random futures. Most goals that can be reached are found by then, with a branch.
+const FUTURES_BEFORE_ALL_STATES: u32 = 1_000;
 
 /// The goals on offer: each condition, and its name in the list.
 pub const GOALS: [(&str, &str); 8] = [
@@ -31,6 +38,18 @@ pub fn workers(processors: u32) -> u32 {
     processors.saturating_sub(2).clamp(1, 4)
 }
 
+/// How far the search of all states has come for a question.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum AllStates {
+    /// It has not begun.
+    #[default]
+    Waiting,
+    /// Its Worker runs.
+    Running(Effort),
+    /// It has ended.
+    Ended(Possibility),
+}
+
 /// One search, running or finished.
 #[derive(Clone, Debug)]
 pub struct Inquiry {
@@ -50,6 +69,8 @@ pub struct Inquiry {
     pub took_ms: u32,
     /// The result; `None` while it runs.
     pub outcome: Option<FutureOutcome>,
+    /// The search of all states.
+    pub all_states: AllStates,
 }
 
 impl Inquiry {
@@ -65,6 +86,50 @@ impl Inquiry {
         }
     }
 
+    /// Reports whether the search of all states must begin now, and then waits for it like for one more Worker. Call this before
+    /// [`Inquiry::add`].
+    pub fn begins_all_states(&mut self, report: &FutureReport) -> bool {
+        let begins = self.all_states == AllStates::Waiting
+            && self.tried + report.tried >= FUTURES_BEFORE_ALL_STATES
+            && matches!(report.outcome, None | Some(FutureOutcome::NotFound));
+        if begins {
+            (self.all_states, self.working) = (AllStates::Running(Effort::Visited(0)), self.working + 1);
+        }
+        begins
+    }
+
+    /// Adds a report of the search of all states. The random search goes on, because it can reach the goal beyond the bounds.
+    pub fn add_of_all_states(&mut self, report: ExhaustiveReport, took_ms: u32) {
+        if self.outcome.is_some() || !matches!(self.all_states, AllStates::Running(_)) {
+            return;
+        }
+        let possibility = match report {
+            ExhaustiveReport::Working(effort) => return self.all_states = AllStates::Running(effort),
+            ExhaustiveReport::Decided(possibility) => possibility,
+            ExhaustiveReport::Failed(why) => Possibility::Undecided(why),
+            ExhaustiveReport::Broken(_) => return,
+        };
+        self.all_states = AllStates::Ended(possibility);
+        let outcome = Some(FutureOutcome::NotFound);
+        self.add(FutureReport { tried: 0, outcome }, took_ms);
+    }
+
+    /// Returns what the search of all states has decided, if no random future has reached the goal.
+    pub fn possibility(&self) -> Option<&Possibility> {
+        match (&self.outcome, &self.all_states) {
+            (Some(FutureOutcome::NotFound), AllStates::Ended(possibility)) => Some(possibility),
+            (None | Some(FutureOutcome::Cancelled), AllStates::Ended(proof @ Possibility::Impossible { .. })) => {
+                Some(proof)
+            }
+            _ => None,
+        }
+    }
+
+    /// Reports whether the goal is impossible within some bounds, and no random future has reached it beyond them.
+    pub fn is_impossible(&self) -> bool {
+        matches!(self.possibility(), Some(Possibility::Impossible { .. }))
+    }
+
     /// Returns the future that it has found.
     pub fn found(&self) -> Option<&FoundFuture> {
         match &self.outcome {
@@ -76,13 +141,17 @@ impl Inquiry {
     /// Returns the result in a few words.
     pub fn headline(&self) -> String {
         match &self.outcome {
+            _ if self.is_impossible() => "Impossible within these bounds".to_owned(),
             None => "Searching…".to_owned(),
             Some(FutureOutcome::Found(found)) => match found.faults {
                 0 => "Found, without a fault".to_owned(),
                 1 => "Found, with 1 fault".to_owned(),
                 faults => format!("Found, with {faults} faults"),
             },
-            Some(FutureOutcome::NotFound) => format!("None in {}", grouped(self.tried)),
+            Some(FutureOutcome::NotFound) => match self.possibility() {
+                Some(Possibility::Possible(_)) => format!("Possible, but none in {}", grouped(self.tried)),
+                _ => format!("None in {}", grouped(self.tried)),
+            },
             Some(FutureOutcome::TrueAlready) => "True already".to_owned(),
             Some(FutureOutcome::Cancelled) => format!("Cancelled after {}", grouped(self.tried)),
             Some(FutureOutcome::Failed(_)) => "The search failed".to_owned(),
@@ -92,14 +161,22 @@ impl Inquiry {
     /// Returns what the result means.
     pub fn explanation(&self) -> &str {
         match &self.outcome {
+            _ if self.is_impossible() => {
+                "Left out: runs beyond these bounds, messages and writes that are under way at this instant, clients with their reads and retries, and damaged disks. The random futures go beyond the bounds, but prove nothing."
+            }
             None | Some(FutureOutcome::Cancelled) => "",
             Some(FutureOutcome::Found(found)) => found
                 .violation
                 .as_deref()
                 .unwrap_or("No guarantee is violated on the way."),
-            Some(FutureOutcome::NotFound) => {
-                "This is no proof: the search tries only some of all futures. Allow more faults or more time, or switch a rule of Raft off."
-            }
+            Some(FutureOutcome::NotFound) => match self.possibility() {
+                Some(Possibility::Possible(_)) => {
+                    "These steps may need more faults or more time than you have allowed, or rare luck. So there is no branch to open."
+                }
+                _ => {
+                    "This is no proof: the search tries only some of all futures. Allow more faults or more time, or switch a rule of Raft off."
+                }
+            },
             Some(FutureOutcome::TrueAlready) => {
                 "The goal holds at this instant. Choose another goal or another instant."
             }
@@ -123,24 +200,14 @@ impl Inquiry {
     }
 }
 
-/// Returns a number below a million with a comma after its thousands.
-fn grouped(number: u32) -> String {
-    match number / 1_000 {
-        0 => number.to_string(),
-        thousands => format!("{thousands},{:03}", number % 1_000),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use raft_core::Instant;
 
     use super::*;
 
-    #[test]
-    fn none_is_said_only_when_all_workers_have_finished() {
-        assert_eq!([0, 2, 4, 64].map(workers), [1, 1, 2, 4]);
-        let mut inquiry = Inquiry {
+    fn inquiry(working: u32) -> Inquiry {
+        Inquiry {
             number: 0,
             question: FutureQuestion {
                 goal: String::new(),
@@ -154,16 +221,66 @@ mod tests {
                 at: Instant(0),
                 state: Vec::new(),
             }),
-            working: 2,
+            working,
             tried: 0,
             took_ms: 0,
             outcome: None,
-        };
+            all_states: AllStates::Waiting,
+        }
+    }
+
+    #[test]
+    fn none_is_said_only_when_all_workers_have_finished() {
+        assert_eq!([0, 2, 4, 64].map(workers), [1, 1, 2, 4]);
+        let mut inquiry = inquiry(2);
         for headline in ["Searching…", "None in 20,000", "None in 20,000"] {
             let outcome = Some(FutureOutcome::NotFound);
             inquiry.add(FutureReport { tried: 10_000, outcome }, 8_000);
             assert_eq!(inquiry.headline(), headline);
         }
         assert_eq!(inquiry.effort(), "20,000 futures tried in 8.0 s, 2,500 a second");
+    }
+
+    #[test]
+    fn a_question_waits_for_both_searches_and_says_impossible_at_once() {
+        let bounds = trace::protocol::SearchBounds {
+            nodes: 3,
+            terms: 1,
+            commands: 0,
+            entries: 1,
+            crashes: 0,
+            messages: 1,
+            writes: 0,
+            wipes: 0,
+            changes: 0,
+        };
+        let impossible = "Impossible within these bounds";
+        for (possibility, early, last) in [
+            (Possibility::Impossible { bounds, states: 1 }, impossible, impossible),
+            (
+                Possibility::Possible(Vec::new()),
+                "Searching…",
+                "Possible, but none in 20,000",
+            ),
+            (Possibility::Undecided(String::new()), "Searching…", "None in 20,000"),
+        ] {
+            let report = |tried, outcome| FutureReport { tried, outcome };
+            let (decided, end) = (ExhaustiveReport::Decided(possibility), Some(FutureOutcome::NotFound));
+            let mut first = inquiry(1);
+            assert!(!first.begins_all_states(&report(999, None)));
+            assert!(first.begins_all_states(&report(1_000, None)));
+            assert!(!first.begins_all_states(&report(1_000, None)));
+            let mut second = first.clone();
+
+            first.add_of_all_states(decided.clone(), 1);
+            assert_eq!((first.headline().as_str(), &first.outcome), (early, &None));
+            first.add(report(20_000, end.clone()), 2);
+            assert_eq!(first.headline(), last);
+
+            second.add(report(20_000, end), 1);
+            assert_eq!(second.headline(), "Searching…");
+            second.add_of_all_states(decided, 2);
+            assert_eq!(second.headline(), last);
+        }
     }
 }

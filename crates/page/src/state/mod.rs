@@ -9,6 +9,7 @@ pub mod copies;
 pub mod election;
 pub mod entry;
 pub mod excerpt;
+pub mod exhaustive;
 pub mod fault_search;
 pub mod flights;
 pub mod folded_axis;

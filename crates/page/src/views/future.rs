@@ -5,12 +5,14 @@ use raft_core::Instant;
 use trace::protocol::{FUTURES_MAX, FoundFuture, FutureFault, FutureOutcome, FutureQuestion, Request};
 use web_sys::{Event, KeyboardEvent};
 
+use super::exhaustive;
 use super::panel_tabs::{self, PanelTab};
 use super::widgets::{self, Text, act, clock, item, list, pressed};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::control::fault_search::Searches;
-use crate::state::fault_search::{self, GOALS, Inquiry};
+use crate::state::exhaustive::effort;
+use crate::state::fault_search::{self, AllStates, GOALS, Inquiry};
 
 const KINDS: [(FutureFault, &str, &str); 4] = [
     (FutureFault::Crash, "crash", "A node crashes, and may restart"),
@@ -28,9 +30,8 @@ pub(crate) fn AskTheFuture() -> impl IntoView {
         let shown = all.iter().filter(|it| it.number == shown).cloned();
         shown
             .map(|it| {
-                item(format!("{}/{}", it.number, it.outcome.is_some()), move || {
-                    result(searches, it)
-                })
+                let stage = (it.outcome.is_some(), it.is_impossible());
+                item(format!("{}/{stage:?}", it.number), move || result(searches, it))
             })
             .collect()
     }));
@@ -182,6 +183,13 @@ fn progress(searches: Searches, number: u32, text: fn(&Inquiry) -> String) -> Te
     })
 }
 
+fn all_states_effort(inquiry: &Inquiry) -> String {
+    match inquiry.all_states {
+        AllStates::Running(so_far) => effort(so_far),
+        _ => String::new(),
+    }
+}
+
 fn goal_of(inquiry: &Inquiry) -> AnyView {
     match inquiry.name.clone() {
         Some(name) => view! { <span>{name}</span> }.into_any(),
@@ -225,6 +233,8 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
             <p class="future-note"><span>{from}</span><span>{within_faults(inquiry.question.faults)}</span><span>{within_seconds(inquiry.question.seconds)}</span></p>
             <p class="future-note">{progress(searches, number, Inquiry::effort)}</p>
             <progress aria-label="Futures tried" max=FUTURES_MAX.to_string() value=progress(searches, number, |it| it.tried.to_string()) hidden=inquiry.outcome.is_some()></progress>
+            <p class="future-note" hidden={inquiry.outcome.is_some() || inquiry.is_impossible()}>{progress(searches, number, all_states_effort)}</p>
+            {inquiry.possibility().map(exhaustive::possibility)}
             {found.map(|found| story(found, goal_of(&inquiry)))}
             <p class=class>{inquiry.explanation().to_owned()}</p>
             <div class="future-acts">{open}{again}</div>

@@ -14,6 +14,7 @@ pub(crate) mod delete_dialogs;
 pub(crate) mod dialog;
 mod editor;
 pub(crate) mod embedding;
+mod exhaustive;
 mod extensions;
 pub(crate) mod field;
 pub(crate) mod focus;

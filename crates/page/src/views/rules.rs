@@ -8,10 +8,10 @@ use trace::rules::feature_title;
 
 use super::panel_tabs::{self, PanelTab};
 use super::widgets::{self, act, flag, panel_flag, panel_text, text};
-use super::{dialog, extensions, guarantees};
+use super::{dialog, exhaustive, extensions, guarantees};
 use crate::control::app::{App, app};
 use crate::control::language::translated;
-use crate::control::{browser, site_files};
+use crate::control::{broken_runs, browser, site_files};
 use crate::state::panel::Panel;
 use crate::state::rules::{self, Described, FAMOUS};
 
@@ -188,7 +188,7 @@ pub(crate) fn RulesDialog() -> impl IntoView {
     let is_unchanged =
         |app: &App| form().ticked.get() == in_force(app) && form().features.get() == app.options().features;
     view! {
-        <dialog id=DIALOG class="rules" aria-labelledby="rules-title">
+        <dialog id=DIALOG class="rules" aria-labelledby="rules-title" on:close=widgets::on(|_: web_sys::Event| broken_runs::cancel())>
             <h2 id="rules-title" tabindex="-1" autofocus>"Rules of Raft"</h2>
             <p>"Untick a rule, cause some faults, and see what breaks. A run in which a rule was ever off is labelled “ablated”."</p>
             <p class="rules-label" hidden=panel_flag(|panel| panel.ablation.label.is_none())>
@@ -256,8 +256,14 @@ fn row(Described { rule, title, sentence }: Described) -> impl IntoView {
                 <b id=id.clone() data-own-text="">{title}</b><small>{rule.paper()}</small><span data-own-text="">{sentence}</span>
             </label>
             {show_me(rule, DIALOG, id.clone())}
+            {exhaustive::show_what_breaks(rule, id.clone(), leave_for_timeline)}
         </div>
     }
+}
+
+fn leave_for_timeline() {
+    dialog::close(DIALOG);
+    panel_tabs::show(PanelTab::Time);
 }
 
 /// The button that leaves a dialog for the lesson without this rule, if there is one. `about` is the id of its description.

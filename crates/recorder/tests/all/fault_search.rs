@@ -22,7 +22,10 @@ const VIOLATED: &str = "a guarantee is violated";
 
 /// Returns a page that shows a branch with five calm nodes.
 fn calm(rules: Rules) -> Page {
-    let setup = Setup::default();
+    calm_with(Setup::default(), rules)
+}
+
+pub(crate) fn calm_with(setup: Setup, rules: Rules) -> Page {
     let mut page = Page::new(setup.nodes, 0);
     page.post(setup.first_disks());
     page.look(0);
@@ -36,7 +39,7 @@ fn calm(rules: Rules) -> Page {
     page
 }
 
-fn start(page: &mut Page, goal: &str) -> Result<FutureStart, String> {
+pub(crate) fn start(page: &mut Page, goal: &str) -> Result<FutureStart, String> {
     let question = Question::FutureStart(goal.to_owned());
     page.receive(ToRecorder::Ask { number: 0, question });
     match answers(&page.frame()).remove(0).1 {
@@ -46,7 +49,7 @@ fn start(page: &mut Page, goal: &str) -> Result<FutureStart, String> {
 }
 
 /// Returns the outcome for the first of so many Workers, and the number of futures that it tried.
-fn search(page: &mut Page, goal: &str, kinds: &[FutureFault], workers: u32) -> (FutureOutcome, u32) {
+pub(crate) fn search(page: &mut Page, goal: &str, kinds: &[FutureFault], workers: u32) -> (FutureOutcome, u32) {
     let question = FutureQuestion {
         goal: goal.to_owned(),
         faults: 3,

@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 18] = [
+const SHOWN: [&str; 19] = [
     "page/src",
     "recorder/src",
     "timeline/src",
     "lessons/src",
     "given-logs/src",
+    "explore/src/path.rs",
     "raft-core/src",
     "cluster/src",
     "ftqueue/src",
