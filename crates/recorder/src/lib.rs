@@ -17,6 +17,7 @@
 pub mod claims;
 mod cluster_names;
 mod event_stream;
+mod exhaustive;
 mod fault_search;
 mod files;
 mod format;
@@ -41,6 +42,7 @@ mod timeline_control;
 pub mod why;
 mod words;
 
+pub use exhaustive::{STATES_MAX, broken_run, possibility};
 pub use fault_search::Search;
 pub use files::{Boot, Boots, FilePart, OPENED_BYTES_MAX, ReplayedRun, RunFiles, open_recording};
 pub use pictures::Picture;

@@ -4,6 +4,7 @@
 //! Both directions are bytes of [`cluster::codec`]. A port, canvas or file is transferred with its message.
 
 mod decision;
+mod exhaustive;
 mod future;
 mod given_logs;
 mod learn;
@@ -22,6 +23,7 @@ use raft_core::{Instant, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 
 pub use self::decision::*;
+pub use self::exhaustive::*;
 pub use self::future::*;
 pub use self::given_logs::*;
 pub use self::learn::*;

@@ -2,6 +2,7 @@
 
 mod decision;
 mod deleting;
+mod exhaustive;
 mod exports;
 mod fault_search;
 mod gaps;
