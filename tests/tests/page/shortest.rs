@@ -6,7 +6,7 @@ use crate::learning::says;
 
 #[test]
 fn a_rule_opens_its_shortest_or_reduced_run_and_a_goal_is_impossible_within_bounds() {
-    drive("?nodes=2", |page| {
+    drive("?nodes=1", |page| {
         page.leader_within(30.0);
         page.eval(
             "await ftqueue.trace();

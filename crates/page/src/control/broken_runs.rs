@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 
 use leptos::prelude::*;
 use raft_core::Rule;
-use trace::protocol::{BrokenRun, Effort, ExhaustiveJob, ExhaustiveReport, Request, ToRecorder};
+use trace::protocol::{BrokenRun, Effort, ExhaustiveJob, ExhaustiveReport, Request, ToRecorder, ViewRequest, Way};
 use web_sys::Worker;
 
 use super::app::app;
@@ -90,6 +90,10 @@ fn open(run: BrokenRun, then: fn()) {
         app.request(Request::LookAt(Some(run.at)));
     } else {
         app.open_run(&ToRecorder::OpenFile { name, bytes: run.file });
+    }
+    // The recorder opens a shortest run at once. In the usual zoom, its steps would be too narrow, so this key fits them.
+    if matches!(run.way, Way::Shortest { .. }) {
+        app.request(Request::View(ViewRequest::Key("f".to_owned())));
     }
     then();
 }

@@ -221,6 +221,8 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
         });
         view! { <button data-do="another future" on:click=again>{label}</button> }
     });
+    // The limits of the question must not pass for the bounds of an "impossible".
+    let is_impossible = inquiry.is_impossible();
     let from = format!("From {} at {}", inquiry.start.name, clock(inquiry.start.at));
     let class = if found.is_some_and(|found| found.violation.is_some()) {
         "bad"
@@ -230,10 +232,10 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
     view! {
         <div class="future-result">
             <h3>{inquiry.headline()}</h3>
-            <p class="future-note"><span>{from}</span><span>{within_faults(inquiry.question.faults)}</span><span>{within_seconds(inquiry.question.seconds)}</span></p>
+            <p class="future-note"><span>{from}</span><span hidden=is_impossible>{within_faults(inquiry.question.faults)}</span><span hidden=is_impossible>{within_seconds(inquiry.question.seconds)}</span></p>
             <p class="future-note">{progress(searches, number, Inquiry::effort)}</p>
             <progress aria-label="Futures tried" max=FUTURES_MAX.to_string() value=progress(searches, number, |it| it.tried.to_string()) hidden=inquiry.outcome.is_some()></progress>
-            <p class="future-note" hidden={inquiry.outcome.is_some() || inquiry.is_impossible()}>{progress(searches, number, all_states_effort)}</p>
+            <p class="future-note" hidden={inquiry.outcome.is_some() || is_impossible}>{progress(searches, number, all_states_effort)}</p>
             {inquiry.possibility().map(exhaustive::possibility)}
             {found.map(|found| story(found, goal_of(&inquiry)))}
             <p class=class>{inquiry.explanation().to_owned()}</p>
