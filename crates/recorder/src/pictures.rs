@@ -18,7 +18,7 @@ const RATIO: f64 = 2.0;
 /// The wait before an election is shown if it is at most so many times as long as the election. Otherwise the messages would be too close.
 const LEAD_IN_TIMES: u64 = 6;
 
-/// A picture that can be painted. Create it with [`Picture::of`].
+/// A picture that can be painted.
 pub struct Picture {
     /// The first part of its file name.
     pub(crate) name: &'static str,
