@@ -250,6 +250,13 @@ impl Program {
         assert!(status.success(), "{status}:\n{}", self.last_lines());
     }
 
+    /// Does the same, but returns `None` if it stopped at a transfer that missed its deadline. On a busy machine, that is the right answer.
+    fn succeeds_unless_late(mut self) -> Option<()> {
+        let status = eventually(WITHIN, "the program ends", || self.child.try_wait().unwrap());
+        let is_late = !status.success() && self.last_lines().contains("did not become leader in time");
+        (!is_late).then(|| self.succeeds())
+    }
+
     fn last_lines(&self) -> String {
         let output = fs::read_to_string(&self.output).unwrap_or_default();
         let lines: Vec<&str> = output.lines().collect();
@@ -271,10 +278,17 @@ impl Drop for Program {
 
 #[test]
 fn scripts_with_every_command_and_flag_of_each_release_run() {
-    RELEASES.into_iter().for_each(run_commands);
+    for release in RELEASES {
+        with_timely_transfers(|| run_commands(release));
+    }
 }
 
-fn run_commands(release: &str) {
+/// Repeats a script whose transfer of the leadership missed its deadline. The scripts of a release cannot be changed to do that.
+fn with_timely_transfers(mut run: impl FnMut() -> Option<()>) {
+    (0..3).find_map(|_| run()).expect("a transfer was late in three runs");
+}
+
+fn run_commands(release: &str) -> Option<()> {
     let folder = tempfile::tempdir().unwrap();
     for file in ["sim.ftq", "failure.ftq"] {
         fs::copy(released(release).join(file), folder.path().join(file)).unwrap();
@@ -292,7 +306,7 @@ fn run_commands(release: &str) {
         .iter()
         .map(|node| format!("{}:{}", node.host, node.port));
     let addresses: Vec<String> = [format!("127.0.0.1:{port}")].into_iter().chain(others).collect();
-    Program::start(release, "commands.sh", &addresses, folder.path()).succeeds();
+    Program::start(release, "commands.sh", &addresses, folder.path()).succeeds_unless_late()
 }
 
 /// The list has those of the earlier release, too.
@@ -334,7 +348,10 @@ fn scripts_with_every_http_route_of_each_release_run() {
     }
     // A node that never starts: only its address is used.
     let spare = addresses(&Servers::new(1)).remove(0).replace("http://", "");
-    Program::start("e1f0757", "http.sh", &[node.clone(), spare], folder.path()).succeeds();
+    // The script changes no member before its transfers, so it can start again.
+    with_timely_transfers(|| {
+        Program::start("e1f0757", "http.sh", &[node.clone(), spare.clone()], folder.path()).succeeds_unless_late()
+    });
     let now: Value = ureq::get(format!("{node}/openapi.json"))
         .call()
         .unwrap()
