@@ -2,7 +2,7 @@
 
 use tests::{Page, drive, eventually};
 
-use crate::time::{now_us, past};
+use crate::time::{now_us, past, recorded_leader};
 
 const DECIDE: &str = "[data-do=decide]";
 const RESULT: &str = ".decision-result";
@@ -13,7 +13,7 @@ fn wait_for(page: &Page, selector: &str, text: &str) {
 
 /// Crashes the leader, and waits until the tab offers the election of its successor.
 fn elect_another(page: &Page) {
-    let old = page.leader_within(5.0);
+    let old = recorded_leader(page);
     page.crash(old);
     let new = page.other_leader_within(10.0, old);
     page.click("[aria-controls=future]");

@@ -3,11 +3,12 @@
 use tests::{drive, eventually};
 
 use crate::learning::says;
+use crate::time::recorded_leader;
 
 #[test]
 fn a_picture_is_shown_before_it_is_copied() {
     drive("?nodes=3", |page| {
-        page.leader_within(10.0);
+        recorded_leader(page);
         page.submit("create_queue 7");
         page.eval("navigator.clipboard.write = async ([item]) => { window.copied = await item.getType('image/png'); }");
         page.click("#files summary");

@@ -49,6 +49,15 @@ pub(crate) fn back_to_now(page: &Page) {
     eventually(5.0, "the present", || past(page).is_null().then_some(()));
 }
 
+/// Waits until the recorder has the election of the leader, and returns its id. A node that crashes earlier takes its past with it.
+pub(crate) fn recorded_leader(page: &Page) -> u8 {
+    eventually(30.0, "the recorded election of the leader", || {
+        let leader = page.leader_within(10.0);
+        let answer = page.try_eval(&format!("return await ftqueue.why('node {leader} leads')"));
+        answer.ok()?.to_string().contains("won term").then_some(leader)
+    })
+}
+
 pub(crate) fn now_us(page: &Page) -> u64 {
     (page.eval("return (await ftqueue.status()).now_ms").as_f64().unwrap() * 1000.0) as u64
 }

@@ -5,7 +5,7 @@ use thirtyfour::Key;
 
 use crate::learning::says;
 use crate::simple_layout::{first_screen, flaws};
-use crate::time::past;
+use crate::time::{past, recorded_leader};
 
 fn key(page: &Page, key: Key) {
     page.press(char::from(key).to_string());
@@ -25,7 +25,7 @@ fn knows_all(page: &Page, id: u8, count: u64) -> u64 {
 fn a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited() {
     drive("?view=simple&speed=1", |page| {
         first_screen(page);
-        let old = page.leader_within(10.0);
+        let old = recorded_leader(page);
         page.click(&format!("[data-node='{old}']"));
         page.other_leader_within(20.0, old);
         let follower = page.follower();
@@ -83,7 +83,7 @@ fn a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited() {
 #[test]
 fn the_slowest_call_is_found_and_its_time_is_divided() {
     drive("?nodes=3", |page| {
-        let leader = page.leader_within(10.0);
+        let leader = recorded_leader(page);
         page.submit("create_queue 7");
         let others: Vec<u8> = (1..=3).filter(|id| *id != leader).collect();
         page.crash(others[0]);
