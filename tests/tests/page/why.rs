@@ -87,7 +87,10 @@ fn the_slowest_call_is_found_and_its_time_is_divided() {
         page.submit("create_queue 7");
         let others: Vec<u8> = (1..=3).filter(|id| *id != leader).collect();
         page.crash(others[0]);
-        page.crash(leader);
+        let at_once = page.eval(&format!(
+            "await ftqueue.crash({leader}); return await ftqueue.why('node {leader} leads')"
+        ));
+        assert!(at_once.to_string().contains("crashed"), "{at_once}");
         page.eval("window.slow = ftqueue.submit('push 1 42')");
         page.press("y");
         page.click(".res-line.waiting");

@@ -80,11 +80,21 @@ impl Recording {
             ),
             _ => false,
         };
-        let waits = is_about_it && self.is_incomplete();
+        let waits = is_about_it && (self.is_incomplete() || self.awaits_end(message));
         if waits {
             self.pending.messages.push(message.clone());
         }
         waits
+    }
+
+    /// Reports whether the message asks about the nodes of the present, while the tape still shows a crashed one as running.
+    fn awaits_end(&self, message: &ToRecorder) -> bool {
+        let ToRecorder::Ask { question, .. } = message else {
+            return false;
+        };
+        matches!(question, Question::Why(..) | Question::Picture(_))
+            && self.view.at.is_none()
+            && !self.pending.ending.is_empty()
     }
 
     /// Has the next frame show the incomplete instant again, if more inputs may have arrived since the last one.
@@ -116,7 +126,10 @@ impl Recording {
 
     /// Returns the messages that have waited for the shown instant, in order, and forgets them.
     pub(crate) fn take_deferred(&mut self) -> Vec<ToRecorder> {
-        std::mem::take(&mut self.pending.messages)
+        let messages = std::mem::take(&mut self.pending.messages);
+        let (later, ready) = messages.into_iter().partition(|message| self.awaits_end(message));
+        self.pending.messages = later;
+        ready
     }
 
     /// Answers the questions that have waited for the shown instant.

@@ -34,7 +34,7 @@ impl<'a> Stretch<'a> {
 
     /// Returns the instant at which the node stopped, if it has.
     pub fn stopped(&self) -> Option<Instant> {
-        self.incarnation.ended.filter(|_| self.incarnation.has_ended)
+        self.incarnation.ended
     }
 
     /// Loads the state. Returns `None` if it cannot be decoded.
