@@ -136,7 +136,7 @@ impl Questions {
         self.answer.set(None);
         self.refusal.set(String::new());
         self.end_visit();
-        // A person who has started a branch meanwhile wants to stay there.
+        // Returns to the instant of the question, unless another run is shown now, such as a new branch.
         let came_from = self.came_from.try_update(Option::take).flatten();
         if let Some((_, at)) = came_from.filter(|(run, _)| *run == shown().0) {
             app().request(Request::LookAt(at));
