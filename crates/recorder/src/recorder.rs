@@ -65,12 +65,17 @@ impl Recorder {
             more |= self.files.work_on_persisted_runs(&mut self.recording, lesson_start);
         }
         self.recording.finish_work();
+        self.answer_waiting_questions();
         more
     }
 
     /// Reports whether a person waits for long work, such as opening a file.
     pub fn is_busy(&self) -> bool {
-        self.recording.paper.is_awaited() || self.learning.is_busy() || self.searches.is_busy() || self.files.is_busy()
+        self.recording.has_waiting_question()
+            || self.recording.paper.is_awaited()
+            || self.learning.is_busy()
+            || self.searches.is_busy()
+            || self.files.is_busy()
     }
 
     /// Reports whether a few pictures a second are enough: the timeline shows only heartbeats, and nobody waits for long work.
@@ -100,7 +105,8 @@ impl Recorder {
         });
         recording.send_paper(wall_ms, was_stale);
         recording.send_election();
-        if !recording.is_incomplete() {
+        self.answer_waiting_questions();
+        if !self.recording.is_incomplete() {
             self.handle_deferred();
             self.recording.answer_looks();
         }
@@ -137,8 +143,15 @@ impl Recorder {
 
     /// Handles a message from the page. A message about the shown instant waits until that instant is complete.
     pub fn receive(&mut self, message: ToRecorder) {
-        if !self.recording.defer_if_incomplete(&message) {
+        if !self.recording.defer_if_behind(&message) && !self.recording.defer_if_incomplete(&message) {
             self.handle_message(message);
+        }
+    }
+
+    /// Handles the questions about the present for which the replay has caught up.
+    fn answer_waiting_questions(&mut self) {
+        for message in self.recording.take_questions() {
+            self.receive(message);
         }
     }
 
@@ -154,6 +167,7 @@ impl Recorder {
             ToRecorder::Begin { .. } | ToRecorder::Attach { .. } => {}
             ToRecorder::Timeline(gesture) => self.recording.gesture(gesture, self.learning.awaits_instant()),
             ToRecorder::Posted { node, boot, segments } => self.recording.expect_segments(node, boot, segments),
+            ToRecorder::Seen(seen) => self.recording.note_seen(seen),
             ToRecorder::Ended { node, boot, at } => self.recording.end_boot(node, boot, at),
             ToRecorder::Stopped { boots } => {
                 if self.recording.stopped(boots) {

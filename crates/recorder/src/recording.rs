@@ -12,6 +12,7 @@ mod lineage;
 mod members;
 mod paper_tab;
 mod pending_instant;
+mod pending_question;
 mod playback;
 mod retention;
 pub(crate) mod rollback;
@@ -84,6 +85,7 @@ pub struct Recording {
     pub(crate) rollback: rollback::RollbackState,
     violation_watch: ablation::ViolationWatch,
     pending: pending_instant::Pending,
+    questions: pending_question::PendingQuestions,
     pub(crate) paper: paper_tab::PaperTab,
     election: elections::Explained,
     /// Whether files are opened and created in small steps: see [`Recording::work_in_steps`].
@@ -116,6 +118,7 @@ impl Recording {
             rollback: rollback::RollbackState::default(),
             violation_watch: ablation::ViolationWatch::default(),
             pending: pending_instant::Pending::default(),
+            questions: pending_question::PendingQuestions::default(),
             paper: paper_tab::PaperTab::default(),
             election: elections::Explained::default(),
             works_in_steps: false,
@@ -230,6 +233,7 @@ impl Recording {
     pub(crate) fn end_boot(&mut self, node: NodeId, boot: u32, at: Instant) {
         self.check_for_gap(node, boot, at);
         self.pending.ended(node, boot);
+        self.forget_seen(node, boot);
         self.add_segment(node, boot, TapeSegment::Ended { at });
         self.segment_counts.remove(&(node, boot));
     }
@@ -265,6 +269,7 @@ impl Recording {
         self.advance_playback(wall_ms);
         self.refresh_incomplete_instant(wall_ms);
         self.give_up_checks(wall_ms);
+        self.give_up_missing_inputs(wall_ms);
         let was_stale = std::mem::take(&mut self.view.is_stale);
         if was_stale {
             self.send_shown();

@@ -259,7 +259,6 @@ impl Host {
     /// Passes a message of the page to the recorder.
     fn pass_on(self: &Rc<Self>, message: ToRecorder) {
         self.with(|recorder| recorder.receive(message));
-        self.make_png();
         self.heard_ms.set(self.wall_ms());
         if let Some(timer) = self.calm_timer.take() {
             scope().clear_timeout_with_handle(timer);
@@ -276,6 +275,7 @@ impl Host {
             recorder.recording.take_file_commands()
         });
         self.flush_output();
+        self.make_png();
         if let Some(commands) = commands.filter(|commands| !commands.is_empty()) {
             self.run_commands(commands);
         }
@@ -321,6 +321,7 @@ impl Host {
             }
         };
         self.flush_output();
+        self.make_png();
         if more {
             self.after(REST_MS, Host::work_and_rest);
         } else {

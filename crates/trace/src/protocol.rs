@@ -46,6 +46,15 @@ pub const LIVE: RunId = RunId(0);
 /// The largest run file that can be opened, in bytes. The page checks the size before it reads the file.
 pub const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
+/// What the page has heard from the running nodes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Seen {
+    /// The page's present. `None` if it has not said.
+    pub at: Option<Instant>,
+    /// Each node with the number of its boot, and how many segments it has posted at least.
+    pub segments: Vec<(NodeId, u32, u32)>,
+}
+
 /// A message from the page to the recorder.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToRecorder {
@@ -83,6 +92,8 @@ pub enum ToRecorder {
         /// The number of segments.
         segments: u32,
     },
+    /// Says what the page knows of the nodes, just before a question about the shown instant.
+    Seen(Seen),
     /// Reports that a node's Worker has ended.
     Ended {
         /// The node.

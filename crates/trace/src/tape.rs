@@ -390,6 +390,11 @@ impl Tape {
         behind.min().unwrap_or(self.reached).min(self.reached)
     }
 
+    /// Returns the instant of the earliest step that has arrived and is not replayed yet.
+    pub fn next_at(&self) -> Option<Instant> {
+        self.slots.iter().filter_map(|slot| slot.current()?.next_at()).min()
+    }
+
     /// Returns the first instant that can be rebuilt.
     pub fn kept_from(&self) -> Instant {
         self.kept_from

@@ -224,9 +224,11 @@ impl Clients {
         let mut work = Work::default();
         for (number, slot) in self.slots.iter_mut().enumerate() {
             slot.client.tick(now);
-            if let Some(done) = slot.client.take_result()
+            if let Some(mut done) = slot.client.take_result()
                 && let Some(job) = slot.job.take()
             {
+                // The clock has moved on since the reply. The console and the recorder must have the same instant.
+                done.returned = now;
                 let took = done.returned.since(job.submitted);
                 let wall_ms = browser::wall_ms() - job.submitted_wall_ms;
                 let event = match done.result {

@@ -42,7 +42,7 @@ impl Searches {
     /// Starts a search from the shown instant. `name` is that of its goal.
     pub(crate) fn ask(self, question: FutureQuestion, name: Option<String>) {
         let number = self.begin();
-        let answer = app().ask_recorder(Question::FutureStart(question.goal.clone()));
+        let answer = app().ask_about_shown(Question::FutureStart(question.goal.clone()));
         browser::spawn(async move {
             let answer = JsFuture::from(answer).await.map_err(|why| browser::error_text(&why));
             if self.running.get_untracked() != Some(number) {

@@ -236,6 +236,12 @@ impl Fleet {
         self.slot(id).map_or(0, |slot| slot.segments.get())
     }
 
+    /// Returns the same for each running node, with the number of its boot.
+    pub(crate) fn segments_of_running(&self) -> Vec<(NodeId, u32, u32)> {
+        let running = self.slots.iter().filter(|slot| slot.running.is_some());
+        running.map(|slot| (slot.id, slot.boot, slot.segments.get())).collect()
+    }
+
     /// Starts the node in a Worker whose code runs, and connects it to all others that are ready.
     ///
     /// Returns the port on which the node's inputs arrive, for the recorder.

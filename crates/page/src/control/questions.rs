@@ -37,7 +37,7 @@ impl Questions {
         self.is_armed.set(false);
         self.is_open.set(true);
         self.end_visit();
-        let answer = JsFuture::from(app().ask_recorder(Question::Why(question, false)));
+        let answer = JsFuture::from(app().ask_about_shown(Question::Why(question, false)));
         browser::spawn(async move {
             let answer = answer.await.map_err(|why| browser::error_text(&why));
             if self.asked.with_untracked(|(_, latest)| *latest == number) {

@@ -91,7 +91,7 @@ pub(crate) fn install() {
         ("timings", |_| app().ask_recorder(Question::Timings)),
         ("reconstruct", reconstruct),
         ("why", |question| match question.as_string() {
-            Some(question) => app().ask_recorder(Question::Why(question, true)),
+            Some(question) => app().ask_about_shown(Question::Why(question, true)),
             None => rejected("why expects a question as text, such as why(\"commit index of node 2\")"),
         }),
     ];

@@ -86,7 +86,7 @@ fn request(is_svg: bool) {
         return;
     };
     outcome.set(String::new());
-    let answer = app().ask_recorder(Question::Picture(codec::encode(&PictureRequest { of, is_svg })));
+    let answer = app().ask_about_shown(Question::Picture(codec::encode(&PictureRequest { of, is_svg })));
     browser::spawn(async move {
         if let Err(why) = JsFuture::from(answer).await {
             outcome.set(browser::error_text(&why));

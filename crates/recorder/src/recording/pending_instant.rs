@@ -10,7 +10,7 @@ use trace::protocol::{Answer, LIVE, Question, TeachRequest, ToRecorder};
 use super::Recording;
 
 /// How long the recorder waits without any progress, in wall milliseconds. Time may stand still, or a node may be silent.
-const PATIENCE_MS: f64 = 1_500.0;
+pub(super) const PATIENCE_MS: f64 = 1_500.0;
 
 /// Everything that waits until the shown instant is complete.
 #[derive(Debug, Default)]
@@ -39,7 +39,7 @@ impl Pending {
     }
 
     /// Reports whether the tape still shows a node as running that had ended by `at`.
-    fn lacks_end(&self, at: Instant) -> bool {
+    pub(super) fn lacks_end(&self, at: Instant) -> bool {
         self.ending.iter().any(|(.., ended)| *ended <= at)
     }
 }
@@ -80,21 +80,11 @@ impl Recording {
             ),
             _ => false,
         };
-        let waits = is_about_it && (self.is_incomplete() || self.awaits_end(message));
+        let waits = is_about_it && self.is_incomplete();
         if waits {
             self.pending.messages.push(message.clone());
         }
         waits
-    }
-
-    /// Reports whether the message asks about the nodes of the present, while the tape still shows a crashed one as running.
-    fn awaits_end(&self, message: &ToRecorder) -> bool {
-        let ToRecorder::Ask { question, .. } = message else {
-            return false;
-        };
-        matches!(question, Question::Why(..) | Question::Picture(_))
-            && self.view.at.is_none()
-            && !self.pending.ending.is_empty()
     }
 
     /// Has the next frame show the incomplete instant again, if more inputs may have arrived since the last one.
@@ -126,10 +116,7 @@ impl Recording {
 
     /// Returns the messages that have waited for the shown instant, in order, and forgets them.
     pub(crate) fn take_deferred(&mut self) -> Vec<ToRecorder> {
-        let messages = std::mem::take(&mut self.pending.messages);
-        let (later, ready) = messages.into_iter().partition(|message| self.awaits_end(message));
-        self.pending.messages = later;
-        ready
+        std::mem::take(&mut self.pending.messages)
     }
 
     /// Answers the questions that have waited for the shown instant.

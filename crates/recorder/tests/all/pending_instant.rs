@@ -6,10 +6,10 @@ use std::iter;
 use cluster::record::Step;
 use raft_core::{Instant, NodeId};
 use trace::UserAction;
-use trace::protocol::{ExportKind, FromRecorder, Question, Request, RunId, ToRecorder};
+use trace::protocol::{Answer, ExportKind, FromRecorder, Question, Request, RunId, Seen, ToRecorder};
 use trace::tape::{NodeSegment, TapeSegment};
 
-use crate::page::{Page, answers, posted, posted_in, scenario, shown};
+use crate::page::{Page, answers, members, posted, posted_in, scenario, shown};
 
 /// The selected instant.
 const AT: Instant = Instant(4_500_000);
@@ -168,4 +168,62 @@ fn a_link_reopens_a_branch_whose_past_has_changed() {
     other.open_link(&page.make_text(ExportKind::Link));
     let opened = shown(&other.frame()).unwrap();
     assert_eq!((opened.at, opened.hash), (sent.at, sent.hash));
+}
+
+/// Asks about the present as the page does, which has heard of all these segments. Returns the recorder's messages.
+fn asks(page: &mut Page, heard: &[NodeSegment], question: &str) -> Vec<FromRecorder> {
+    let count = |id| heard.iter().filter(|it| it.node == id).count() as u32;
+    let segments = members(3).into_iter().map(|id| (id, heard[0].boot, count(id)));
+    page.receive(ToRecorder::Seen(Seen {
+        at: Some(Instant(6_000_000)),
+        segments: segments.collect(),
+    }));
+    let question = Question::Why(question.to_owned(), true);
+    page.receive(ToRecorder::Ask { number: 0, question });
+    page.frame()
+}
+
+/// The page is ahead of the recorder, because inputs are on their way or not replayed yet.
+#[test]
+fn a_question_about_the_present_is_answered_for_what_the_page_has_seen() {
+    let (all, question) = (posted(3, 6), "commit index of node 2");
+    let expected = answers(&asks(&mut Page::after(6), &all, question));
+    assert_eq!(expected.len(), 1);
+
+    let (mut page, mut posted) = (Page::new(3, 6), all.clone().into());
+    comes_to(&mut page, &mut posted, AT);
+    assert_eq!(answers(&asks(&mut page, &all, question)), []);
+    for NodeSegment { node, boot, segment } in posted {
+        page.recording.add_segment(node, boot, segment);
+    }
+    assert_eq!(answers(&page.frame_at(2.0)), [], "they are not replayed yet");
+    page.post([]);
+    assert_eq!(answers(&page.recording.take_out()), expected);
+}
+
+#[test]
+fn a_question_is_answered_after_a_moment_if_inputs_do_not_come() {
+    let all = posted(3, 6);
+    let (mut page, mut posted) = (Page::new(3, 6), all.clone().into());
+    comes_to(&mut page, &mut posted, AT);
+    assert_eq!(answers(&asks(&mut page, &all, "term of node 2")), []);
+    assert_eq!(answers(&page.frame_at(5_000.0)).len(), 1);
+}
+
+#[test]
+fn a_question_waits_for_an_announced_crash() {
+    let (mut page, ended) = with_silent_node();
+    let ToRecorder::Ended { node, boot, at } = ended else {
+        unreachable!()
+    };
+    page.recording.ends_soon(node, boot, at);
+    let question = Question::Why("role of node 1".to_owned(), true);
+    page.receive(ToRecorder::Ask { number: 0, question });
+    assert_eq!(answers(&[page.frame(), page.frame_at(5_000.0)].concat()), []);
+    page.receive(ended);
+    page.post([]);
+    let Answer::Json(json) = answers(&page.frame_at(5_001.0)).remove(0).1 else {
+        panic!("the question has an answer")
+    };
+    assert!(String::from_utf8_lossy(&json).contains("Why is Node 1 down?"));
 }

@@ -5,7 +5,7 @@ use leptos::prelude::*;
 use raft_core::{Instant, NodeId};
 use std::rc::Rc;
 use trace::ClientEvent;
-use trace::protocol::{FromRecorder, LearnReport, Question, Request, ToRecorder};
+use trace::protocol::{FromRecorder, LearnReport, Question, Request, Seen, ToRecorder};
 use wasm_bindgen::prelude::*;
 use web_sys::MessagePort;
 
@@ -55,6 +55,14 @@ impl App {
             }
             Err(why) => rejected(&why),
         }
+    }
+
+    /// Asks the recorder about the shown instant. If that is the present, the answer takes into account all that the page shows.
+    pub(crate) fn ask_about_shown(&self, question: Question) -> Promise {
+        let at = Some(self.now());
+        let segments = self.fleet.borrow().segments_of_running();
+        self.send_to_recorder(&ToRecorder::Seen(Seen { at, segments }));
+        self.ask_recorder(question)
     }
 
     /// Checks that there is a recorder, or will be soon.
