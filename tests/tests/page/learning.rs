@@ -18,8 +18,18 @@ const CALM: &str = "?election_min=900&election_max=1400";
 /// Waits until an element shows a text.
 #[track_caller]
 pub(crate) fn says(page: &Page, selector: &str, text: &str) {
+    let mut last_seen = String::new();
     eventually(30.0, &format!("“{text}” in {selector}"), || {
-        page.text(selector).contains(text).then_some(())
+        let seen = page.text(selector);
+        if seen.contains(text) {
+            return Some(());
+        }
+        // The log of a failed test then has what was there instead.
+        if seen != last_seen {
+            eprintln!("{selector} shows: {seen:.300}");
+            last_seen = seen;
+        }
+        None
     });
 }
 

@@ -57,23 +57,26 @@ fn a_message_of_the_present_is_grabbed_and_dropped() {
     });
 }
 
-/// While time is stopped, finds a message near the present that has not arrived. Then lets time run and clicks the
-/// message.
+/// While time is stopped, finds an append with most of its way ahead. Then lets time run and clicks it. Returns whether there was one.
 const HOLD: &str = "
     const timeline = document.querySelector('.timeline-body canvas');
     const { left, top, width, height } = timeline.getBoundingClientRect();
     const say = (name, x, y) => timeline.dispatchEvent(new PointerEvent(name, {
       clientX: left + x, clientY: top + y, bubbles: true, isPrimary: true, pointerId: 1, button: 0,
     }));
-    const wait = (ms) => new Promise((done) => setTimeout(done, ms));
-    for (let x = width - 45; x > width / 2; x -= 8) for (let y = 60; y < height - 40; y += 7) {
+    const { now_ms } = await ftqueue.status();
+    for (let x = width - 45; x > width - 150; x -= 8) for (let y = 60; y < height - 40; y += 7) {
       say('pointermove', x, y);
-      await wait(60);
-      if (!document.querySelector('.tip')?.innerText.includes('AppendEntries')) continue;
+      // The recorder answers in order, so the tip is that of this place.
+      await ftqueue.timings();
+      await new Promise(requestAnimationFrame);
+      const tip = document.querySelector('.tip').textContent;
+      const [, sent_s, takes_ms] = tip.match(/AppendEntries.*sent at ([0-9.]+) s, arrives after ([0-9.]+) ms/) ?? [];
+      if (!(sent_s * 1000 + takes_ms / 2 > now_ms)) continue;
       document.querySelector('[aria-label=Play]').click();
-      await wait(60);
       say('pointerdown', x, y);
       say('pointerup', x, y);
+      await ftqueue.timings();
       return true;
     }
     return false;";
@@ -85,18 +88,27 @@ fn a_message_on_its_way_is_held_where_it_is_clicked_on_the_timeline() {
         recorder_is_there(page);
         page.value_of("create_queue 7");
         page.eval("const speed = document.querySelector('[aria-label=Speed]'); speed.value = -1.7; speed.dispatchEvent(new Event('input', { bubbles: true }))");
-        let leader = page.leader_within(5.0);
-        page.eval("ftqueue.submit('push 1 42')");
-        eventually(20.0, "the leader sends it", || {
-            (page.status().node(leader).last_index > 3).then_some(())
+        // On a busy machine, a message can be far on its way before time has stopped. Then another one is sent.
+        eventually(30.0, "a message that has just left", || {
+            let leader = page.status().leader?;
+            let before = page.status().node(leader).last_index;
+            page.eval("ftqueue.submit('push 1 42')");
+            eventually(20.0, "the leader sends it", || {
+                (page.status().node(leader).last_index > before).then_some(())
+            });
+            page.click_named("Pause");
+            page.find("[aria-label=Play]");
+            // This answer comes when the timeline has all that the nodes have done.
+            page.eval(&format!("await ftqueue.why('role of node {leader}')"));
+            if page.eval(HOLD) == Value::Bool(true) {
+                return Some(());
+            }
+            page.click_named("Play");
+            None
         });
-        page.click_named("Pause");
-        assert_eq!(
-            page.eval(HOLD),
-            Value::Bool(true),
-            "there is a message in flight near the present"
-        );
-        page.find("[aria-label=Play]"); // Time is stopped again.
+        eventually(5.0, "time is stopped again", || {
+            (page.status().rate == 0.0).then_some(())
+        });
         assert!(
             page.eval("return await ftqueue.past()").is_null(),
             "the present is shown"

@@ -32,7 +32,7 @@ fn a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited() {
         let last = knows_all(page, follower, 2);
 
         page.click(".pace [data-do=why]");
-        page.click(&format!("[data-copy='{follower}'] .firm:not(:has(~ .firm))"));
+        page.click(&format!("[data-copy='{follower}'] .firm[data-why*='entry {last} ']"));
         says(
             page,
             ".answer h3",
