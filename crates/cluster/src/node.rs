@@ -268,7 +268,12 @@ impl Node {
             NodeInput::KeepQueueLimit(keeps) => self.keeps_queue_limit = keeps,
             NodeInput::NameHistory(naming) => self.naming = naming,
             NodeInput::SetRevision(revision) => self.raft.set_revision(revision),
-            NodeInput::Disconnected(_) if self.paused => {}
+            NodeInput::SetNextIndex(follower, index) => self.raft.set_next_index(follower, index),
+            NodeInput::StepDownEarly | NodeInput::Disconnected(_) if self.paused => {}
+            NodeInput::StepDownEarly => {
+                self.raft.step_down_early(self.now, &mut self.core_outbox);
+                self.drain_core_outbox(out);
+            }
             NodeInput::Disconnected(peer) => {
                 // The last messages of the peer come first.
                 self.tick(out);
@@ -433,6 +438,15 @@ impl Node {
         let (file, flushed) = self.copy_disk();
         let (node, _) = Node::boot(config, [&file[..flushed], &[]], self.now, &mut NodeOutbox::default())?;
         Ok(node)
+    }
+
+    /// Returns the bytes of a log file with what the node has flushed, but no entry after `last`. The snapshot stays.
+    pub fn disk_up_to(mut self, last: LogIndex) -> Vec<u8> {
+        let view = self.raft.view();
+        let (hard_state, last) = (view.durable_hard_state, last.min(view.durable_index));
+        let (mut file, flushed) = self.write_new_file(hard_state, last, hard_state);
+        file.truncate(flushed);
+        file
     }
 
     /// Writes a new log file: first the given state, which counts as flushed, and then everything after it. Returns the bytes of the

@@ -84,6 +84,8 @@ pub enum Durability {
     Memory,
     /// An earlier boot had files, and they are gone: a person wiped the disk or cleared the site's data.
     Cleared,
+    /// A person has cut off the end of the log since the boot before. The term and the vote are still there.
+    Cut,
 }
 
 impl Durability {

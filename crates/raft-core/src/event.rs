@@ -264,6 +264,8 @@ pub enum FollowReason {
     SkippedTerm,
     /// The node has learned that it may have lost its disk.
     Rejoins,
+    /// The node was leader, and its host did not let it wait for the commit of its removal: see [`crate::Raft::step_down_early`].
+    RemovedEarly,
 }
 
 /// The reason why a node refused its vote.

@@ -8,11 +8,12 @@
 //! | `rejoin` | the repair of a node that has lost its disk |
 //! | `log`, `writes`, `timer`, `quorum`, `members`, `candidate`, `leader`, `proposals` | the bookkeeping below all of these |
 //! | `boot`, `serialize`, `validate_message`, `validate_state` | checks of everything that comes from outside |
-//! | `report`, `without_rules`, `normalize` | events, the mistakes that can be switched on, and help for searches |
+//! | `report`, `without_rules`, `alterations`, `normalize` | events, the mistakes that a person can cause, and help for searches |
 //!
 //! [`Raft::take`] gives an input to its module, and then draws the consequences in `settle`: votes, commits, applied entries, answered reads.
 //! [`Raft::flush`] does the work that several inputs can share: snapshots, the write, and the messages.
 
+mod alterations;
 mod boot;
 mod candidate;
 mod extensions;

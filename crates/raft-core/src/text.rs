@@ -380,6 +380,7 @@ impl Display for FollowReason {
             FollowReason::LeaderAppeared => f.write_str("received a message from the leader"),
             FollowReason::NoMajority { silence } => write!(f, "no majority has answered it for {silence}"),
             FollowReason::Removed => f.write_str("it is not a voter of the new configuration"),
+            FollowReason::RemovedEarly => f.write_str("it has stored its removal, and does not wait for the commit"),
             FollowReason::Voted => f.write_str("it votes for another node"),
             FollowReason::SkippedTerm => f.write_str("it may have voted in all earlier terms"),
             FollowReason::Rejoins => f.write_str("it may have lost its disk"),

@@ -132,9 +132,9 @@ fn lanes_px(members: &[NodeId]) -> f64 {
     Layout::new(members).height + members.len().min(7) as f64 * (LANE_PX - 24.0)
 }
 
-/// Adds the rules that were switched off to a line of a caption.
+/// Adds the label of an ablated or altered run to a line of a caption.
 fn with_label(run: &Run, line: String) -> String {
-    match run.ablation_label() {
+    match run.label() {
         Some(label) => format!("{line} · {label}"),
         None => line,
     }

@@ -117,16 +117,18 @@ pub(crate) struct Branch {
     pub(crate) start_hashes: [u64; 2],
     /// What a person did in the branch.
     pub(crate) acts: Vec<(Instant, UserAction)>,
-    /// The changes of disk speeds in the runs before it.
+    /// The lasting faults of the runs before it.
     inherited: Vec<SimulatedFault>,
     pub(crate) world: World<'static>,
 }
 
 impl Branch {
-    /// Returns all changes of disk speeds up to an instant, in order. A branch from there continues with these disks.
-    pub(crate) fn slow_disks_at(&self, at: Instant) -> Vec<SimulatedFault> {
+    /// Returns all changes of disk speeds and all alterations up to an instant, in order. A branch from there continues with what lasts of them.
+    pub(crate) fn lasting_faults_at(&self, at: Instant) -> Vec<SimulatedFault> {
         let own = self.acts.iter().filter_map(|(when, act)| match act {
-            UserAction::Simulate(fault @ SimulatedFault::SlowDisk(..)) if *when <= at => Some(fault),
+            UserAction::Simulate(fault @ (SimulatedFault::SlowDisk(..) | SimulatedFault::Alter(_))) if *when <= at => {
+                Some(fault)
+            }
             _ => None,
         });
         self.inherited.iter().chain(own).cloned().collect()
@@ -283,7 +285,7 @@ impl Run {
         let inherited = parent
             .branch
             .as_ref()
-            .map_or(Vec::new(), |branch| branch.slow_disks_at(at));
+            .map_or(Vec::new(), |branch| branch.lasting_faults_at(at));
         let mut world = World::from_tape_after(tape, at, frames.clone(), seed, parent.links(), &inherited);
         world.inherit_faults(parent.faults(), run.event_index.open_faults());
         let call_numbers = in_progress
@@ -320,10 +322,8 @@ impl Run {
     /// Makes the timeline of this run continue from an instant of another run.
     pub(crate) fn continue_from(&mut self, before: &Run, at: Instant) {
         self.event_index = before.event_index.until(at);
-        self.checked_run
-            .tape
-            .ablations
-            .add(before.checked_run.tape.ablations.until(at));
+        let ablations = &before.checked_run.tape.ablations;
+        self.checked_run.tape.ablations.inherit(ablations, at);
         self.event_index.limit(self.bytes_max);
         self.faults = before.faults().continued(self.event_index.open_faults(), 0);
     }
@@ -404,7 +404,11 @@ impl Run {
         if let Some(branch) = &mut self.branch {
             let done = branch.world.act(act);
             debug_assert!(done.is_ok(), "{CHECKED_ON_TAPE}");
-            branch.acts.push((branch.world.now(), act.clone()));
+            let now = branch.world.now();
+            branch.acts.push((now, act.clone()));
+            if let UserAction::Simulate(SimulatedFault::Alter(alteration)) = act {
+                self.checked_run.tape.ablations.alterations.push((now, *alteration));
+            }
         }
     }
 

@@ -30,7 +30,7 @@ use raft_core::{Instant, MEMBERS_MAX, NodeId, Rule};
 use serde::{Deserialize, Serialize};
 use trace::protocol::RunId;
 use trace::tape::{InFlightFrame, NodeSegment, Origin, TAPE_BYTES_MAX, TapeReader, TapeSegment};
-use trace::{ClientEvent, InProgress, UserAction};
+use trace::{Alteration, ClientEvent, InProgress, UserAction};
 
 pub use self::error::RunFileError;
 use self::frames::{FrameReader, FrameWriter};
@@ -78,7 +78,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 12: recoveries, names of histories, and branches whose nodes never guess;
+/// - version 13: alterations;
+/// - version 12: also recoveries, names of histories, and branches whose nodes never guess;
 /// - version 11: also nodes without data that never guess, closed connections, and the revision with small parts of snapshots;
 /// - version 10: also what was in progress at the start of each branch, and the requests of the first run;
 /// - version 9: also the revision of the core that takes snapshots by size;
@@ -90,7 +91,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 13;
+const VERSION: u8 = 14;
 const WITH_GUESSES: u8 = 12;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
@@ -105,6 +106,8 @@ pub(crate) struct SavedRun {
     pub(crate) client_events: Vec<(Instant, u16, ClientEvent)>,
     /// The rules that were off in the first run or before it, each with its first such instant.
     pub(crate) ablations: Vec<(Rule, Instant)>,
+    /// What a person has altered before the first run.
+    pub(crate) alterations: Vec<(Instant, Alteration)>,
     pub(crate) unanswered: Unanswered,
 }
 
@@ -195,6 +198,8 @@ pub(crate) enum RunFilePart {
     Ablations(Vec<(Rule, Instant)>),
     /// What branches continue. It comes first, if the file has it.
     Unanswered(Unanswered),
+    /// What a person has altered before the first run.
+    Alterations(Vec<(Instant, Alteration)>),
 }
 
 /// A file that passed all checks of the first pass.
@@ -248,6 +253,9 @@ pub(crate) async fn write_in_steps(saved: SavedRun, yielder: &Yielder, part: f64
         Root::Segments(mut reader) => {
             if !saved.ablations.is_empty() {
                 frames.put(&RunFilePart::Ablations(saved.ablations))?;
+            }
+            if !saved.alterations.is_empty() {
+                frames.put(&RunFilePart::Alterations(saved.alterations))?;
             }
             while let Some(segment) = reader.next() {
                 for segment in in_parts(segment) {
@@ -517,7 +525,8 @@ impl Seen {
                 }
             }
             RunFilePart::ClientEvents(some) => self.calls += some.len(),
-            RunFilePart::Ablations(_) => {}
+            RunFilePart::Alterations(all) if all.len() > ACTS_MAX => return Err(RunFileError::TooLarge),
+            RunFilePart::Ablations(_) | RunFilePart::Alterations(_) => {}
             RunFilePart::Unanswered(unanswered) => {
                 check_unanswered(&unanswered)?;
                 self.unanswered = Some(unanswered);
@@ -595,6 +604,7 @@ mod tests {
             root: Root::Segments(segments.into_iter().collect()),
             client_events: vec![CLIENT_EVENT],
             ablations: Vec::new(),
+            alterations: Vec::new(),
             unanswered: Unanswered::default(),
         };
         task::run_to_completion(write_in_steps(saved, &Yielder::default(), 1.0)).unwrap()

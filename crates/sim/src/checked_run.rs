@@ -196,7 +196,7 @@ impl CheckedRun {
     /// Takes over what was lost by an instant of `before` (data of members, or recorded inputs), which rules were off or broken and
     /// which writes were answered by then, because that may have consequences here.
     pub fn inherit_losses(&mut self, before: &CheckedRun, at: Instant) {
-        self.tape.ablations.add(before.tape.ablations.until(at));
+        self.tape.ablations.inherit(&before.tape.ablations, at);
         self.step_checker.first = before.step_checker.first.clone().filter(|step| step.at <= at);
         self.gaps.first = before.gaps.first.clone().filter(|(since, _)| *since <= at);
         self.lacking.clone_from(&before.lacking);
@@ -427,7 +427,7 @@ impl CheckedRun {
                     _ if is_wiped => Some(LossKind::Wiped),
                     // A node in memory gets its log back after a rollback.
                     Durability::Memory if begins_with_nothing => Some(LossKind::InMemory),
-                    Durability::Kept | Durability::Memory => None,
+                    Durability::Kept | Durability::Memory | Durability::Cut => None,
                     Durability::Cleared => Some(LossKind::Deleted),
                 };
                 if let Some(how) = how.filter(|_| self.known.contains(&id)) {
@@ -439,7 +439,10 @@ impl CheckedRun {
                 let is_found_again = was_out_of_sight && recovery.is_none() && self.checker.may_have_gone_on(node);
                 if begins_with_nothing || self.known.contains(&id) && !is_found_again {
                     self.known.insert(id);
-                    self.checker.booted(turn.at, node)?;
+                    match durability {
+                        Durability::Cut => self.checker.booted_after_cut(turn.at, node)?,
+                        _ => self.checker.booted(turn.at, node)?,
+                    }
                     self.step_checker.started(turn.at, &self.checker, node);
                     return Ok(());
                 }

@@ -13,6 +13,7 @@
 
 mod acts;
 mod admin;
+mod alterations;
 mod branch;
 mod clients;
 mod due;
@@ -110,6 +111,8 @@ pub struct World<'a> {
     pub(crate) direct_replies: Vec<(RequestId, Reply)>,
     /// Whether a person has made all answers to clients get lost.
     loses_answers: bool,
+    /// Whether a person has made removed leaders step down early.
+    steps_down_early: bool,
     /// Events whose time is known: frames, requests, replies, restarts and the ends of faults.
     scheduled: EventQueue<Event>,
     due: due::DeadlineCache,
@@ -185,6 +188,8 @@ struct NodeSlot {
     disk: SimulatedDisk,
     /// The duration of each flush, if a person has made the disk slow.
     flush_takes: Option<Duration>,
+    /// Whether a person has cut its log since its last boot.
+    is_cut: bool,
     boot: u32,
     /// The configuration of each boot, except for the boot's number. Its seed is mixed into that of each boot: 0 until the luck changes.
     config: NodeConfig,
@@ -266,6 +271,7 @@ impl<'a> World<'a> {
             admin_results: Vec::new(),
             direct_replies: Vec::new(),
             loses_answers: false,
+            steps_down_early: false,
             scheduled: EventQueue::new(),
             due: due::DeadlineCache::not_asked(),
             next_fault: 0,
@@ -519,6 +525,7 @@ impl NodeSlot {
             node: None,
             disk: SimulatedDisk::new(&settings.rules),
             flush_takes: None,
+            is_cut: false,
             boot: 0,
             config: NodeConfig {
                 options: Options {

@@ -6,7 +6,7 @@ use std::fmt;
 use cluster::protocol::{AdminRequest, MessageAction, MessageId};
 use ftqueue::Operation;
 use netem::LinkSettings;
-use raft_core::{Duration, Features, NodeId, Rules, Timing};
+use raft_core::{Duration, Features, LogIndex, NodeId, Rules, Timing};
 use serde::{Deserialize, Serialize};
 
 /// The delay from which the description of a link names it, in microseconds.
@@ -76,6 +76,43 @@ pub enum SimulatedFault {
     GiveUp,
     /// Lets a client that takes this node for the leader call an operation.
     SubmitTo(NodeId, Operation),
+    /// Changes what Raft relies on.
+    Alter(Alteration),
+}
+
+/// A change of a node that no fault of Raft's model causes. A run with one is *altered*, and must be labelled as such wherever it is shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Alteration {
+    /// Overwrites a leader's `nextIndex` for a follower.
+    NextIndex {
+        /// The leader.
+        leader: NodeId,
+        /// The follower.
+        follower: NodeId,
+        /// The new value.
+        index: LogIndex,
+    },
+    /// Deletes the entries after this index from a node's disk. A running node crashes and starts again.
+    CutLog(NodeId, LogIndex),
+    /// From now on, a leader steps down as soon as it has stored a configuration in which it is no voter.
+    EarlyStepDown,
+}
+
+impl fmt::Display for Alteration {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Alteration::NextIndex {
+                leader,
+                follower,
+                index,
+            } => {
+                write!(f, "set the nextIndex of {leader} for {follower} to {index}")
+            }
+            Alteration::CutLog(node, LogIndex::ZERO) => write!(f, "cut off the whole log of {node}"),
+            Alteration::CutLog(node, last) => write!(f, "cut the log of {node} after entry {last}"),
+            Alteration::EarlyStepDown => f.write_str("let a removed leader step down early"),
+        }
+    }
 }
 
 impl fmt::Display for SimulatedFault {
@@ -88,6 +125,7 @@ impl fmt::Display for SimulatedFault {
             SimulatedFault::LostAnswers(false) => f.write_str("answers reach clients again"),
             SimulatedFault::GiveUp => f.write_str("the clients give up"),
             SimulatedFault::SubmitTo(node, operation) => write!(f, "send {} to {node}", operation.short()),
+            SimulatedFault::Alter(alteration) => alteration.fmt(f),
         }
     }
 }

@@ -21,7 +21,7 @@ pub mod tape;
 mod time;
 pub mod words;
 
-pub use act::{SimulatedFault, UserAction};
+pub use act::{Alteration, SimulatedFault, UserAction};
 pub use client::ClientEvent;
 pub use cuts::cut_from;
 pub use event::{CallNumber, NodeState, RunEvent, RunEventKind};

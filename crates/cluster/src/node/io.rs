@@ -3,7 +3,7 @@
 use std::fmt;
 
 use netem::LinkSettings;
-use raft_core::{Config, ExtendedConfig, Instant, NodeId, Options, Revision, Rules, Term, Timing};
+use raft_core::{Config, ExtendedConfig, Instant, LogIndex, NodeId, Options, Revision, Rules, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
@@ -126,6 +126,10 @@ pub enum NodeInput {
     NameHistory(Option<Naming>),
     /// Makes the node behave like an earlier revision of the core, because its scenario was saved with that one.
     SetRevision(Revision),
+    /// A person overwrites a leader's `nextIndex` for this follower.
+    SetNextIndex(NodeId, LogIndex),
+    /// A person makes a removed leader step down before its removal is committed.
+    StepDownEarly,
 }
 
 /// What the host has to do after a step. Each step adds to the fields, so one outbox can serve many steps.

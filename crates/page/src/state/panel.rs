@@ -194,6 +194,7 @@ mod tests {
             notes: Vec::new(),
             is_shown: true,
             is_ablated: false,
+            is_altered: false,
         };
         for (run, expected) in [
             (run(LIVE, "Live", None), "Live"),

@@ -12,7 +12,9 @@ impl Event {
             Event::Membership(event) => event.paper(),
             Event::BecamePreCandidate { .. } => "dissertation 9.6",
             Event::BecameFollower { reason: FollowReason::NoMajority { .. }, .. } => "dissertation 6.2",
-            Event::BecameFollower { reason: FollowReason::Removed, .. } => "dissertation 4.2.2",
+            Event::BecameFollower { reason: FollowReason::Removed | FollowReason::RemovedEarly, .. } => {
+                "dissertation 4.2.2"
+            }
             Event::VoteRefused { reason: VoteRefusal::HearsLeader { .. }, .. } => "dissertation 4.2.3",
             Event::BecameFollower { reason: FollowReason::SkippedTerm, .. }
             | Event::VoteRefused { reason: VoteRefusal::Rejoining, .. } => "dissertation 3.8",

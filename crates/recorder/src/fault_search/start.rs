@@ -29,7 +29,7 @@ pub(crate) struct Start {
     /// The state or the disk of each member, with the number of its boot.
     pub(crate) segments: Vec<(NodeId, u32, TapeSegment)>,
     pub(crate) links: Option<LinkSettings>,
-    pub(crate) slow_disks: Vec<SimulatedFault>,
+    pub(crate) lasting_faults: Vec<SimulatedFault>,
     /// The latest writes that were answered before, if the goal is to lose one.
     pub(crate) answered: Vec<(Operation, Answer)>,
     /// The guarantee that was violated before.
@@ -121,10 +121,10 @@ impl Ground {
         let Start {
             fork,
             links,
-            slow_disks,
+            lasting_faults,
             ..
         } = &self.start;
-        let mut world = World::from_tape_after(&self.tape, fork.at, fork.frames.clone(), seed, *links, slow_disks);
+        let mut world = World::from_tape_after(&self.tape, fork.at, fork.frames.clone(), seed, *links, lasting_faults);
         // The world reports the calls as new ones, so the goal can be about them.
         let done = world.take_over(&fork.in_progress, |_| None);
         debug_assert!(done.is_ok(), "a world without a checker finds no violation");

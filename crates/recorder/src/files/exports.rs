@@ -29,7 +29,7 @@ use crate::task::{Task, Yielder};
 /// How much of the run before the shown instant a link contains, in microseconds. The next value is tried if the link is too long with the one
 /// before.
 const LINK_US: [u64; 5] = [60_000_000, 8_000_000, 3_000_000, 1_000_000, 250_000];
-/// The number of the fault that labels the events of an ablated run. No real fault has it.
+/// The number of the fault that labels the events of an ablated or altered run. No real fault has it.
 const LABEL_FAULT: usize = u32::MAX as usize;
 /// The maximum number of exports in the queue.
 const QUEUE_MAX: usize = 16;
@@ -137,7 +137,7 @@ impl RunFiles {
         let begins = story_begins(recording, run);
         let exports = |format: Format, suffix: &str, mime: &'static str| {
             let events = events_of(recording, run);
-            let label = run.ablation_label().map(|text| RunEventKind::FaultBegan {
+            let label = run.label().map(|text| RunEventKind::FaultBegan {
                 fault: LABEL_FAULT,
                 text,
             });

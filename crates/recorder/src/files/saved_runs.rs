@@ -131,6 +131,7 @@ pub(super) fn saved_tree(
             Root::Scenario,
         ),
         ablations: root.checked_run.tape.ablations.until(until),
+        alterations: root.checked_run.tape.ablations.alterations_until(until).collect(),
         client_events: root.client_events().filter(|(at, ..)| within.contains(at)).collect(),
         unanswered: Unanswered {
             branches: in_progress.collect(),
@@ -169,6 +170,7 @@ pub(super) async fn rebuild_first_run(
                 .map_err(|what| RunFileError::Wrong(what).in_file_of(&opened.build))?,
             RunFilePart::Unanswered(unanswered) => run.requests = unanswered.requests,
             RunFilePart::Ablations(rules) => run.checked_run.tape.ablations.add(rules),
+            RunFilePart::Alterations(all) => run.checked_run.tape.ablations.alterations = all,
             RunFilePart::ClientEvents(some) => {
                 run.open();
                 for (at, client, event) in some {

@@ -1,4 +1,4 @@
-//! Reports which rules of Raft are switched off in a run, and shows the instant at which such a run violates a guarantee.
+//! Reports which rules of Raft are switched off in a run and what is altered, and shows the instant at which such a run violates a guarantee.
 
 use cluster::node::Node;
 use raft_core::{Instant, Rule, Rules};
@@ -14,7 +14,7 @@ use crate::run::Run;
 /// partition, and all of them are meant for the same instant.
 const QUIET_MS: f64 = 300.0;
 
-/// Watches for the first violation of an ablated run.
+/// Watches for the first violation of an ablated or altered run.
 #[derive(Default)]
 pub(super) struct ViolationWatch {
     /// The violation of the live run that is already known.
@@ -33,7 +33,7 @@ impl Run {
     }
 
     /// Returns the label that names those rules; `None` if the run is not ablated.
-    pub(crate) fn ablation_label(&self) -> Option<String> {
+    fn ablation_label(&self) -> Option<String> {
         rules::label(&self.rules_off(Instant::NEVER))
     }
 
@@ -42,14 +42,37 @@ impl Run {
         !self.rules_off(Instant::NEVER).is_empty()
     }
 
-    /// Returns the name of a file about this run, without an extension. It ends with `-ablated` if the run is.
+    /// Reports whether a person has altered a node up to an instant, here or in the runs before this one.
+    pub(crate) fn is_altered(&self, until: Instant) -> bool {
+        self.checked_run
+            .tape
+            .ablations
+            .alterations_until(until)
+            .next()
+            .is_some()
+    }
+
+    /// Returns the words that mark this run wherever it is shown: `ablated`, `altered`, both or none.
+    pub(crate) fn marks(&self) -> Vec<&'static str> {
+        let marks = [
+            (self.is_ablated(), "ablated"),
+            (self.is_altered(Instant::NEVER), "altered"),
+        ];
+        marks.into_iter().filter_map(|(is, mark)| is.then_some(mark)).collect()
+    }
+
+    /// Returns the line that says in pictures and exports which rules were off and what was altered last, if anything.
+    pub(crate) fn label(&self) -> Option<String> {
+        let last = self.checked_run.tape.ablations.alterations.last();
+        let altered = last.map(|(_, alteration)| format!("altered: {alteration}"));
+        let parts: Vec<String> = self.ablation_label().into_iter().chain(altered).collect();
+        (!parts.is_empty()).then(|| parts.join(" · "))
+    }
+
+    /// Returns the name of a file about this run, without an extension. It ends with the run's marks, such as `-ablated`.
     pub(crate) fn labelled(&self, name: &str) -> String {
-        const LABEL: &str = "-ablated";
-        if self.is_ablated() && !name.ends_with(LABEL) {
-            [name, LABEL].concat()
-        } else {
-            name.to_owned()
-        }
+        let ending: String = self.marks().iter().flat_map(|mark| ["-", mark]).collect();
+        [name.strip_suffix(&ending).unwrap_or(name), &ending].concat()
     }
 
     /// Returns the instant of the first violation, and the name of the guarantee.
@@ -62,10 +85,15 @@ impl Run {
         Some((violation.at, violation.property.name().to_owned()))
     }
 
-    /// Returns the instant of the first violation, if a rule was off before it.
+    /// Returns the instant of the first violation, if a rule was off or a node was altered before it.
+    fn provoked_violation(&self) -> Option<Instant> {
+        let (at, _) = (!self.marks().is_empty()).then(|| self.first_violation())??;
+        (self.is_altered(at) || !self.rules_off(at).is_empty()).then_some(at)
+    }
+
+    /// Returns the same if only a rule can be the cause.
     pub(crate) fn ablated_violation(&self) -> Option<Instant> {
-        let (at, _) = self.is_ablated().then(|| self.first_violation())??;
-        (!self.rules_off(at).is_empty()).then_some(at)
+        self.provoked_violation().filter(|at| !self.is_altered(*at))
     }
 
     /// Returns a sentence about the rules whose absence led to the violation at this instant.
@@ -114,31 +142,33 @@ impl Recording {
     /// Describes the rules of the shown run for the page.
     pub(super) fn ablation(&self) -> Ablation {
         let run = self.run_shown();
+        let alterations = &run.checked_run.tape.ablations.alterations;
         Ablation {
             rules: self.view.rules,
             label: run.ablation_label(),
             finding: run.ablated_violation().map(|at| run.finding(at)),
+            alterations: alterations.iter().map(|(_, alteration)| *alteration).collect(),
         }
     }
 
-    /// Shows a new violation of the ablated live run, if a person watches its present.
+    /// Shows a new violation of the ablated or altered live run, if a person watches its present.
     pub(super) fn show_live_violation(&mut self) {
         let live = self.live();
         // After a rollback, the live run inherits the violations before it.
-        let violated = live.ablated_violation().filter(|at| *at > live.left());
+        let violated = live.provoked_violation().filter(|at| *at > live.left());
         let is_new = std::mem::replace(&mut self.violation_watch.live, violated) != violated;
         if is_new && self.view.run == LIVE && self.view.at.is_none() {
             self.look(violated);
         }
     }
 
-    /// Changes the shown branch for a person. If that causes the first violation of an ablated history, a later frame shows it.
+    /// Changes the shown branch for a person. If that causes the first violation of an ablated or altered history, a later frame shows it.
     pub(crate) fn watch_for_violation(
         &mut self,
         filter: &mut dyn ActionFilter,
         change: impl FnOnce(&mut Recording, &mut dyn ActionFilter),
     ) {
-        let is_clean = |(run, _): (&Run, Instant)| run.ablated_violation().is_none();
+        let is_clean = |(run, _): (&Run, Instant)| run.provoked_violation().is_none();
         let is_first =
             self.violation_watch.acted.is_some() || self.lineage(self.run_shown(), Instant::NEVER).all(is_clean);
         change(self, filter);
@@ -155,7 +185,7 @@ impl Recording {
             return;
         }
         if watch.acted.take() == Some((self.view.run, self.view.at))
-            && let Some(at) = self.run_shown().ablated_violation()
+            && let Some(at) = self.run_shown().provoked_violation()
         {
             self.look(Some(at));
         }

@@ -149,10 +149,10 @@ fn leaderless_us(event_index: &EventIndex, from: Instant, until: Instant) -> u64
     free_us + until.since(reached).0
 }
 
-/// Compares the guarantees of two runs, if one of them is ablated and both were checked.
+/// Compares the guarantees of two runs, if one of them is ablated or altered and both were checked.
 fn guarantees(here: &Run, there: &Run) -> Option<String> {
     let is_judged = |run: &Run| run.unjudged_since().is_none();
-    if !(here.is_ablated() || there.is_ablated()) || !is_judged(here) || !is_judged(there) {
+    if here.marks().is_empty() && there.marks().is_empty() || !is_judged(here) || !is_judged(there) {
         return None;
     }
     Some(match (here.first_violation(), there.first_violation()) {

@@ -21,7 +21,9 @@ impl Recording {
             let logs = self.writes_in_logs(run, at);
             let lost = self.written_since(self.fork_point(run, at), |write| logs.get(&write).copied());
             let undone = format!("Everything after {seconds:.3} s will be undone on all nodes{lost}");
-            if run.rules_off(at).is_empty() {
+            if run.is_altered(at) && run.rules_off(at).is_empty() {
+                format!("This run is altered: your cluster will take over any damage to its logs and queues. {undone}")
+            } else if run.rules_off(at).is_empty() {
                 undone
             } else {
                 format!(

@@ -1,4 +1,4 @@
-//! Draws the timeline of the shown run, with the label *ablated* and the track of the compared run, also for picture files.
+//! Draws the timeline of the shown run, with the marks *ablated* and *altered* and the track of the compared run, also for picture files.
 
 use raft_core::Instant;
 use timeline::{LEFT, Layout, OVERVIEW, Pen, Scene, Surface};
@@ -18,10 +18,9 @@ impl Recording {
         let comparison = self.view.comparison.as_ref();
         let outcome = comparison.and_then(|comparison| comparison.outcome.as_deref());
         let outcome = outcome.unwrap_or("another cluster");
-        let title = if run.is_ablated() {
-            format!("Compared with {} (ablated) — {outcome}", run.name)
-        } else {
-            format!("Compared with {} — {outcome}", run.name)
+        let title = match run.marks().join(", ").as_str() {
+            "" => format!("Compared with {} — {outcome}", run.name),
+            marks => format!("Compared with {} ({marks}) — {outcome}", run.name),
         };
         Some((run, self.end_of(run), title))
     }
@@ -35,7 +34,7 @@ impl Recording {
             }
             None => self.timeline.height(run.event_index.members()),
         };
-        tracks + if run.is_ablated() { CAPTION_PX } else { 0.0 }
+        tracks + if run.label().is_some() { CAPTION_PX } else { 0.0 }
     }
 
     /// Draws the shown run, the tree of runs, and the compared run below them.
@@ -53,9 +52,9 @@ impl Recording {
             &lines(&self.runs, &scene.tree, self.now),
             width,
         );
-        if run.is_ablated() {
+        if let Some(mark) = run.marks().last() {
             let x = if scene.left_px < LEFT { 1.0 } else { 10.0 };
-            surface.text(Pen::new(&palette.warn), "ablated", x, OVERVIEW - 1.0);
+            surface.text(Pen::new(&palette.warn), mark, x, OVERVIEW - 1.0);
         }
         if let Some((run, end, title)) = second {
             timeline::paint_beside(surface, palette, &run.event_index, scene, (width, end), &title);
@@ -85,7 +84,7 @@ impl Recording {
         (scene.playhead, scene.chosen) = (is_past.then_some(at), self.timeline.scene.chosen.clone());
         surface.rectangle(Pen::new(&palette.panel), [0.0, 0.0, width, height]);
         self.paint_tracks(surface, &mut scene, width);
-        if let Some(label) = run.ablation_label() {
+        if let Some(label) = run.label() {
             surface.text(Pen::new(&palette.warn), &label, 10.0, height - 6.0);
         }
     }

@@ -210,6 +210,7 @@ impl Recording {
             notes: run.notes.iter().map(|(at, note)| (*at, note.clone())).collect(),
             is_shown: run.id == self.view.run,
             is_ablated: run.is_ablated(),
+            is_altered: run.is_altered(Instant::NEVER),
         }
     }
 

@@ -64,7 +64,11 @@ fn future_start(recording: &Recording, goal: &str) -> Result<FutureStart, String
         members: tape.members_at(at),
         segments,
         links: run.links(),
-        slow_disks: run.branch.iter().flat_map(|branch| branch.slow_disks_at(at)).collect(),
+        lasting_faults: run
+            .branch
+            .iter()
+            .flat_map(|branch| branch.lasting_faults_at(at))
+            .collect(),
         answered: if goal.needs_earlier_writes {
             answered_writes(recording, run, at)
         } else {

@@ -332,6 +332,8 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         | NodeInput::Disconnected(_)
         | NodeInput::NameHistory(_)
         | NodeInput::SetRevision(_)
+        | NodeInput::SetNextIndex(..)
+        | NodeInput::StepDownEarly
         | NodeInput::Arrive { .. }
         | NodeInput::Synced { .. }
         | NodeInput::Request { .. }

@@ -3,7 +3,7 @@
 use cluster::protocol::{AdminRequest, Arriving, Reply};
 use ftqueue::Operation;
 use raft_core::{Duration, FollowReason, Instant, LogIndex, NodeId, Term, TransferReason};
-use trace::NonVoter;
+use trace::{Alteration, NonVoter};
 
 use crate::claims::ElectionClaim;
 
@@ -43,6 +43,8 @@ pub enum Claim {
     LinkCut(NodeId, NodeId),
     /// A fault with this description began, and still lasted at the previous step of the chain.
     Fault(String),
+    /// A person altered the run.
+    Altered(Alteration),
     /// The node's election timer ran out, after so long.
     TimedOut(NodeId, Duration),
     /// A person ended the node's election timer.

@@ -55,6 +55,7 @@ impl Display for Claim {
             Claim::Paused(node) => write!(f, "{node} was paused."),
             Claim::LinkCut(from, to) => write!(f, "The link from {from} to {to} was cut."),
             Claim::Fault(text) => write!(f, "This fault was in effect: {text}"),
+            Claim::Altered(alteration) => write!(f, "A person altered the run: {alteration}"),
             Claim::TimedOut(node, timeout) => {
                 write!(
                     f,

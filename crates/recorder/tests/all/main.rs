@@ -1,5 +1,6 @@
 //! The integration tests of this crate, in one program: each further program would be linked with all dependencies again.
 
+mod alterations;
 mod decision;
 mod deleting;
 mod exhaustive;

@@ -7,7 +7,7 @@ use cluster::recovery::RecoveryPlan;
 use netem::LinkSettings;
 use raft_core::{NodeId, TIMEOUT_MAX};
 use trace::tape::{TapeSegment, mark_wiped};
-use trace::{Faults, RunEventKind, SimulatedFault, UserAction};
+use trace::{Alteration, Faults, RunEventKind, SimulatedFault, UserAction};
 
 use super::{FAULTS_BY_HAND_FROM, World};
 use crate::check::Violation;
@@ -75,15 +75,13 @@ impl World<'_> {
                 }
                 Ok(())
             }
-            UserAction::Simulate(fault) => {
-                self.simulate(&fault);
-                Ok(())
-            }
+            UserAction::Simulate(fault) => self.simulate(&fault),
         }
     }
 
-    fn simulate(&mut self, fault: &SimulatedFault) {
+    fn simulate(&mut self, fault: &SimulatedFault) -> Result<(), Violation> {
         match *fault {
+            SimulatedFault::Alter(alteration) => return self.alter(alteration),
             SimulatedFault::SlowDisk(id, takes) => {
                 self.fault_by_hand(format!("disk {}", id.0), takes.map(|_| fault.to_string()));
                 self.inherit(fault);
@@ -101,13 +99,16 @@ impl World<'_> {
                 }
             }
             SimulatedFault::SubmitTo(id, ref operation) => {
-                let Some(client) = self.idlest_client() else { return };
+                let Some(client) = self.idlest_client() else {
+                    return Ok(());
+                };
                 // A client ignores a leader of an earlier term than it knows.
                 let term = self.nodes().map(|node| node.view().term).max().unwrap_or_default();
                 self.callers[usize::from(client)].client.leading(self.now, id, term);
                 self.submit(client, operation.clone());
             }
         }
+        Ok(())
     }
 
     /// Applies the lasting part of a fault, without reporting it.
@@ -119,6 +120,7 @@ impl World<'_> {
                 }
             }
             SimulatedFault::LostAnswers(are_lost) => self.loses_answers = are_lost,
+            SimulatedFault::Alter(alteration) => self.steps_down_early |= alteration == Alteration::EarlyStepDown,
             SimulatedFault::TornWrite(_) | SimulatedFault::GiveUp | SimulatedFault::SubmitTo(..) => {}
         }
     }
@@ -130,11 +132,11 @@ impl World<'_> {
     }
 
     /// Returns the index of a member, if it exists.
-    fn member(&self, id: NodeId) -> Option<usize> {
+    pub(super) fn member(&self, id: NodeId) -> Option<usize> {
         self.slots.iter().position(|slot| slot.id == id)
     }
 
-    fn input_to(&mut self, id: NodeId, input: NodeInput) -> Result<(), Violation> {
+    pub(super) fn input_to(&mut self, id: NodeId, input: NodeInput) -> Result<(), Violation> {
         self.member(id).map_or(Ok(()), |position| self.input(position, input))
     }
 
@@ -177,7 +179,7 @@ impl World<'_> {
         let Some(position) = self.member(id) else { return };
         let slot = &mut self.slots[position];
         slot.disk = SimulatedDisk::new(&slot.config.raft.rules);
-        (slot.lost, slot.restored_disk) = (false, None);
+        (slot.lost, slot.is_cut, slot.restored_disk) = (false, false, None);
         mark_wiped(&mut slot.config.options, self.scenario.settings.lost_disk);
         if let Some(checker) = &mut self.checker {
             checker.lost_data(self.now, id);

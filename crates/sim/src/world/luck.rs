@@ -101,6 +101,7 @@ impl World<'_> {
             admin_results: self.admin_results.clone(),
             direct_replies: self.direct_replies.clone(),
             loses_answers: self.loses_answers,
+            steps_down_early: self.steps_down_early,
             scheduled: self.scheduled.clone(),
             due: DeadlineCache::not_asked(),
             next_fault: self.next_fault,

@@ -72,13 +72,14 @@ impl World<'_> {
             self.record_disk(position);
             return Ok(());
         }
+        let is_cut = std::mem::take(&mut self.slots[position].is_cut);
         if let Some(files) = files {
             node.record();
             let origin = Origin::Disk {
                 config: Box::new(node.config_for(boot, seed)),
                 files,
                 // If a person has emptied the disk, an earlier segment says so.
-                durability: Durability::Kept,
+                durability: if is_cut { Durability::Cut } else { Durability::Kept },
             };
             self.record_segment(position, TapeSegment::Began { origin, at: self.now });
         }
@@ -97,7 +98,11 @@ impl World<'_> {
         node.take_facts(&mut self.facts);
         self.report_facts(id);
         if let Some(checker) = &mut self.checker {
-            checker.booted(self.now, &node)?;
+            if is_cut {
+                checker.booted_after_cut(self.now, &node)?;
+            } else {
+                checker.booted(self.now, &node)?;
+            }
             self.step_checker.started(self.now, checker, &node);
         }
         self.collect_commits();
@@ -215,6 +220,9 @@ impl World<'_> {
         self.carry_out(position, &mut outbox)?;
         self.inform_clients();
         self.outbox = Some(outbox);
+        if self.steps_down_early {
+            return self.step_down_if_removed(position);
+        }
         Ok(())
     }
 

@@ -104,6 +104,8 @@ pub struct RunSummary {
     pub is_shown: bool,
     /// Whether a node ran without a rule of Raft, in this run or before it branched.
     pub is_ablated: bool,
+    /// Whether a person has altered a node, in this run or before it branched.
+    pub is_altered: bool,
 }
 
 /// How much of the shown run is stored. It changes only every ten seconds, so that the buttons near it do not move
@@ -176,6 +178,8 @@ pub struct Ablation {
     pub label: Option<String>,
     /// A sentence about the rule that would have prevented the run's violation.
     pub finding: Option<String>,
+    /// What a person has altered, oldest first.
+    pub alterations: Vec<crate::Alteration>,
 }
 
 /// Two runs at one instant.

@@ -1,9 +1,11 @@
-//! The rules without which nodes have run.
+//! The rules without which nodes have run, and the alterations of a run.
 
 use std::collections::BTreeMap;
 
 use cluster::node::Node;
 use raft_core::{Instant, Rule, Rules};
+
+use crate::Alteration;
 
 /// The rules that were ever switched off in a running node, each with the first such instant.
 ///
@@ -13,6 +15,8 @@ pub struct Ablations {
     since: BTreeMap<Rule, Instant>,
     /// The rules of the node that was seen last.
     seen: Rules,
+    /// What a person has altered in this run or before it, oldest first. Whoever carries out an alteration adds it.
+    pub alterations: Vec<(Instant, Alteration)>,
 }
 
 impl Ablations {
@@ -30,6 +34,17 @@ impl Ablations {
             let since = self.since.entry(rule).or_insert(at);
             *since = at.min(*since);
         }
+    }
+
+    /// Takes over the rules that were off, and the alterations, up to the instant at which this run continues another.
+    pub fn inherit(&mut self, before: &Ablations, at: Instant) {
+        self.add(before.until(at));
+        self.alterations = before.alterations_until(at).collect();
+    }
+
+    /// Returns the alterations at `at` or before, oldest first.
+    pub fn alterations_until(&self, at: Instant) -> impl DoubleEndedIterator<Item = (Instant, Alteration)> {
+        self.alterations.iter().copied().filter(move |(made, _)| *made <= at)
     }
 
     /// Returns the rules that were switched off at `at` or before, each with its first instant.

@@ -92,7 +92,7 @@ impl Incarnation {
             }
         };
         let lost_storage = match durability {
-            Durability::Kept => false,
+            Durability::Kept | Durability::Cut => false,
             // A node in memory that continues from a past instant gets its log from the recorder.
             Durability::Memory => node.view().last_index() == LogIndex::ZERO,
             Durability::Cleared => true,

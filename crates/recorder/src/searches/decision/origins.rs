@@ -132,13 +132,16 @@ pub(super) fn start(run: &Run, at: Instant, goal: &Goal) -> Result<Vec<u8>, Stri
         members: tape.members_at(from),
         segments: tape.reader(from, at).collect(),
     };
-    let remembered = Instant(at.0.saturating_sub(REMEMBERED_US)).max(run.first());
+    // An excerpt does not say that a log was cut, so its checkers would blame the node.
+    let altered = tape.ablations.alterations_until(at).next_back();
+    let first = altered.map_or(Instant(0), |(made, _)| made).max(run.first());
+    let remembered = Instant(at.0.saturating_sub(REMEMBERED_US)).max(first);
     let own = run.branch.iter().flat_map(|branch| &branch.acts);
     let lost_answers = own.filter_map(|(when, act)| match act {
         UserAction::Simulate(fault @ SimulatedFault::LostAnswers(_)) if *when <= at => Some(fault.clone()),
         _ => None,
     });
-    let slow_disks = run.branch.iter().flat_map(|branch| branch.slow_disks_at(at));
+    let lasting_faults = run.branch.iter().flat_map(|branch| branch.lasting_faults_at(at));
     let in_progress = run.in_progress(at);
     let start = codec::encode(&Start {
         state: excerpt(at),
@@ -146,7 +149,7 @@ pub(super) fn start(run: &Run, at: Instant, goal: &Goal) -> Result<Vec<u8>, Stri
         frames: tape.frames_in_flight(at),
         sessions: idle_sessions(run, at, &in_progress),
         in_progress,
-        faults: slow_disks.chain(lost_answers).collect(),
+        faults: lasting_faults.chain(lost_answers).collect(),
     });
     if start.len() > START_BYTES_MAX {
         return Err("The logs and queues are too large to copy them for thousands of futures.".to_owned());

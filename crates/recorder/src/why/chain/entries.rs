@@ -5,6 +5,7 @@ use cluster::node::Node;
 use cluster::protocol::{MessageSummary, NodeEvent};
 use ftqueue::Command;
 use raft_core::{Event, Instant, LogIndex, NodeId, Payload, Role, Term};
+use trace::Alteration;
 
 use super::Chain;
 use crate::why::claim::Claim;
@@ -187,6 +188,14 @@ impl Chain<'_> {
         let Some(step) = self.step(id, at, |node| value(node) == Some((term, next))) else {
             return;
         };
+        let set = Alteration::NextIndex {
+            leader: id,
+            follower,
+            index: next,
+        };
+        if self.last_alteration(step.at(), |it| it == set) == Some((step.at(), set)) {
+            return self.add(step.at(), Claim::Altered(set));
+        }
         let has_sent = step.events.iter().any(|event| {
             matches!(*event, NodeEvent::Sent { to, summary: MessageSummary::Append { last, .. }, .. } if (to, last.next()) == (follower, next))
         });

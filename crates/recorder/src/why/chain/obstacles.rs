@@ -4,7 +4,7 @@ use cluster::node::Node;
 use cluster::protocol::Arriving;
 use raft_core::{Event, Instant, LeadershipEvent, LogIndex, NodeId, Role};
 use timeline::{Flight, FlightEnd};
-use trace::Membership;
+use trace::{Alteration, Membership};
 
 use super::Chain;
 use super::entries::has_entry;
@@ -106,7 +106,7 @@ impl Chain<'_> {
 
     /// Explains why a node lacks an entry.
     pub(super) fn missing_entry(&mut self, node: &Node, index: LogIndex, at: Instant) {
-        let id = node.view().id;
+        let (id, first) = (node.view().id, self.reasons.links.len());
         match self.leader(at).filter(|leader| leader.view().last_index() >= index) {
             Some(leader) => {
                 self.add(at, Claim::LacksEntry(id, index, leader.view().id));
@@ -114,6 +114,18 @@ impl Chain<'_> {
                 self.origin_in(&leader, index, at);
             }
             None => self.add(at, Claim::LogEnds(id, node.view().last_index())),
+        }
+        let cut = self.last_alteration(
+            at,
+            |it| matches!(it, Alteration::CutLog(of, last) if of == id && last < index),
+        );
+        let had_it = |made: Instant| {
+            let before = self.node_or_disk(id, Instant(made.0.saturating_sub(1)));
+            before.is_some_and(|node| node.view().last_index() >= index)
+        };
+        if let Some((made, cut)) = cut.filter(|(made, _)| had_it(*made)) {
+            self.add(made, Claim::Altered(cut));
+            self.reasons.links[first..].sort_by_key(|link| std::cmp::Reverse(link.at));
         }
     }
 
@@ -347,6 +359,16 @@ impl Chain<'_> {
             term,
             message,
         });
+    }
+
+    /// Returns the last alteration up to an instant that `is_wanted` accepts.
+    pub(super) fn last_alteration(
+        &self,
+        at: Instant,
+        is_wanted: impl Fn(Alteration) -> bool,
+    ) -> Option<(Instant, Alteration)> {
+        let ablations = &self.recording.run_shown().checked_run.tape.ablations;
+        ablations.alterations_until(at).rfind(|(_, it)| is_wanted(*it))
     }
 
     /// Adds the faults that last at an instant. The recording does not say which of them did the harm.

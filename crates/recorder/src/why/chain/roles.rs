@@ -3,6 +3,7 @@
 use cluster::node::Node;
 use cluster::protocol::NodeEvent;
 use raft_core::{Event, FollowReason, Instant, LeadershipEvent, MembershipEvent, NodeId, Role, Term};
+use trace::Alteration;
 
 use super::Chain;
 use crate::why::claim::{Claim, Message};
@@ -100,6 +101,10 @@ impl Chain<'_> {
                 self.add_step(step, step.message(position), Claim::BecameFollower(id, reason));
                 if let FollowReason::NoMajority { .. } = reason {
                     self.unheard_voters(&step.node, step.at());
+                }
+                let early = self.last_alteration(step.at(), |it| it == Alteration::EarlyStepDown);
+                if let Some((made, early)) = early.filter(|_| reason == FollowReason::RemovedEarly) {
+                    self.add(made, Claim::Altered(early));
                 }
             }
             // A closed connection makes a follower forget its leader.

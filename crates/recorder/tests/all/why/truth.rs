@@ -159,6 +159,10 @@ impl Truth {
                 at,
                 |what| matches!(what, RunEventKind::FaultBegan { text, .. } if text == said),
             ),
+            Claim::Altered(alteration) => self.happened(
+                at,
+                |what| matches!(what, RunEventKind::FaultBegan { text, .. } if *text == alteration.to_string()),
+            ),
             Claim::TimedOut(id, timeout) => {
                 let ran_out = |node: &Node| node.view().timeout == *timeout && !leads(node);
                 self.node(*id, before(at)).is_some_and(ran_out) && is(id, &|node| node.view().role != Role::Follower)

@@ -94,6 +94,17 @@ impl Checker {
         self.check_state(&view)
     }
 
+    /// Checks a node that starts after a person has cut its log. The missing entries are no fault of the node, but all that follows from
+    /// them is checked.
+    ///
+    /// # Errors
+    /// As for [`Checker::booted`].
+    pub fn booted_after_cut(&mut self, at: Instant, node: &Node) -> Result<(), Violation> {
+        // The checker knows the snapshot and the entries from before the cut, so it can take the node as it is.
+        let is_known = self.found(at, &[node]).is_ok();
+        if is_known { Ok(()) } else { self.booted(at, node) }
+    }
+
     /// Records that a flush and all before it are complete.
     ///
     /// # Errors
