@@ -43,6 +43,7 @@ fn names_that_others_rely_on() {
             "Make deaf",
             "Remove",
             "Wipe disk…",
+            "Alter…",
             "Download state",
             "Download activity log"
         ]);

@@ -2,6 +2,8 @@
 
 use tests::{Site, drive, drive_site, eventually};
 
+use crate::learning::says;
+
 #[test]
 fn a_flood_of_operations_shares_one_timer_and_ends_with_a_full_list() {
     drive("?nodes=3", |page| {
@@ -33,5 +35,29 @@ fn nodes_elect_serve_and_restart_without_the_code_for_their_whole_state() {
         page.restart(follower);
         assert_eq!(page.value_of("get_qid 7"), qid);
         assert_eq!(page.status().up().count(), 3);
+    });
+}
+
+#[test]
+fn the_first_screen_works_without_the_views_for_questions() {
+    let site = Site::without("no-questions", "split_questions.wasm");
+    drive_site(&site, "?view=simple&speed=1", |page| {
+        let old = page.leader_within(10.0);
+        page.click(&format!("[data-node='{old}']"));
+        page.other_leader_within(20.0, old);
+        says(page, ".notices", "Part of the page did not load");
+    });
+}
+
+#[test]
+fn the_views_for_questions_are_fetched_after_the_first_screen() {
+    drive("?view=simple", |page| {
+        page.find("#logs-dialog");
+        let is_later = page.eval(
+            "const [whole] = performance.getEntriesByName('all views');
+             const files = performance.getEntriesByType('resource').filter(({ name }) => name.includes('questions'));
+             return files.length > 0 && files.every(({ startTime }) => startTime >= whole.startTime);",
+        );
+        assert_eq!(is_later, true);
     });
 }

@@ -1,6 +1,7 @@
 //! Tests of the page in a real browser. Every test has a new site address, and a cluster of its own.
 
 mod accessible;
+mod alterations;
 mod bench;
 mod causes;
 mod controls;

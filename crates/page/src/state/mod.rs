@@ -1,5 +1,6 @@
 //! What the page knows, and what a person has chosen. Nothing here needs a browser, so native tests cover all of it.
 
+pub mod alterations;
 pub mod availability;
 pub mod behind;
 pub mod captions;

@@ -10,6 +10,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{DomRect, Element, Event, KeyboardEvent, MouseEvent, PointerEvent};
 
 use super::panel_tabs::{self, PanelTab};
+use super::question_views;
 use super::widgets::{act, flag, pressed, text};
 use crate::control::app::app;
 use crate::control::questions::Questions;
@@ -225,7 +226,7 @@ fn ask(question: &str, source: Option<&Element>) {
         }
     }
     let question = completed(question, &app.shown());
-    questions().ask(question);
+    questions().is_armed.set(false);
     panel_tabs::show(PanelTab::Console);
-    browser::focus(".answer");
+    question_views::call(|views| (views.ask_why)(question));
 }

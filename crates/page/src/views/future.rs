@@ -5,8 +5,8 @@ use raft_core::Instant;
 use trace::protocol::{FUTURES_MAX, FoundFuture, FutureFault, FutureOutcome, FutureQuestion, Request};
 use web_sys::{Event, KeyboardEvent};
 
-use super::exhaustive;
 use super::panel_tabs::{self, PanelTab};
+use super::question_views;
 use super::widgets::{self, Text, act, clock, item, list, pressed};
 use crate::control::app::app;
 use crate::control::browser;
@@ -236,7 +236,7 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
             <p class="future-note">{progress(searches, number, Inquiry::effort)}</p>
             <progress aria-label="Futures tried" max=FUTURES_MAX.to_string() value=progress(searches, number, |it| it.tried.to_string()) hidden=inquiry.outcome.is_some()></progress>
             <p class="future-note" hidden={inquiry.outcome.is_some() || is_impossible}>{progress(searches, number, all_states_effort)}</p>
-            {inquiry.possibility().map(exhaustive::possibility)}
+            {inquiry.possibility().cloned().map(|it| question_views::slot(move |views| (views.possibility)(&it)))}
             {found.map(|found| story(found, goal_of(&inquiry)))}
             <p class=class>{inquiry.explanation().to_owned()}</p>
             <div class="future-acts">{open}{again}</div>

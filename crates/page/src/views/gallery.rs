@@ -5,7 +5,7 @@ use trace::protocol::{About, LessonKind, Level};
 use web_sys::KeyboardEvent;
 
 use super::widgets::{self, act, item, list, pressed};
-use super::{log_setup, share};
+use super::{question_views, share};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::control::learning::{self, Card, learning};
@@ -173,7 +173,7 @@ pub(crate) fn Gallery() -> impl IntoView {
                 <input type="search" aria-label="Search the gallery" placeholder="vote, snapshot, §5.4" prop:value=move || searched.get()
                     on:input=widgets::on(move |event: web_sys::Event| searched.set(event_target_value(&event))) />
                 <div class="gallery-own">
-                    <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(log_setup::open)>"Set up logs"</button>
+                    <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up logs"</button>
                     <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
                     <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>
                 </div>

@@ -1,7 +1,7 @@
 //! Fetches the views when they are needed. The first election is visible without them: see [`super::ring_canvas`].
 //!
-//! A site for visitors has the views in a module of their own, which `wasm_split` cuts off. This makes the first visit
-//! faster.
+//! A site for visitors has the views in two modules of their own, which `wasm_split` cuts off: those of the first screen, and
+//! those that answer questions. This makes the first visit faster.
 
 use std::cell::Cell;
 
@@ -9,7 +9,7 @@ use js_sys::Promise;
 use leptos::prelude::WithUntracked;
 use wasm_bindgen_futures::JsFuture;
 
-use super::{page, translated_document};
+use super::{page, question_mounts, translated_document};
 use crate::control::app::app;
 use crate::control::{browser, language, site_files};
 
@@ -75,12 +75,45 @@ fn mount_with(style: Promise) {
         match style.await {
             Ok(_) => {
                 page::mount();
-                browser::after_frame(|| browser::mark("all views"));
+                browser::after_frame(|| {
+                    browser::mark("all views");
+                    fetch_question_views();
+                });
                 allow_storing();
             }
             Err(_) => report_missing_part(),
         }
     });
+}
+
+fn fetch_question_views() {
+    browser::spawn(async {
+        let style = JsFuture::from(site_files::add_style("questions.css"));
+        match (link_question_views().await, style.await) {
+            (Ok(mount), Ok(_)) => mount(),
+            _ => app().notify(
+                "Part of the page did not load, so Why? and other questions get no answer. Check the connection and reload the page.".to_owned(),
+            ),
+        }
+    });
+}
+
+/// Returns the function that mounts the views for questions, from their own module.
+#[cfg(feature = "split")]
+#[wasm_split_helpers::wasm_split(questions, fallible)]
+#[allow(
+    improper_ctypes_definitions,
+    improper_ctypes,
+    reason = "both sides are of one compiler"
+)]
+fn link_question_views() -> Result<fn(), wasm_split_helpers::SplitLoaderError> {
+    Ok(question_mounts::mount)
+}
+
+/// Returns the function that mounts the views for questions.
+#[cfg(not(feature = "split"))]
+async fn link_question_views() -> Result<fn(), std::convert::Infallible> {
+    Ok(question_mounts::mount)
 }
 
 /// Mounts the views from their own module.

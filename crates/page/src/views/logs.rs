@@ -14,8 +14,8 @@ use self::painter::Painter;
 use super::asking;
 use super::canvas::{self, Palette};
 use super::glossary::{self, Spot};
-use super::log_setup;
 use super::log_terms::{TermsButton, cell_px, column_px, row_px, scale};
+use super::question_views;
 use super::why::WhyNot;
 use super::widgets;
 use crate::control::app::app;
@@ -92,7 +92,7 @@ pub(crate) fn Logs() -> impl IntoView {
                 </span>
                 <span class="grow"></span>
                 <button hidden=follows on:click=widgets::act(move || handle.latest())>"latest"</button>
-                <button data-do="set-up-logs" aria-haspopup="dialog" title="Type logs of your own, and ask about them" on:click=widgets::act(log_setup::open)>"Set up…"</button>
+                <button data-do="set-up-logs" aria-haspopup="dialog" title="Type logs of your own, and ask about them" on:click=widgets::act(|| question_views::call(|views| (views.open_logs)()))>"Set up…"</button>
                 <TermsButton />
             </h2>
             <p class="sr-only">{widgets::text(|app| summary(&app.shown()))}</p>

@@ -5,8 +5,10 @@
 //! on canvases. The recorder draws the timeline on its own canvas.
 //!
 //! The first election needs no views: `www/index.html` has an empty place for every panel, and [`ring_canvas`] draws
-//! the nodes. [`lazy_views`] fetches all other views afterwards, and [`page`] puts them in their places.
+//! the nodes. [`lazy_views`] fetches all other views afterwards, and [`page`] puts them in their places. The views
+//! that answer questions come last: see [`question_views`].
 
+mod alterations;
 mod answer;
 mod asking;
 pub(crate) mod canvas;
@@ -52,6 +54,8 @@ pub(crate) mod panel_tabs;
 pub(crate) mod paper;
 mod paper_code;
 mod picture;
+mod question_mounts;
+mod question_views;
 mod queue_box;
 pub(crate) mod queues;
 pub(crate) mod ring;

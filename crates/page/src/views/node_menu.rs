@@ -6,7 +6,7 @@ use raft_core::{NodeId, Role, Standing};
 use trace::UserAction;
 
 use super::widgets::{self, act, flag, text};
-use super::{delete_dialogs, members, menu, rules};
+use super::{delete_dialogs, members, menu, question_views, rules};
 use crate::control::app::{App, app};
 use crate::control::layout::Layout;
 use crate::state::cluster::Node;
@@ -112,6 +112,11 @@ const WIPE: NodeAct = NodeAct {
     // Server processes have no files in the browser. In the past and in branches, every node is simulated.
     is_possible: |app, _| app.shows_past() || !app.live.borrow().are_processes(),
 };
+const ALTER: NodeAct = NodeAct {
+    label: |_, _| "Alter…",
+    does: |id| question_views::call(move |views| (views.open_alterations)(id)),
+    is_possible: |app, _| app.may_ask_recorder().is_ok(),
+};
 const DOWNLOAD_STATE: NodeAct = NodeAct {
     label: |_, _| "Download state",
     does: |id| app().download_state(id),
@@ -149,6 +154,7 @@ const IN_WORKBENCH: &[&[NodeAct]] = &[&[
     MAKE_DEAF,
     REMOVE,
     WIPE,
+    ALTER,
     DOWNLOAD_STATE,
     DOWNLOAD_ACTIVITY,
 ]];
@@ -156,7 +162,7 @@ const IN_WORKBENCH: &[&[NodeAct]] = &[&[
 const IN_SIMPLE: &[&[NodeAct]] = &[
     &[CRASH, PAUSE, ISOLATE, MAKE_DEAF, FIRE_TIMER, WIPE],
     &[ADD_NODE, REMOVE, MAKE_LEADER, MAKE_LEARNER],
-    &[RULES, INSPECT],
+    &[RULES, ALTER, INSPECT],
 ];
 
 impl NodeAct {

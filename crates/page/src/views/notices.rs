@@ -5,7 +5,7 @@ use leptos::prelude::*;
 use trace::protocol::LIVE;
 
 use super::delete_dialogs::ask_to_delete;
-use super::exhaustive::HowFound;
+use super::question_views;
 use super::rules::MissingRule;
 use super::verdict::ViolationNotice;
 use super::widgets::{act, flag, text};
@@ -32,7 +32,7 @@ pub(crate) fn Notices() -> impl IntoView {
     });
     view! {
         <ViolationNotice />
-        <HowFound />
+        {question_views::slot(|views| (views.notices)())}
         <MissingRule />
         <StorageNotice />
         <LinkToCopy />

@@ -3,7 +3,6 @@
 use leptos::mount::mount_to;
 use leptos::prelude::*;
 
-use super::answer::AnswerPanel;
 use super::asking::{self, AskingHint, WhyButton};
 use super::delete_dialogs::DeleteDialogs;
 use super::editor::LessonEditor;
@@ -15,12 +14,10 @@ use super::key_help::KeyHelp;
 use super::lasso::Lasso;
 use super::lesson::LessonPanel;
 use super::links::Partitions;
-use super::log_setup::{self, LogSetupDialog};
 use super::logs::Logs;
 use super::members::{AddButtons, CancelChange, FixedMembersDialog, Memberships};
 use super::messages::MessageMenu;
 use super::panel_tabs::PanelTabs;
-use super::picture::PictureDialog;
 use super::queues::Queues;
 use super::ring::{Ring, RingFoot, StartAll};
 use super::ring_notes::RingNotes;
@@ -60,7 +57,7 @@ pub(crate) fn mount() {
         (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
         (".cluster", || view! { <Headline /><PaceControls /> }.into_any()),
         (".middle", || view! { <Logs /><Queues /> }.into_any()),
-        (".side", || view! { <Side /><StoryPanel /><AnswerPanel /> }.into_any()),
+        (".side", || view! { <Side /><StoryPanel /> }.into_any()),
         (".bar", || view! { <Toolbar /> }.into_any()),
         (".time-panel", || view! { <Runs /> }.into_any()),
         (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),
@@ -70,7 +67,7 @@ pub(crate) fn mount() {
             view! { <LessonPanel /><LessonEditor /><Gallery /><Splitters /> }.into_any()
         }),
         ("#page", || {
-            view! { <Settings /><KeyHelp /><Guarantees /><RulesDialog /><MessageMenu /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /><PictureDialog /><LogSetupDialog /><AskingHint /> }
+            view! { <Settings /><KeyHelp /><Guarantees /><RulesDialog /><MessageMenu /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /><AskingHint /> }
                 .into_any()
         }),
     ];
@@ -90,7 +87,6 @@ pub(crate) fn mount() {
     history::follow();
     embedding::start();
     gallery::start();
-    log_setup::start();
     script_api::install();
     app().touch();
 }

@@ -8,10 +8,10 @@ use trace::rules::feature_title;
 
 use super::panel_tabs::{self, PanelTab};
 use super::widgets::{self, act, flag, panel_flag, panel_text, text};
-use super::{dialog, exhaustive, extensions, guarantees};
+use super::{dialog, extensions, guarantees, question_views};
 use crate::control::app::{App, app};
 use crate::control::language::translated;
-use crate::control::{broken_runs, browser, site_files};
+use crate::control::{browser, site_files};
 use crate::state::panel::Panel;
 use crate::state::rules::{self, Described, FAMOUS};
 
@@ -74,13 +74,19 @@ pub(crate) fn RulesButton() -> impl IntoView {
     view! { <button data-do="rules" title="Switch rules of Raft off, and see what they are for" on:click=act(open)>"Rules"</button> }
 }
 
-/// The label beside the verdict. It also appears if nothing is recorded.
+/// The label of an ablated or altered run, beside the verdict. It also appears if nothing is recorded.
 #[component]
 pub(crate) fn AblatedPill() -> impl IntoView {
-    let is_whole = flag(|app| app.panel.borrow().ablation.label.is_none() && in_force(app) == Rules::default());
+    let is_ablated = |app: &App| app.panel.borrow().ablation.label.is_some() || in_force(app) != Rules::default();
+    let is_altered = |app: &App| !app.panel.borrow().ablation.alterations.is_empty();
+    let words = move |app: &App| {
+        let ablated = if app.is_simple() { "rule off" } else { "ablated" };
+        let marks = [is_ablated(app).then_some(ablated), is_altered(app).then_some("altered")];
+        marks.into_iter().flatten().collect::<Vec<_>>().join(", ")
+    };
     view! {
-        <span class="ablated" hidden=is_whole title=panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())>
-            {text(|app| if app.is_simple() { "rule off" } else { "ablated" }.to_owned())}
+        <span class="ablated" hidden=flag(move |app| words(app).is_empty()) title=panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())>
+            {text(words)}
         </span>
     }
 }
@@ -188,7 +194,7 @@ pub(crate) fn RulesDialog() -> impl IntoView {
     let is_unchanged =
         |app: &App| form().ticked.get() == in_force(app) && form().features.get() == app.options().features;
     view! {
-        <dialog id=DIALOG class="rules" aria-labelledby="rules-title" on:close=widgets::on(|_: web_sys::Event| broken_runs::cancel())>
+        <dialog id=DIALOG class="rules" aria-labelledby="rules-title" on:close=widgets::on(|_: web_sys::Event| question_views::call(|views| (views.cancel_what_breaks)()))>
             <h2 id="rules-title" tabindex="-1" autofocus>"Rules of Raft"</h2>
             <p>"Untick a rule, cause some faults, and see what breaks. A run in which a rule was ever off is labelled “ablated”."</p>
             <p class="rules-label" hidden=panel_flag(|panel| panel.ablation.label.is_none())>
@@ -247,6 +253,7 @@ fn row(Described { rule, title, sentence }: Described) -> impl IntoView {
             .update(|rules| *rules = rules.with(rule, event_target_checked(&event)))
     });
     let id = ["rule-", rule.name()].concat();
+    let about = id.clone();
     let is_hidden = is_not_found(&[rule.name(), rule.paper(), &title, &sentence]);
     view! {
         <div class="rule-row" hidden=is_hidden>
@@ -256,7 +263,7 @@ fn row(Described { rule, title, sentence }: Described) -> impl IntoView {
                 <b id=id.clone() data-own-text="">{title}</b><small>{rule.paper()}</small><span data-own-text="">{sentence}</span>
             </label>
             {show_me(rule, DIALOG, id.clone())}
-            {exhaustive::show_what_breaks(rule, id.clone(), leave_for_timeline)}
+            {question_views::slot(move |views| (views.what_breaks)(rule, about.clone(), leave_for_timeline))}
         </div>
     }
 }

@@ -73,7 +73,7 @@ fn reveal_shown_run() {
 
 /// The button that shows a run.
 fn run(run: RunSummary) -> widgets::Item {
-    let (id, is_ablated) = (run.id, run.is_ablated);
+    let (id, is_ablated, is_altered) = (run.id, run.is_ablated, run.is_altered);
     let title = match (run.branched_from, run.span) {
         (Some((_, at)), _) if !run.acts.is_empty() => {
             format!("branched at {:.3} s: {}", seconds(at), run.acts.join("; "))
@@ -90,17 +90,21 @@ fn run(run: RunSummary) -> widgets::Item {
     let name = panel::label(&run);
     let is_own = panel::is_own_name(&run.name);
     let is_shown = move |panel: &Panel| panel.shown().is_some_and(|shown| shown.id == id);
-    item(format!("{} {name} {title} {is_ablated}", id.0), move || {
-        view! {
-            <button data-do=format!("show {}", id.0) title=title aria-pressed=panel_text(move |panel| pressed(is_shown(panel)))
-                on:click=request(move || Request::Show(id))>
-                <span data-own-text=is_own>{name}</span>
-                {(id == LIVE).then(|| view! { <small hidden=flag(|app| !app.shows_past() || shows_other_run(app))>"its past"</small> })}
-                {branched_from.map(|text| view! { <small>{text}</small> })}
-                {is_ablated.then(|| view! { <small class="ablated">"ablated"</small> })}
-            </button>
-        }
-    })
+    item(
+        format!("{} {name} {title} {is_ablated} {is_altered}", id.0),
+        move || {
+            view! {
+                <button data-do=format!("show {}", id.0) title=title aria-pressed=panel_text(move |panel| pressed(is_shown(panel)))
+                    on:click=request(move || Request::Show(id))>
+                    <span data-own-text=is_own>{name}</span>
+                    {(id == LIVE).then(|| view! { <small hidden=flag(|app| !app.shows_past() || shows_other_run(app))>"its past"</small> })}
+                    {branched_from.map(|text| view! { <small>{text}</small> })}
+                    {is_ablated.then(|| view! { <small class="ablated">"ablated"</small> })}
+                    {is_altered.then(|| view! { <small class="ablated">"altered"</small> })}
+                </button>
+            }
+        },
+    )
 }
 
 /// Reports whether another run than the live one is shown.

@@ -7,7 +7,7 @@ use wasm_bindgen_futures::JsFuture;
 use web_sys::{DragEvent, Element, Event, FileList, HtmlInputElement};
 
 use super::widgets::{self, RequestButton, act};
-use super::{embedding, menu, picture};
+use super::{embedding, menu, question_views};
 use crate::control::app::{app, run_in};
 use crate::control::{browser, learning};
 
@@ -32,7 +32,7 @@ pub(crate) fn Share() -> impl IntoView {
             {PRODUCTS.iter().map(|(product, name, label)| view! {
                 <RequestButton name=(*name).to_owned() label=*label does=Request::Export(*product) />
             }).collect_view()}
-            <button data-do="picture" aria-haspopup="dialog" on:click=act(picture::open)>"Copy picture…"</button>
+            <button data-do="picture" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_picture)()))>"Copy picture…"</button>
             <button data-do="embed" on:click=act(embedding::open)>"Embed…"</button>
             <button on:click=act(choose_file)>"Open a run…"</button>
             <button data-do="add-step" title="Write a lesson about this run" on:click=act(|| app().add_step())>"Add a step"</button>

@@ -6,7 +6,6 @@ use web_sys::KeyboardEvent;
 use super::asking;
 use super::confirmations::Offers;
 use super::console::Console;
-use super::decision::WhenDecided;
 use super::future::AskTheFuture;
 use super::hints::TryNext;
 use super::inspector::Inspector;
@@ -88,6 +87,6 @@ pub(crate) fn Side() -> impl IntoView {
             <Inspector />
         </section>
         <section id="paper" class="paper" role="tabpanel" aria-label="Paper" hidden=is_hidden(SideTab::Paper)><Paper /></section>
-        <section id="future" class="future" role="tabpanel" aria-label="Future" hidden=is_hidden(SideTab::Future)><AskTheFuture /><WhenDecided /></section>
+        <section id="future" class="future" role="tabpanel" aria-label="Future" hidden=is_hidden(SideTab::Future)><AskTheFuture /></section>
     }
 }

@@ -8,14 +8,17 @@ use anyhow::{Context, Result};
 
 use crate::files::{list, read, write};
 
+/// The folders of `www` whose style sheets become one file each: for the views of the first screen, and for those that answer questions.
+pub(crate) const STYLE_FOLDERS: [&str; 2] = ["later", "questions"];
+
 /// Reports whether a file of `www` reaches the site only as a part of a bundle.
 pub(crate) fn contain(path: &Path) -> bool {
-    is_later_style(path) || is_lesson(path)
+    STYLE_FOLDERS.iter().any(|folder| is_style_in(folder, path)) || is_lesson(path)
 }
 
-/// Returns the style sheets in `www/later` as one. The page fetches it with its views.
-pub(crate) fn later_style(www: &Path) -> Result<String> {
-    let sheets = list(www)?.into_iter().filter(|path| is_later_style(path));
+/// Returns the style sheets in a folder of `www` as one.
+pub(crate) fn style(www: &Path, folder: &str) -> Result<String> {
+    let sheets = list(www)?.into_iter().filter(|path| is_style_in(folder, path));
     sheets.map(|path| read(&www.join(path))).collect()
 }
 
@@ -37,8 +40,8 @@ pub(crate) fn write_lessons(www: &Path, out: &Path) -> Result<()> {
     })
 }
 
-fn is_later_style(path: &Path) -> bool {
-    path.starts_with("later") && path.extension().is_some_and(|extension| extension == "css")
+fn is_style_in(folder: &str, path: &Path) -> bool {
+    path.starts_with(folder) && path.extension().is_some_and(|extension| extension == "css")
 }
 
 fn is_lesson(path: &Path) -> bool {

@@ -54,12 +54,12 @@ pub fn folder(workspace: &Workspace, audience: Audience) -> PathBuf {
 /// # Errors
 /// A file cannot be read or written, or `index.html` lacks a place that the build fills in.
 pub fn lay_out(www: &Path, audience: Audience, out: &Path) -> Result<()> {
-    let style = bundles::later_style(www)?;
     let is_for_visitors = audience == Audience::Visitors;
-    write(
-        &out.join("later.css"),
-        &if is_for_visitors { squeezed(&style) } else { style },
-    )?;
+    for folder in bundles::STYLE_FOLDERS {
+        let style = bundles::style(www, folder)?;
+        let style = if is_for_visitors { squeezed(&style) } else { style };
+        write(&out.join(folder).with_extension("css"), &style)?;
+    }
     for path in list(www)?.into_iter().filter(|path| !bundles::contain(path)) {
         if path.extension().is_some_and(|extension| extension == "css") && is_for_visitors {
             write(&out.join(&path), &squeezed(&read(&www.join(&path))?))?;

@@ -1,0 +1,64 @@
+//! The dialog *Alter*, and the branches that it starts.
+
+use tests::{Page, drive, eventually};
+
+use crate::learning::says;
+use crate::time::{past, recorded_leader};
+
+/// Opens the dialog, and waits until it has the values of the shown instant.
+fn opens(page: &Page, node: u8) {
+    page.choose(node, "Alter…");
+    says(page, "#alter-dialog", "Cut the tail of a log");
+}
+
+fn back_in_the_present(page: &Page) {
+    eventually(20.0, "the present", || past(page).is_null().then_some(()));
+}
+
+#[test]
+fn each_alteration_starts_a_labelled_branch_and_leaves_the_cluster_alone() {
+    drive("?nodes=3&election_min=3000&election_max=4000", |page| {
+        let leader = recorded_leader(page);
+        let follower = leader % 3 + 1;
+        page.value_of("create_queue 7");
+        opens(page, follower);
+        page.click_text("#alter-dialog button", "Cancel");
+        back_in_the_present(page);
+
+        opens(page, follower);
+        let set = |name: &str, value: &str| {
+            page.eval(&format!("document.querySelector('[data-alter={name}] input').select()"));
+            page.type_into(&format!("[data-alter={name}] input"), value);
+            page.click(&format!("[data-alter={name}] button"));
+        };
+        set("next-index", "99");
+        assert!(
+            page.text("#alter-dialog").contains("nextIndex"),
+            "the log is shorter, so the dialog stays"
+        );
+        set("next-index", "1");
+        says(
+            page,
+            ".notice.altered",
+            &format!("nextIndex of Node {leader} for Node {follower} to 1"),
+        );
+        says(page, ".notice.altered", "No guarantee is violated");
+        says(page, ".top > .ablated", "altered");
+        says(page, ".runs", "altered");
+
+        opens(page, follower);
+        set("cut-log", "0");
+        says(page, ".notice.altered", &format!("whole log of Node {follower}"));
+        assert_eq!(past(page)["nodes"][usize::from(follower) - 1]["last_index"], 0);
+
+        opens(page, leader);
+        page.click("[data-do=step-down-early]");
+        says(page, ".notice.altered", "An early step-down");
+        page.click("[data-do='show 0']");
+        eventually(20.0, "the live run has no label", || {
+            (page.eval("return document.querySelector('.top > .ablated').hidden") == true).then_some(())
+        });
+        let status = page.status();
+        assert_eq!((status.up().count(), status.node(follower).boot), (3, 1));
+    });
+}
