@@ -15,7 +15,7 @@ mod worker;
 
 use cluster::codec;
 use lessons::TimedActions;
-use raft_core::{Duration, Instant};
+use raft_core::{Duration, Instant, LogIndex};
 use serde::{Deserialize, Serialize};
 use sim::World;
 use trace::protocol::{FUTURES_MAX, FoundFuture, FutureJob, FutureOutcome, FutureQuestion, FutureReport};
@@ -43,11 +43,12 @@ pub(crate) struct Recipe {
     pub(crate) goal: (Instant, u64),
 }
 
-/// Returns the world at the instant from which the futures of a question continue.
-pub(crate) fn first_world(state: &[u8], question: &FutureQuestion) -> Result<World<'static>, String> {
+/// Returns the world at the instant from which the futures of a question continue, and the last committed index by then.
+pub(crate) fn first_world(state: &[u8], question: &FutureQuestion) -> Result<(World<'static>, LogIndex), String> {
     let start = codec::decode(state).map_err(|why| why.to_string())?;
     let ground = Ground::new(start, Goal::parse(&question.goal)?, Duration(0))?;
-    Ok(Trial::quick(&ground, 0).world)
+    let committed = ground.start.commit.map_or(LogIndex::ZERO, |commit| commit.index);
+    Ok((Trial::quick(&ground, 0).world, committed))
 }
 
 /// One Worker's share of a search. Call [`Search::try_next`] until it reports an outcome.

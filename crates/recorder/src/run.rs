@@ -282,6 +282,7 @@ impl Run {
         run.event_index
             .forget_before(Instant(at.0.saturating_sub(REMEMBERED_US)));
         run.checked_run.inherit_losses(&parent.checked_run, at);
+        run.checked_run.inherit_verdict(&parent.checked_run, at);
         let inherited = parent
             .branch
             .as_ref()

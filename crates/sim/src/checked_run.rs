@@ -160,12 +160,9 @@ impl CheckedRun {
     /// The checkers take over the guarantees of `before`: the members must start in these states, and its answers up to
     /// then must agree with those that follow.
     pub fn continue_from(&mut self, before: &CheckedRun, at: Instant, members: &[&Node]) {
-        let stands = |violation: &&Violation| violation.at <= at;
-        self.violations = before.violations.iter().filter(stands).cloned().collect();
-        self.linearizable = !self.violations.iter().any(|it| it.property == Property::Linearizable);
+        self.inherit_verdict(before, at);
         let earlier = before.unjudged.as_ref().filter(|(since, _)| *since <= at);
         self.unjudged = earlier.cloned();
-        self.cause = before.cause.clone().filter(|_| !self.violations.is_empty());
         self.inherit_losses(before, at);
         if let Err(why) = self.checker.found(at, members) {
             self.unjudged.get_or_insert_with(|| (at, why.to_owned()));

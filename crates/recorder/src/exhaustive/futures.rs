@@ -1,7 +1,7 @@
 //! Decides whether a goal of the tab *Future* can follow an instant, within bounds.
 
 use explore::{Bounds, Goal, Reach, Start, reach};
-use raft_core::NodeId;
+use raft_core::{LogIndex, NodeId};
 use trace::protocol::{Effort, FutureFault, FutureQuestion, Possibility};
 
 use super::limits::{BYTES_MAX, named};
@@ -38,13 +38,19 @@ fn decide(
 ) -> Result<Possibility, String> {
     const TOO_MANY: &str = "There are too many states to search all of them. That may succeed with 1 fault, without crashes, or without extensions.";
     let goal = goal_of(&question.goal).ok_or("The search of all states cannot judge this goal.")?;
-    let world = first_world(state, question)?;
+    let (world, committed) = first_world(state, question)?;
     let nodes = world.settings().nodes;
     if nodes > NODES_MAX {
         return Err("A search of all states needs a cluster of at most three nodes.".to_owned());
     }
     if world.nodes().any(|node| node.save().len() > NODE_BYTES_MAX) {
         return Err("The logs and queues are too large for a search of all states.".to_owned());
+    }
+    if matches!(goal, Goal::Violation)
+        && world.nodes().all(|node| node.view().commit_index < committed)
+        && committed > LogIndex::ZERO
+    {
+        return Err("The search of all states cannot start here: no running node knows of the last commit.".to_owned());
     }
     // As in a random future, a node starts again only if crashes are allowed.
     let may_crash = question.kinds.contains(&FutureFault::Crash);

@@ -6,6 +6,7 @@ use netem::LinkSettings;
 use raft_core::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use sim::World;
+use sim::check::KnownCommit;
 use trace::protocol::RunId;
 use trace::tape::{InFlightFrame, TAPE_BYTES_MAX, Tape, TapeSegment};
 use trace::{CallNumber, InProgress, RunEvent, RunEventKind, SimulatedFault};
@@ -32,6 +33,8 @@ pub(crate) struct Start {
     pub(crate) lasting_faults: Vec<SimulatedFault>,
     /// The latest writes that were answered before, if the goal is to lose one.
     pub(crate) answered: Vec<(Operation, Answer)>,
+    /// The last commit, which the nodes may have forgotten.
+    pub(crate) commit: Option<KnownCommit>,
     /// The guarantee that was violated before.
     pub(crate) violation: Option<String>,
 }

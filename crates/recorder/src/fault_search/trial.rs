@@ -70,6 +70,11 @@ impl<'a> Trial<'a> {
 
     fn new(ground: &'a Ground, seed: u64, is_exact: bool) -> Trial<'a> {
         let is_checked = is_exact || ground.goal.needs_checkers;
+        let checked_run = || {
+            let mut run = CheckedRun::new(&ground.start.members, TAPE_BYTES_MAX);
+            run.remember_commit(ground.start.commit);
+            run
+        };
         let mut trial = Trial {
             ground,
             world: ground.world(seed),
@@ -78,7 +83,7 @@ impl<'a> Trial<'a> {
             actions: Vec::new(),
             events: Vec::new(),
             is_exact,
-            checked: is_checked.then(|| CheckedRun::new(&ground.start.members, TAPE_BYTES_MAX)),
+            checked: is_checked.then(checked_run),
             disks: BTreeMap::new(),
             past: ground.past.clone(),
             holding: Holding::default(),

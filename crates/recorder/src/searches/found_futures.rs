@@ -74,6 +74,7 @@ fn future_start(recording: &Recording, goal: &str) -> Result<FutureStart, String
         } else {
             Vec::new()
         },
+        commit: run.checked_run.last_commit(at),
         violation: recording
             .verdict()
             .violation

@@ -33,7 +33,7 @@ pub use history_checker::{HistoryChecker, Judged};
 pub use linearizability::{Verdict, Window, judge};
 pub(crate) use lost_writes::LostWrites;
 pub use lost_writes::{LostWrite, is_write_lost};
-pub use safety::Checker;
+pub use safety::{Checker, KnownCommit};
 pub(crate) use steps::StepChecker;
 pub use steps::WrongStep;
 pub(crate) use storage_loss::LossKind;

@@ -9,6 +9,7 @@
 
 mod commitment;
 mod disks;
+mod earlier_commit;
 mod elections;
 mod logs;
 mod members;
@@ -23,6 +24,7 @@ use ftqueue::Command;
 use raft_core::{Event, HardState, Instant, LogIndex, MembershipEvent, NodeId, Progress, RejoinEnd, Role, Term, View};
 
 use self::disks::{ExpectedDisk, PendingWrite, Unflushed};
+pub use self::earlier_commit::KnownCommit;
 use self::logs::{KnownEntries, Link};
 use self::members::to_store;
 use super::storage_loss::StorageLoss;
@@ -61,6 +63,8 @@ pub struct Checker {
     /// The links that the present check adds to a log. Only its memory is kept between checks.
     added: Vec<Link>,
     committed: Window<Committed>,
+    /// The last commit of the run that this one continues, until a member loses its data.
+    earlier_commit: Option<KnownCommit>,
     /// Committed commands since the last [`Checker::take_commands`].
     commands: Vec<(LogIndex, Command)>,
     /// For each number of applied entries, the digest of the queues, if a node was seen in that state.
@@ -81,6 +85,8 @@ struct Committed {
     known_in: Term,
     /// The configuration whose majority had it then.
     by: ConfigurationKey,
+    /// Since when the checker knows of the commit.
+    at: Instant,
 }
 
 /// The last known state of one node.
@@ -132,6 +138,7 @@ impl Checker {
             entries: KnownEntries::default(),
             added: Vec::new(),
             committed: Window::default(),
+            earlier_commit: None,
             commands: Vec::new(),
             digests: Window::default(),
             storage_loss: StorageLoss::default(),

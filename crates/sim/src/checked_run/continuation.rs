@@ -4,9 +4,29 @@ use cluster::node::Node;
 use raft_core::{Instant, LogIndex};
 
 use super::CheckedRun;
-use crate::check::LostWrite;
+use crate::check::{KnownCommit, LostWrite, Property, Violation};
 
 impl CheckedRun {
+    /// Takes over the violations of `before` up to an instant, and its last commit by then. The states of the nodes show neither.
+    pub fn inherit_verdict(&mut self, before: &CheckedRun, at: Instant) {
+        let stands = |violation: &&Violation| violation.at <= at;
+        self.violations = before.violations.iter().filter(stands).cloned().collect();
+        self.linearizable = !self.violations.iter().any(|it| it.property == Property::Linearizable);
+        self.cause = before.cause.clone().filter(|_| !self.violations.is_empty());
+        self.remember_commit(before.last_commit(at));
+    }
+
+    /// Returns the last entry that was committed by an instant. Returns `None` after a loss of data, which could excuse its absence.
+    pub fn last_commit(&self, at: Instant) -> Option<KnownCommit> {
+        let has_lost_data = self.losses.iter().any(|(since, ..)| *since <= at);
+        self.checker.last_commit(at).filter(|_| !has_lost_data)
+    }
+
+    /// Makes the checkers demand this entry of every later leader, even if no node knows any more that it is committed.
+    pub fn remember_commit(&mut self, commit: Option<KnownCommit>) {
+        self.checker.remember_commit(commit);
+    }
+
     /// Starts the replay like [`CheckedRun::start_known_members`], as a continuation of `before`. That run is replayed up to `at`, and
     /// the members are in their states of that instant.
     ///

@@ -9,6 +9,7 @@ use ftqueue::{Sequence, SessionId};
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use sim::World;
+use sim::check::KnownCommit;
 use sim::checked_run::CheckedRun;
 use trace::tape::{InFlightFrame, NodeSegment, TAPE_BYTES_MAX, TapeSegment};
 use trace::{InProgress, RunEventKind, SimulatedFault, UserAction};
@@ -73,6 +74,8 @@ pub(super) struct Start {
     pub(super) state: Excerpt,
     /// The time before it, if the futures need the checkers.
     pub(super) past: Option<Excerpt>,
+    /// The last commit, which can be older than `past`.
+    pub(super) commit: Option<KnownCommit>,
     pub(super) frames: Vec<InFlightFrame>,
     pub(super) in_progress: InProgress,
     pub(super) sessions: Vec<(SessionId, Sequence)>,
@@ -207,7 +210,7 @@ impl OtherLuck {
             Goal::Lost(lost) | Goal::Breaks(Some(lost)) => has_lost(world, at, lost),
             _ => false,
         };
-        Ok(is_lost || past.is_some_and(|past| is_violated(world, past, &start.state)))
+        Ok(is_lost || past.is_some_and(|past| is_violated(world, past, start)))
     }
 
     /// Runs a future with the deeds that are still to come. Returns whether it has the outcome, if a single step shows that.
@@ -295,10 +298,13 @@ fn add_all(run: &mut CheckedRun, segments: Vec<NodeSegment>) {
     }
 }
 
-/// Reports whether the checkers find a violation in a future that has ended. `past` leads to its first instant, `state`.
-fn is_violated(world: &mut World, past: &CheckedRun, state: &Excerpt) -> bool {
-    let (at, segments) = (state.from, world.take_segments());
-    let mut run = replayed(&state.members, at, segments, |run| run.start_after(past, at));
+/// Reports whether the checkers find a violation in a future that has ended. `past` leads to its first instant.
+fn is_violated(world: &mut World, past: &CheckedRun, start: &Start) -> bool {
+    let (at, segments) = (start.state.from, world.take_segments());
+    let mut run = replayed(&start.state.members, at, segments, |run| {
+        run.start_after(past, at);
+        run.remember_commit(start.commit);
+    });
     run.set_history(world.history());
     run.judge_calls(&mut drop);
     !run.report().violations.is_empty()

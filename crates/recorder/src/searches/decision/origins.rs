@@ -146,6 +146,7 @@ pub(super) fn start(run: &Run, at: Instant, goal: &Goal) -> Result<Vec<u8>, Stri
     let start = codec::encode(&Start {
         state: excerpt(at),
         past: matches!(goal, Goal::Breaks(_)).then(|| excerpt(remembered)),
+        commit: run.checked_run.last_commit(at),
         frames: tape.frames_in_flight(at),
         sessions: idle_sessions(run, at, &in_progress),
         in_progress,

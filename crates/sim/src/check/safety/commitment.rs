@@ -71,6 +71,7 @@ impl Checker {
             link,
             known_in: term,
             by,
+            at: self.now,
         });
         Ok(())
     }

@@ -161,6 +161,8 @@ impl Checker {
     /// Records that a member lost its data.
     pub fn lost_data(&mut self, at: Instant, id: NodeId) {
         self.rejoined.remove(&id);
+        // Nothing says whether this member had a copy of it.
+        self.earlier_commit = None;
         let slot = std::mem::take(self.slot_mut(id));
         self.storage_loss.add(id, at, slot.disk.hard_state.term, slot.disk.log);
     }

@@ -163,7 +163,7 @@ impl Checker {
                 );
                 self.violated(Property::LeaderCompleteness, Some(id), detail)
             }
-            _ => Ok(()),
+            _ => self.check_earlier_commit(id, term),
         }
     }
 

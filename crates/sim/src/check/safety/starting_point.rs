@@ -42,6 +42,7 @@ impl Checker {
                 link: *link,
                 known_in: view.term,
                 by: link.configuration,
+                at,
             })
             .collect();
         self.committed.extend(committed);
@@ -88,6 +89,7 @@ impl Checker {
                             link,
                             known_in: term,
                             by: configuration,
+                            at: self.now,
                         });
                         link
                     }
