@@ -288,6 +288,7 @@ impl Recorder {
             Request::Paper(request) => self.recording.handle_paper_request(request),
             Request::ExplainElection(leader) => self.recording.follow_election(leader),
             Request::Play(speed) => self.recording.play(speed),
+            Request::PlayChanges => self.recording.play_changes(self.recording.run_shown().end()),
             Request::Rename(name) => self.recording.name(self.recording.view.run, &name),
             Request::Note(text) => self.recording.note(&text),
             Request::Export(product) => self.files.export(&mut self.recording, product),

@@ -312,6 +312,12 @@ pub(crate) fn prefers_reduced_motion() -> bool {
     query.ok().flatten().is_some_and(|query| query.matches())
 }
 
+/// Reports whether the window is so narrow that the panels stand below each other.
+pub(crate) fn is_narrow() -> bool {
+    let query = window().match_media("(max-width: 899px)");
+    query.ok().flatten().is_some_and(|query| query.matches())
+}
+
 /// Reports whether the main pointer is a finger.
 pub(crate) fn is_touch() -> bool {
     window()

@@ -23,6 +23,8 @@ pub(crate) struct Questions {
     pub(crate) refusal: RwSignal<String>,
     /// The position of the cause whose instant is shown.
     pub(crate) visited: RwSignal<Option<usize>>,
+    /// Whether the last question has no answer yet.
+    is_waiting: RwSignal<bool>,
     /// The last question, and how many were asked.
     asked: RwSignal<(String, u32)>,
     /// The run and the instant that the page showed until the answer led away. No instant is the present.
@@ -36,6 +38,7 @@ impl Questions {
         self.asked.set((question.clone(), number));
         self.is_armed.set(false);
         self.is_open.set(true);
+        self.is_waiting.set(true);
         self.end_visit();
         let answer = JsFuture::from(app().ask_about_shown(Question::Why(question, false)));
         browser::spawn(async move {
@@ -51,6 +54,7 @@ impl Questions {
     }
 
     fn receive(self, answer: Result<Explanation, String>) {
+        self.is_waiting.set(false);
         match answer {
             Ok(answer) => {
                 answer
@@ -125,6 +129,16 @@ impl Questions {
             summary: message.flight.summary,
         };
         app.lit_message.replace(Some((flight, message.label)));
+    }
+
+    /// Closes an answer about another run than this one, unless a newer answer is on its way.
+    pub(crate) fn leave_other_runs(self, shown: RunId) {
+        let is_other = self
+            .answer
+            .with_untracked(|it| it.as_ref().is_some_and(|answer| answer.run != shown));
+        if is_other && !self.is_waiting.get_untracked() {
+            self.close();
+        }
     }
 
     /// Closes the answer, and returns to the instant from which it has led away.

@@ -10,6 +10,8 @@ use super::cluster::{Cluster, Node};
 pub struct Offer {
     /// The leader.
     pub leader: Option<NodeId>,
+    /// Why the leader cannot be removed, if it cannot.
+    pub refusal: Option<&'static str>,
     /// Its `nextIndex` for each follower.
     pub followers: Vec<Choice>,
     /// The end of each log that has entries after its snapshot.
@@ -61,8 +63,14 @@ impl Offer {
                 let progress = status.progress.iter();
                 progress.map(|it| choice(it.id, it.next_index, LogIndex(1), status.last_index.next()))
             });
+        let refusal = match cluster.configuration().voters().count() {
+            _ if !cluster.options.features.change_members => Some("The members of this cluster are fixed."),
+            0 | 1 => Some("The last voter cannot be removed."),
+            _ => None,
+        };
         Offer {
             leader: leader.map(|node| node.id),
+            refusal,
             followers: followers.collect(),
             logs: cluster.nodes().filter_map(log).collect(),
         }

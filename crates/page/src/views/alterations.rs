@@ -7,15 +7,13 @@ use trace::protocol::{LIVE, Request};
 use trace::{Alteration, SimulatedFault, UserAction};
 use web_sys::Event;
 
-use super::widgets::{self, act, flag, item, text};
-use super::{dialog, members};
+use super::widgets::{self, act, item, text};
+use super::{dialog, gallery};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::state::alterations::{Choice, Offer, consequence};
 
 const DIALOG: &str = "alter-dialog";
-/// The speed at which an altered branch plays. A message then takes about a fifth of a second.
-const SPEED: f64 = 0.05;
 
 #[derive(Clone, Copy, Default)]
 struct Opening {
@@ -48,6 +46,7 @@ pub(super) fn open(node: NodeId) {
 fn alter(alteration: Alteration) {
     opening().returns.set(false);
     dialog::close(DIALOG);
+    gallery::close();
     app().act(UserAction::Simulate(SimulatedFault::Alter(alteration)));
 }
 
@@ -90,7 +89,7 @@ fn sections(offer: Offer) -> AnyView {
     let remove = act(move || {
         alter(Alteration::EarlyStepDown);
         if let Some(leader) = leader.filter(|id| app().shown().configuration().goal(*id) == Standing::Voter) {
-            members::change(leader, Standing::Outside);
+            app().set_standing(leader, Standing::Outside);
         }
     });
     let for_followers = Words {
@@ -107,9 +106,12 @@ fn sections(offer: Offer) -> AnyView {
         button: "Cut the log",
         without_choice: "No log has an entry to cut at this instant.",
     };
-    let removal = leader.map_or("No node leads at this instant.".to_owned(), |id| {
-        format!("{id} leads at this instant.")
-    });
+    let removal = match (leader, offer.refusal) {
+        (None, _) => "No node leads at this instant.".to_owned(),
+        (_, Some(why)) => why.to_owned(),
+        (Some(id), None) => format!("{id} leads at this instant."),
+    };
+    let cannot_remove = leader.is_none() || offer.refusal.is_some();
     view! {
         <section>
             <h3>"Change the leader’s nextIndex"</h3>
@@ -126,7 +128,7 @@ fn sections(offer: Offer) -> AnyView {
             <p>"From now on, a leader steps down as soon as it has stored its own removal. Raft lets it wait for the commit."</p>
             <div class="alter-row">
                 <span class="hint">{removal}</span>
-                <button data-do="step-down-early" disabled=leader.is_none() on:click=remove>"Remove it in this way"</button>
+                <button data-do="step-down-early" disabled=cannot_remove on:click=remove>"Remove it in this way"</button>
             </div>
         </section>
     }
@@ -203,8 +205,11 @@ fn notice(alteration: Alteration) -> AnyView {
     });
     view! {
         <div class="notice altered">
-            <span><b>{format!("altered: {alteration}")}</b><span>{consequence(alteration)}</span>" "<span>{holds}</span></span>
-            <button data-do="play-altered" hidden=flag(|_| browser::prefers_reduced_motion()) on:click=widgets::request(|| Request::Play(Some(SPEED)))>"Play slowly"</button>
+            <details open=!browser::is_narrow()>
+                <summary>{format!("altered: {alteration}")}</summary>
+                <p><span>{consequence(alteration)}</span>" "<b>{holds}</b></p>
+                <button data-do="play-altered" hidden=browser::prefers_reduced_motion() on:click=widgets::request(|| Request::PlayChanges)>"Play slowly"</button>
+            </details>
         </div>
     }
     .into_any()

@@ -1,7 +1,7 @@
 //! The answer to *Why?*: one sentence, the chain of its causes, and where the time of a call went.
 
 use leptos::prelude::*;
-use trace::protocol::{Cause, CauseMessage, Explanation, FurtherQuestion};
+use trace::protocol::{Cause, CauseMessage, Explanation, FurtherQuestion, LIVE};
 use web_sys::KeyboardEvent;
 
 use super::asking::questions;
@@ -21,6 +21,14 @@ pub(super) fn AnswerPanel() -> impl IntoView {
             untrack(|| questions.close());
         }
         tab
+    });
+    let shown_run = Memo::new(|_| {
+        app().signals.version.track();
+        app().shown().moment.as_ref().map_or(LIVE, |moment| moment.run)
+    });
+    Effect::new(move || {
+        let shown = shown_run.get();
+        untrack(|| questions.leave_other_runs(shown));
     });
     let title = text(move |_| {
         questions

@@ -1,6 +1,7 @@
 //! The gallery *Learn*: a card for each lesson, situation, misconception and challenge. It covers the large panels.
 
 use leptos::prelude::*;
+use raft_core::NodeId;
 use trace::protocol::{About, LessonKind, Level};
 use web_sys::KeyboardEvent;
 
@@ -106,7 +107,7 @@ fn choose_lesson() {
     share::choose_file();
 }
 
-fn close() {
+pub(super) fn close() {
     learning().shows_gallery.set(false);
     focus_button();
 }
@@ -174,6 +175,8 @@ pub(crate) fn Gallery() -> impl IntoView {
                     on:input=widgets::on(move |event: web_sys::Event| searched.set(event_target_value(&event))) />
                 <div class="gallery-own">
                     <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up logs"</button>
+                    <button data-do="alter-run" aria-haspopup="dialog" title="Change a nextIndex, cut a log, or let a removed leader step down early"
+                        on:click=act(|| question_views::call(|views| (views.open_alterations)(NodeId::NOBODY)))>"Alter the run"</button>
                     <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
                     <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>
                 </div>

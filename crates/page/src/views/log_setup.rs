@@ -15,8 +15,6 @@ use crate::control::learning::learning;
 use crate::control::log_setup::{LogSetup, linked_in_address};
 
 const DIALOG: &str = "logs-dialog";
-/// The speed at which a run plays. A message then takes about a fifth of a second.
-const SPEED: f64 = 0.05;
 
 /// The logs in the figures of the paper. The second is what a first visitor sees.
 const EXAMPLES: [(&str, &str); 3] = [
@@ -85,7 +83,7 @@ fn run(wanted: LogsRun) {
         app().set_layout(Layout::Workbench);
         log_terms::show(true);
         if !browser::prefers_reduced_motion() {
-            app().request(Request::Play(Some(SPEED)));
+            app().request(Request::PlayChanges);
         }
     });
 }

@@ -29,10 +29,10 @@ const PRODUCTS: [(ExportKind, &str, &str); 9] = [
 pub(crate) fn Share() -> impl IntoView {
     view! {
         <details class="files" id="files"><summary>"Share"</summary><div class="files-menu" on:click=act(|| menu::close_list("#files"))>
+            <button data-do="picture" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_picture)()))>"Copy picture…"</button>
             {PRODUCTS.iter().map(|(product, name, label)| view! {
                 <RequestButton name=(*name).to_owned() label=*label does=Request::Export(*product) />
             }).collect_view()}
-            <button data-do="picture" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_picture)()))>"Copy picture…"</button>
             <button data-do="embed" on:click=act(embedding::open)>"Embed…"</button>
             <button on:click=act(choose_file)>"Open a run…"</button>
             <button data-do="add-step" title="Write a lesson about this run" on:click=act(|| app().add_step())>"Add a step"</button>

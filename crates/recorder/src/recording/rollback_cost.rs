@@ -20,11 +20,20 @@ impl Recording {
         let text = if run.is_own {
             let logs = self.writes_in_logs(run, at);
             let lost = self.written_since(self.fork_point(run, at), |write| logs.get(&write).copied());
+            // Answers from before this instant are not counted, and such a run can have lost them.
+            let is_whole = !run.is_altered(at) && run.rules_off(at).is_empty();
+            let lost = if is_whole || lost != Lost::default() {
+                lost.to_string()
+            } else {
+                ".".to_owned()
+            };
             let undone = format!("Everything after {seconds:.3} s will be undone on all nodes{lost}");
-            if run.is_altered(at) && run.rules_off(at).is_empty() {
-                format!("This run is altered: your cluster will take over any damage to its logs and queues. {undone}")
-            } else if run.rules_off(at).is_empty() {
+            if is_whole {
                 undone
+            } else if run.rules_off(at).is_empty() {
+                format!(
+                    "This run is altered: your cluster will take over any damage to its logs and queues, and can lose answered operations. {undone}"
+                )
             } else {
                 format!(
                     "This run is ablated: your cluster will take over its rules, and any damage to its queues. {undone}"

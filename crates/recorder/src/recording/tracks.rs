@@ -54,7 +54,7 @@ impl Recording {
         );
         if let Some(mark) = run.marks().last() {
             let x = if scene.left_px < LEFT { 1.0 } else { 10.0 };
-            surface.text(Pen::new(&palette.warn), mark, x, OVERVIEW - 1.0);
+            surface.text(Pen::new(&palette.warn), &scene.translator.text(mark), x, OVERVIEW - 1.0);
         }
         if let Some((run, end, title)) = second {
             timeline::paint_beside(surface, palette, &run.event_index, scene, (width, end), &title);
@@ -85,7 +85,12 @@ impl Recording {
         surface.rectangle(Pen::new(&palette.panel), [0.0, 0.0, width, height]);
         self.paint_tracks(surface, &mut scene, width);
         if let Some(label) = run.label() {
-            surface.text(Pen::new(&palette.warn), &label, 10.0, height - 6.0);
+            surface.text(
+                Pen::new(&palette.warn),
+                &scene.translator.text(&label),
+                10.0,
+                height - 6.0,
+            );
         }
     }
 }

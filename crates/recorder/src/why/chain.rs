@@ -1,5 +1,6 @@
 //! Collects the claims of one explanation. Each rule adds a claim, and then calls the rule for its cause.
 
+mod alterations;
 mod calls;
 mod entries;
 mod items;
@@ -9,6 +10,7 @@ mod roles;
 use cluster::node::Node;
 use raft_core::{Duration, Instant, NodeId};
 use timeline::EventIndex;
+use trace::Alteration;
 
 pub(super) use self::items::Wanted;
 use super::claim::{Claim, Link, Message, Phase};
@@ -129,7 +131,12 @@ impl<'a> Chain<'a> {
     fn step_after(&mut self, id: NodeId, at: Instant, floor: Instant, holds: impl Fn(&Node) -> bool) -> Option<Step> {
         match self.past(id).since(at, floor, holds).filter(|_| !self.is_full())? {
             Since::Step(step) => return Some(*step),
-            Since::Start(at) => self.add(at, Claim::Started(id)),
+            Since::Start(at) => {
+                self.add(at, Claim::Started(id));
+                self.alteration(at, |made, it| {
+                    made == at && matches!(it, Alteration::CutLog(of, _) if of == id)
+                });
+            }
             Since::Unrecorded(at) => self.add(at, Claim::NotRecorded(id)),
         }
         None
@@ -205,7 +212,7 @@ impl<'a> Chain<'a> {
                 .wrong_step
                 .into_iter()
                 .for_each(|(at, text)| self.add(at, Claim::Checkers(text)));
-            return;
+            return self.latest_alterations(at);
         };
         for text in [Some(text), verdict.lost_write, verdict.cause].into_iter().flatten() {
             self.add(violated, Claim::Checkers(text));
@@ -221,6 +228,7 @@ impl<'a> Chain<'a> {
                 }
             }
         }
+        self.latest_alterations(violated);
         self.lasting_faults(violated);
     }
 }

@@ -99,6 +99,8 @@ pub enum Claim {
     AddedSetting(NodeId, LogIndex),
     /// The node appended an entry that another one had sent.
     Copied(NodeId, LogIndex, NodeId),
+    /// The node deleted its entries from this one on, because they conflicted with a leader's.
+    Deleted(NodeId, LogIndex),
     /// The node has replaced an entry by a snapshot.
     InSnapshot(NodeId, LogIndex),
     /// The node installed a snapshot up to an entry, from another node.

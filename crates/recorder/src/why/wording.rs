@@ -126,6 +126,10 @@ impl Display for Claim {
             Claim::Copied(node, index, leader) => {
                 write!(f, "{leader} sent entry {index} to {node}, which appended it.")
             }
+            Claim::Deleted(node, from) => write!(
+                f,
+                "{node} first deleted its own entries from {from} on, because they conflicted with the leader’s."
+            ),
             Claim::InSnapshot(node, index) => write!(f, "{node} has entry {index} only as a part of its snapshot."),
             Claim::InstalledSnapshot(node, index, leader) => {
                 write!(f, "{leader} sent {node} a snapshot of all entries up to {index}.")

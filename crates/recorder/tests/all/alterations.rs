@@ -5,9 +5,12 @@ use raft_core::{FollowReason, Instant, LogIndex, NodeId, Role, Standing};
 use recorder::why::{Claim, reasons};
 use sim::{Scenario, ScenarioOptions, World};
 use trace::UserAction::{Crash, FireTimer, SetLink, Simulate, Start};
-use trace::protocol::{ExportKind, Request, Shown, ToRecorder};
+use trace::protocol::{
+    ConfirmableAction, ExportKind, FutureOutcome, FutureQuestion, Possibility, Request, Shown, ToRecorder,
+};
 use trace::{Alteration, SimulatedFault, UserAction};
 
+use crate::fault_search::{search, start};
 use crate::members::{assert_clean, make, run, submit, verdict};
 use crate::page::{Page, files};
 use crate::rollback::{goes_back, in_files, opened_elsewhere};
@@ -235,4 +238,82 @@ fn an_altered_run_is_labelled_in_files_and_pictures_and_after_it_goes_live() {
 
     goes_back(&mut page, AT + 1_000);
     assert!(page.make_text(ExportKind::Svg).contains(LABEL));
+}
+
+/// Returns a branch in which all three nodes have just lost the push. None of them knows of any commit.
+fn with_all_logs_cut() -> Page {
+    let mut page = after_a_push(false);
+    for id in 1..=3 {
+        page.act(alter(Alteration::CutLog(NodeId(id), LAST.prev())));
+    }
+    page
+}
+
+#[test]
+fn a_further_branch_remembers_what_was_committed_and_what_was_violated() {
+    let (violated, _) = verdict(&mut with_all_logs_cut()).violation.expect("a violation");
+    for us in [AT + 20_000, violated.0 + 100_000] {
+        let mut page = with_all_logs_cut();
+        page.look(us);
+        assert_eq!(page.act(Crash(NodeId(3))).run.0, 2);
+        let (_, text) = verdict(&mut page).violation.expect("the push is gone here, too");
+        assert!(text.contains("without the committed entry 4"), "{text}");
+    }
+}
+
+#[test]
+fn a_search_does_not_call_the_loss_of_a_forgotten_commit_impossible() {
+    let mut page = with_all_logs_cut();
+    page.look(AT + 20_000);
+    let question = FutureQuestion {
+        goal: "a guarantee is violated".to_owned(),
+        faults: 1,
+        seconds: 1,
+        kinds: Vec::new(),
+    };
+    let state = start(&mut page, &question.goal).unwrap().state;
+    let found = recorder::possibility(&state, &question, 100_000, drop);
+    assert!(matches!(found, Possibility::Undecided(why) if why.contains("last commit")));
+    let (outcome, _) = search(&mut page, &question.goal, &[], 1);
+    assert!(
+        matches!(&outcome, FutureOutcome::Found(found) if found.faults == 0),
+        "{outcome:?}"
+    );
+}
+
+#[test]
+fn answers_about_a_lost_push_lead_to_the_cut_and_going_live_promises_nothing() {
+    let mut page = with_all_logs_cut();
+    let end = page.look(AT + 1_900_000).at;
+    let cut = Claim::Altered(Alteration::CutLog(NodeId(1), LAST.prev()));
+    assert_eq!(claims(&page, "item 42 on node 1", end)[0], Claim::NoPush(NodeId(1), 42));
+    assert!(claims(&page, "verdict", end).contains(&cut));
+    assert_eq!(
+        claims(&page, "role of node 1", Instant(AT)),
+        [Claim::Started(NodeId(1)), cut]
+    );
+    let asked = format!("{:?}", page.wants(Request::Ask(ConfirmableAction::GoLive)));
+    assert!(
+        asked.contains("can lose answered") && !asked.contains("No answered operation"),
+        "{asked}"
+    );
+}
+
+#[test]
+fn a_repaired_next_index_is_explained_by_the_answer_of_the_follower() {
+    let mut page = after_a_push(false);
+    let (leader, follower, index) = (NodeId(1), NodeId(2), LogIndex(2));
+    let set = Alteration::NextIndex {
+        leader,
+        follower,
+        index,
+    };
+    page.act(alter(set));
+    assert_eq!(
+        claims(&page, "nextIndex of node 1 for node 2", Instant(AT + 300_000)),
+        [
+            Claim::NextAfterAnswer(leader, follower, LAST.next()),
+            Claim::Altered(set)
+        ]
+    );
 }

@@ -79,7 +79,7 @@ fn candidate(
             <th scope="row" data-own-text="">{name}</th>
             <td><b>{votes}</b>" "<small>{if can_win { "enough" } else { "too few" }}</small></td>
             {ballots.collect_view()}
-            <td><button disabled=unless(can_run) on:click=act(move || run(LogsRun::Start(Some(row))))>"Let it stand"</button></td>
+            <td><button disabled=unless(can_run) on:click=act(move || run(LogsRun::Start(Some(row))))>"Start its election"</button></td>
         </tr>
     }
     .into_any()

@@ -4,7 +4,7 @@ use cluster::client::number_of;
 use cluster::node::Node;
 use cluster::protocol::{MessageSummary, NodeEvent};
 use ftqueue::Command;
-use raft_core::{Event, Instant, LogIndex, NodeId, Payload, Role, Term};
+use raft_core::{Event, Instant, LogIndex, NodeId, Payload, Progress, Role, Term};
 use trace::Alteration;
 
 use super::Chain;
@@ -66,6 +66,15 @@ impl Chain<'_> {
             (_, Some(append)) => {
                 let leader = append.flight.message.from;
                 self.add_step(&step, Some(append), Claim::Copied(id, index, leader));
+                let deleted = step.find(|event| match *event {
+                    Event::Truncated { from, last, .. } if (from..=last).contains(&index) => {
+                        Some(Claim::Deleted(id, from))
+                    }
+                    _ => None,
+                });
+                if let Some((_, claim)) = deleted {
+                    self.add_step(&step, None, claim);
+                }
                 self.origin(leader, index, term, append.flight.sent);
             }
             _ => {}
@@ -193,8 +202,8 @@ impl Chain<'_> {
             follower,
             index: next,
         };
-        if self.last_alteration(step.at(), |it| it == set) == Some((step.at(), set)) {
-            return self.add(step.at(), Claim::Altered(set));
+        if self.alteration(step.at(), |made, it| (made, it) == (step.at(), set)) {
+            return;
         }
         let has_sent = step.events.iter().any(|event| {
             matches!(*event, NodeEvent::Sent { to, summary: MessageSummary::Append { last, .. }, .. } if (to, last.next()) == (follower, next))
@@ -211,6 +220,27 @@ impl Chain<'_> {
             } if (by, match_index.next()) == (follower, next) => Some(Claim::NextAfterAnswer(id, follower, next)),
             _ => None,
         });
+        // After an alteration, an answer can repair the index without telling the leader anything new.
+        let is_known =
+            |it: &Progress| it.id == follower && it.match_index > LogIndex::ZERO && it.match_index.next() == next;
+        let is_answer =
+            |event: &NodeEvent| matches!(event, NodeEvent::Received { message } if message.from == follower);
+        let repair = step
+            .events
+            .iter()
+            .rposition(is_answer)
+            .filter(|_| answer.is_none() && step.node.view().progress.iter().any(is_known));
+        if let Some(position) = repair {
+            self.add_step(
+                &step,
+                step.message(position + 1),
+                Claim::NextAfterAnswer(id, follower, next),
+            );
+            self.alteration(step.at(), |_, it| {
+                matches!(it, Alteration::NextIndex { follower: of, .. } | Alteration::CutLog(of, _) if of == follower)
+            });
+            return;
+        }
         match answer {
             Some((position, claim @ Claim::NextAfterRefusal(..))) => {
                 if let Some(refusal) = self.add_step(&step, step.message(position), claim) {

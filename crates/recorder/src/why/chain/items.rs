@@ -77,7 +77,10 @@ impl Chain<'_> {
         }
         let of_leader = self.leader(at).and_then(|leader| {
             let index = wanted.push_in(&leader, leader.view().last_index());
-            let index = index.or_else(|| self.answered_push(wanted, at)).filter(is_new)?;
+            let is_in_snapshot = |index: &LogIndex| *index <= leader.view().snapshot_index();
+            let index = index
+                .or_else(|| self.answered_push(wanted, at).filter(is_in_snapshot))
+                .filter(is_new)?;
             Some((leader.view().id, index))
         });
         match (of_leader, applied()) {
@@ -87,7 +90,12 @@ impl Chain<'_> {
                 self.obstacle(leader, id, at);
             }
             (None, Some(index)) => self.removal(id, wanted, index, at),
-            (None, None) => self.add(at, Claim::NoPush(id, item)),
+            (None, None) => {
+                self.add(at, Claim::NoPush(id, item));
+                if let Some(index) = self.answered_push(wanted, at) {
+                    self.cut_of(id, index, at);
+                }
+            }
         }
     }
 

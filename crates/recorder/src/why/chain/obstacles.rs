@@ -4,7 +4,7 @@ use cluster::node::Node;
 use cluster::protocol::Arriving;
 use raft_core::{Event, Instant, LeadershipEvent, LogIndex, NodeId, Role};
 use timeline::{Flight, FlightEnd};
-use trace::{Alteration, Membership};
+use trace::Membership;
 
 use super::Chain;
 use super::entries::has_entry;
@@ -23,7 +23,11 @@ impl Chain<'_> {
             return self.victory(id, view.term, at);
         }
         if let Some(non_voter) = Membership::of(&node).non_voter(view.role) {
-            return self.add(at, Claim::IsNoVoter(id, non_voter));
+            self.add(at, Claim::IsNoVoter(id, non_voter));
+            if !view.is_rejoining {
+                self.origin_in(&node, view.configuration_index, at);
+            }
+            return;
         }
         if self.pause(&node, at) {
             return;
@@ -115,16 +119,7 @@ impl Chain<'_> {
             }
             None => self.add(at, Claim::LogEnds(id, node.view().last_index())),
         }
-        let cut = self.last_alteration(
-            at,
-            |it| matches!(it, Alteration::CutLog(of, last) if of == id && last < index),
-        );
-        let had_it = |made: Instant| {
-            let before = self.node_or_disk(id, Instant(made.0.saturating_sub(1)));
-            before.is_some_and(|node| node.view().last_index() >= index)
-        };
-        if let Some((made, cut)) = cut.filter(|(made, _)| had_it(*made)) {
-            self.add(made, Claim::Altered(cut));
+        if self.cut_of(id, index, at) {
             self.reasons.links[first..].sort_by_key(|link| std::cmp::Reverse(link.at));
         }
     }
@@ -359,16 +354,6 @@ impl Chain<'_> {
             term,
             message,
         });
-    }
-
-    /// Returns the last alteration up to an instant that `is_wanted` accepts.
-    pub(super) fn last_alteration(
-        &self,
-        at: Instant,
-        is_wanted: impl Fn(Alteration) -> bool,
-    ) -> Option<(Instant, Alteration)> {
-        let ablations = &self.recording.run_shown().checked_run.tape.ablations;
-        ablations.alterations_until(at).rfind(|(_, it)| is_wanted(*it))
     }
 
     /// Adds the faults that last at an instant. The recording does not say which of them did the harm.

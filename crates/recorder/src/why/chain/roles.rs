@@ -102,9 +102,8 @@ impl Chain<'_> {
                 if let FollowReason::NoMajority { .. } = reason {
                     self.unheard_voters(&step.node, step.at());
                 }
-                let early = self.last_alteration(step.at(), |it| it == Alteration::EarlyStepDown);
-                if let Some((made, early)) = early.filter(|_| reason == FollowReason::RemovedEarly) {
-                    self.add(made, Claim::Altered(early));
+                if reason == FollowReason::RemovedEarly {
+                    self.alteration(step.at(), |_, it| it == Alteration::EarlyStepDown);
                 }
             }
             // A closed connection makes a follower forget its leader.

@@ -233,6 +233,10 @@ impl Truth {
                     Payload::Command(Command::RaiseQueueLimit | Command::NameHistory { .. })
                 )
             }),
+            Claim::Deleted(id, from) => {
+                let term = |at| self.node(*id, at)?.view().entry(*from).map(|entry| entry.term);
+                term(before(at)).is_some_and(|old| term(at) != Some(old))
+            }
             Claim::Copied(id, index, leader) => {
                 let term = |at| {
                     self.node(*id, at)
