@@ -62,3 +62,25 @@ fn each_alteration_starts_a_labelled_branch_and_leaves_the_cluster_alone() {
         assert_eq!((status.up().count(), status.node(follower).boot), (3, 1));
     });
 }
+
+#[test]
+fn learn_leads_to_alterations_and_a_phone_keeps_the_ring_in_a_branch() {
+    drive(
+        "?view=simple&speed=1&nodes=3&election_min=3000&election_max=4000",
+        |page| {
+            recorded_leader(page);
+            page.click(".top .learn");
+            page.type_into("#gallery input[type=search]", "removed leader");
+            says(page, "#gallery", "but “Alter the run” does");
+            page.click("[data-do=alter-run]");
+            page.click("[data-alter=next-index] button");
+            says(page, ".notice.altered", "costs messages");
+            page.resize(380, 800);
+            eventually(10.0, "the ring", || {
+                (page.eval("return document.querySelector('.cluster').offsetHeight > 400") == true).then_some(())
+            });
+            page.click("[data-do=back-to-now]");
+            back_in_the_present(page);
+        },
+    );
+}

@@ -207,8 +207,8 @@ fn notice(alteration: Alteration) -> AnyView {
         <div class="notice altered">
             <details open=!browser::is_narrow()>
                 <summary>{format!("altered: {alteration}")}</summary>
-                <p><span>{consequence(alteration)}</span>" "<b>{holds}</b></p>
                 <button data-do="play-altered" hidden=browser::prefers_reduced_motion() on:click=widgets::request(|| Request::PlayChanges)>"Play slowly"</button>
+                <p><span>{consequence(alteration)}</span>" "<b>{holds}</b></p>
             </details>
         </div>
     }

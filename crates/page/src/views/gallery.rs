@@ -9,9 +9,13 @@ use super::widgets::{self, act, item, list, pressed};
 use super::{question_views, share};
 use crate::control::app::app;
 use crate::control::browser;
+use crate::control::language::translated;
 use crate::control::learning::{self, Card, learning};
 use crate::control::site_storage::Store;
 use crate::state::progress;
+
+/// What the dialog *Alter* offers.
+const ALTERATIONS: &str = "Change a nextIndex, cut a log, or let a removed leader step down early";
 
 /// The key under which the browser stores that the gallery was offered.
 const OFFERED: &str = "learn-offered";
@@ -128,16 +132,13 @@ fn set_offered(is_offered: bool) {
 #[component]
 pub(crate) fn Gallery() -> impl IntoView {
     let (kind, searched) = (RwSignal::new(None), RwSignal::new(String::new()));
+    let has_words = move |text: &str| {
+        let (text, searched) = (text.to_lowercase(), searched.get().to_lowercase());
+        searched.split_whitespace().all(|word| text.contains(word))
+    };
     let fits = move |about: &About| {
-        let text = [&about.title, &about.summary, &about.paper]
-            .map(|text| text.to_lowercase())
-            .join(" ");
         kind.get().is_none_or(|kind| about.kind == kind)
-            && searched
-                .get()
-                .to_lowercase()
-                .split_whitespace()
-                .all(|word| text.contains(word))
+            && has_words(&[about.title.as_str(), &about.summary, &about.paper].join(" "))
     };
     // An old search would hide the first lessons.
     Effect::new(move |_| {
@@ -151,6 +152,7 @@ pub(crate) fn Gallery() -> impl IntoView {
     let emptiness = move || match learning().cards.get() {
         cards if cards.is_empty() => "The lessons are being fetched…",
         cards if cards.iter().any(|card| fits(&card.about)) => "",
+        _ if has_words(&translated(ALTERATIONS)) => "No card has these words, but “Alter the run” does.",
         _ => "No card has these words.",
     };
     let escape = widgets::on(|event: KeyboardEvent| {
@@ -175,7 +177,7 @@ pub(crate) fn Gallery() -> impl IntoView {
                     on:input=widgets::on(move |event: web_sys::Event| searched.set(event_target_value(&event))) />
                 <div class="gallery-own">
                     <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up logs"</button>
-                    <button data-do="alter-run" aria-haspopup="dialog" title="Change a nextIndex, cut a log, or let a removed leader step down early"
+                    <button data-do="alter-run" aria-haspopup="dialog" title=ALTERATIONS
                         on:click=act(|| question_views::call(|views| (views.open_alterations)(NodeId::NOBODY)))>"Alter the run"</button>
                     <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
                     <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>
