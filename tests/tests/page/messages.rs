@@ -109,6 +109,7 @@ fn a_message_on_its_way_is_held_where_it_is_clicked_on_the_timeline() {
         eventually(5.0, "time is stopped again", || {
             (page.status().rate == 0.0).then_some(())
         });
+        page.find("[aria-label=Play]");
         assert!(
             page.eval("return await ftqueue.past()").is_null(),
             "the present is shown"
