@@ -35,11 +35,21 @@ use super::{canvas, focus, keys};
 use crate::control::app::app;
 use crate::control::{browser, history, script_api};
 
+/// The selector of a place, and the view that goes there.
+pub(super) type Mount = (&'static str, fn() -> AnyView);
+
+/// Appends each view to its place.
+pub(super) fn mount_each(mounts: &[Mount]) {
+    for &(selector, view) in mounts {
+        if let Some(parent) = browser::find(selector) {
+            mount_to(parent, view).forget();
+        }
+    }
+}
+
 /// Mounts all views, and starts what needs them: keys, scripts, the browser's history, and the recorder, which draws on
 /// the timeline's canvas.
 pub(crate) fn mount() {
-    /// The selector of a place, and the view that goes there.
-    type Mount = (&'static str, fn() -> AnyView);
     if let Some(starting) = browser::document().get_element_by_id("starting") {
         starting.remove();
     }
@@ -71,11 +81,7 @@ pub(crate) fn mount() {
                 .into_any()
         }),
     ];
-    for (selector, view) in mounts {
-        if let Some(parent) = browser::find(selector) {
-            mount_to(parent, view).forget();
-        }
-    }
+    mount_each(&mounts);
     simple::start();
     app().start_story();
     asking::start();

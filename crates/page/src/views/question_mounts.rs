@@ -1,6 +1,5 @@
 //! Puts the views that answer questions in their places, after the first screen.
 
-use leptos::mount::mount_to;
 use leptos::prelude::*;
 
 use super::alterations::{self, AlterDialog, AlteredNotice};
@@ -9,14 +8,13 @@ use super::asking::questions;
 use super::decision::WhenDecided;
 use super::exhaustive::{self, HowFound};
 use super::log_setup::{self, LogSetupDialog};
+use super::page::{Mount, mount_each};
 use super::picture::{self, PictureDialog};
 use super::question_views::{self, QuestionViews};
 use crate::control::{broken_runs, browser};
 
 /// Mounts the views, and lets the other views use them.
 pub(super) fn mount() {
-    /// The selector of a place, and the view that goes there.
-    type Mount = (&'static str, fn() -> AnyView);
     let mounts: [Mount; 3] = [
         (".side", || view! { <AnswerPanel /> }.into_any()),
         ("#future", || view! { <WhenDecided /> }.into_any()),
@@ -24,11 +22,7 @@ pub(super) fn mount() {
             view! { <PictureDialog /><LogSetupDialog /><AlterDialog /> }.into_any()
         }),
     ];
-    for (selector, view) in mounts {
-        if let Some(parent) = browser::find(selector) {
-            mount_to(parent, view).forget();
-        }
-    }
+    mount_each(&mounts);
     log_setup::start();
     question_views::provide(QuestionViews {
         ask_why: |question| {
