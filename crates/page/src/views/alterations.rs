@@ -207,7 +207,7 @@ fn notice(alteration: Alteration) -> AnyView {
         <div class="notice altered">
             <details open=!browser::is_narrow()>
                 <summary>{format!("altered: {alteration}")}</summary>
-                <button data-do="play-altered" hidden=browser::prefers_reduced_motion() on:click=widgets::request(|| Request::PlayChanges)>"Play slowly"</button>
+                <button data-do="play-altered" hidden=browser::prefers_reduced_motion() on:click=widgets::request(|| Request::PlayChanges)>"Show what follows"</button>
                 <p><span>{consequence(alteration)}</span>" "<b>{holds}</b></p>
             </details>
         </div>

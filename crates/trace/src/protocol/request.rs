@@ -55,7 +55,7 @@ pub enum Request {
     },
     /// Moves the shown past instant forward at this speed; `None` stops that.
     Play(Option<f64>),
-    /// Plays the rest of the shown branch slowly, change by change.
+    /// Plays the rest of the shown branch, change by change.
     PlayChanges,
     /// Renames the shown run.
     Rename(String),

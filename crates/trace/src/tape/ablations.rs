@@ -15,7 +15,7 @@ pub struct Ablations {
     since: BTreeMap<Rule, Instant>,
     /// The rules of the node that was seen last.
     seen: Rules,
-    /// What a person has altered in this run or before it, oldest first. Whoever carries out an alteration adds it.
+    /// The alterations of this run and of the runs before it, oldest first. The recorder adds them, because a replay does not show all of them.
     pub alterations: Vec<(Instant, Alteration)>,
 }
 
