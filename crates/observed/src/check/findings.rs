@@ -1,0 +1,162 @@
+//! Collects what the checks find, and decides whether it is a proof.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::event::Node;
+use crate::run::Run;
+use crate::verdict::{Finding, Guarantee, Judgement, Verdict};
+
+/// The first proof, or else the first suspicion, against each guarantee.
+pub(super) struct Findings<'a> {
+    pub(super) run: &'a Run,
+    /// The guarantees about which the lines say anything.
+    checked: BTreeSet<Guarantee>,
+    found: BTreeMap<Guarantee, Judgement>,
+    /// The highest term in which a node has lost its data. Raft promises nothing about the votes and entries up to this term.
+    loss: Option<(u64, Node)>,
+}
+
+impl<'a> Findings<'a> {
+    pub(super) fn new(run: &'a Run) -> Findings<'a> {
+        Findings {
+            run,
+            checked: BTreeSet::new(),
+            found: BTreeMap::new(),
+            loss: None,
+        }
+    }
+
+    /// Notes that a line was held against a guarantee.
+    pub(super) fn add_check(&mut self, guarantee: Guarantee) {
+        self.checked.insert(guarantee);
+    }
+
+    /// Notes that a node has lost its data in this term, or in an unknown one.
+    pub(super) fn add_loss(&mut self, node: Node, term: Option<u64>) {
+        self.loss = self.loss.max(Some((term.unwrap_or(u64::MAX), node)));
+    }
+
+    pub(super) fn forget_losses(&mut self) {
+        self.loss = None;
+    }
+
+    /// Returns a node whose lost data can explain a violation that concerns this term.
+    pub(super) fn loss_in(&self, term: Option<u64>) -> Option<Node> {
+        let loss = self.loss.filter(|(lost, _)| Some(*lost) >= term);
+        loss.map(|(_, node)| node)
+    }
+
+    /// Notes that the events at these positions contradict a guarantee. `emptied` is a node whose lost data can explain that. Returns the
+    /// judgement, if it is the first of its weight.
+    pub(super) fn accuse(
+        &mut self,
+        guarantee: Guarantee,
+        emptied: Option<Node>,
+        positions: &[usize],
+        text: impl FnOnce() -> String,
+    ) -> Option<&mut Judgement> {
+        let (run, evidence) = (self.run, &self.run.evidence);
+        let is_inferred = evidence.all_messages_of.is_none() && positions.iter().any(|at| run.events[*at].is_inferred);
+        let is_proof = !evidence.is_guessed && !is_inferred && emptied.is_none();
+        let verdict = if is_proof { Verdict::Broken } else { Verdict::Unknown };
+        if self.found.get(&guarantee).is_some_and(|first| first.verdict >= verdict) {
+            return None;
+        }
+        let doubt = match emptied {
+            _ if evidence.is_guessed => "The patterns are only guessed. Confirm them to judge this:".to_owned(),
+            Some(node) => format!(
+                "{} may have lost its data, and Raft promises nothing then. Otherwise this would break it:",
+                run.name(node)
+            ),
+            None if is_inferred => {
+                "A line lacks its term. With the node's previous term, this would break it:".to_owned()
+            }
+            None => String::new(),
+        };
+        let judgement = Judgement {
+            guarantee,
+            verdict,
+            text: format!("{doubt} {}", text()).trim_start().to_owned(),
+            finding: Some(self.finding(positions)),
+        };
+        self.found.insert(guarantee, judgement);
+        self.found.get_mut(&guarantee)
+    }
+
+    /// Returns the judgement whose first line is that of this event.
+    pub(super) fn found_at(&mut self, guarantee: Guarantee, position: usize) -> Option<&mut Judgement> {
+        let line = self.run.events[position].line;
+        let found = self.found.get_mut(&guarantee);
+        found.filter(|found| found.finding.as_ref().is_some_and(|finding| finding.lines[0] == line))
+    }
+
+    /// Notes that a tester has seen a guarantee break. This confirms a suspicion.
+    pub(super) fn add_testimony(&mut self, guarantee: Guarantee, position: usize, said: &str) {
+        let (mut finding, mut text) = (self.finding(&[position]), format!("The tester reports: “{said}”"));
+        if let Some(Judgement {
+            verdict,
+            text: own,
+            finding: Some(earlier),
+            ..
+        }) = self.found.remove(&guarantee)
+        {
+            let said_at = finding.lines[0];
+            finding = earlier;
+            if finding.lines.len() < 4 {
+                finding.lines.push(said_at);
+            }
+            text = match (verdict, own.split_once(": ")) {
+                (Verdict::Broken, _) => own,
+                (_, Some((_, suspicion))) => format!("{suspicion} {text}"),
+                (_, None) => text,
+            };
+        }
+        let judgement = Judgement {
+            guarantee,
+            verdict: Verdict::Broken,
+            text,
+            finding: Some(finding),
+        };
+        self.found.insert(guarantee, judgement);
+    }
+
+    fn finding(&self, positions: &[usize]) -> Finding {
+        let first = &self.run.events[positions[0]];
+        let mut lines: Vec<_> = positions.iter().map(|at| self.run.events[*at].line).collect();
+        lines.dedup();
+        Finding {
+            at_us: first.at_us,
+            node: first.node.map(|node| self.run.name(node).to_owned()),
+            lines,
+        }
+    }
+
+    pub(super) fn judgement(&self, guarantee: Guarantee) -> Judgement {
+        self.found.get(&guarantee).cloned().unwrap_or_else(|| {
+            let (verdict, text) = match self.checked.contains(&guarantee) {
+                true => (Verdict::Held, ""),
+                false => (Verdict::Unknown, what_is_missing(guarantee)),
+            };
+            Judgement {
+                guarantee,
+                verdict,
+                text: text.to_owned(),
+                finding: None,
+            }
+        })
+    }
+}
+
+fn what_is_missing(guarantee: Guarantee) -> &'static str {
+    match guarantee {
+        Guarantee::ElectionSafety => "No line shows a leader with its term.",
+        Guarantee::OneVoteATerm => "No line shows a vote.",
+        Guarantee::NoVoteForAWorseLog => "No vote shows the logs of voter and candidate.",
+        Guarantee::LeaderAppendOnly | Guarantee::LogMatching => "The lines do not show the entries of logs.",
+        Guarantee::CommitByMajority => "The files do not have commits together with all messages.",
+        Guarantee::LeaderCompleteness => "The lines do not show a leader's log after an earlier commit.",
+        Guarantee::StateMachineSafety => "The lines do not show committed or applied entries.",
+        Guarantee::Monotonic => "The lines do not show each start of a node with its terms.",
+        Guarantee::Linearizable => "The files have no calls of clients.",
+    }
+}

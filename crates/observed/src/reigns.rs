@@ -1,0 +1,328 @@
+//! Tells who led when, how long nobody did, and what came before each election.
+
+use std::collections::{BTreeMap, HashSet};
+
+use crate::clock::{Clock, duration};
+use crate::event::{Cause, Event, Kind, Node, Role, Trouble};
+use crate::run::Run;
+use crate::state::NodeState;
+
+/// How long before a leader's end a warning still counts as coming before the election.
+const WARNINGS_US: i64 = 30_000_000;
+/// How long before a leader's end a line can give the reason for it.
+const CAUSE_US: i64 = 5_000_000;
+
+/// The time in which a node led a term.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Reign {
+    /// The leader.
+    pub node: Node,
+    /// The term. Some programs do not say it.
+    pub term: Option<u64>,
+    /// The position of the first event that shows it as the leader.
+    pub event: usize,
+    /// The instant of this event.
+    pub from_us: i64,
+    /// When it ended, or the end of the run.
+    pub until_us: i64,
+    /// The time without a leader before it.
+    pub leaderless: Option<Leaderless>,
+    /// Why the leader changed, in whole sentences.
+    pub reason: String,
+    /// The position of the event that gives this reason.
+    pub reason_event: Option<usize>,
+    /// The warnings before the election, in the order of their first lines.
+    pub warnings: Vec<Warnings>,
+}
+
+/// A time without a leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Leaderless {
+    /// Its length in microseconds.
+    pub us: i64,
+    /// Whether the old leader has reported its end. Otherwise the time counts from the first sign that the others missed it.
+    pub is_exact: bool,
+}
+
+impl Leaderless {
+    /// Returns it as a sentence.
+    pub fn sentence(self) -> String {
+        match self.is_exact {
+            true => format!("Nobody led for {}.", duration(self.us)),
+            false => format!("The others missed a leader for at least {}.", duration(self.us)),
+        }
+    }
+}
+
+/// Equal warnings of one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Warnings {
+    /// The position of the first event.
+    pub event: usize,
+    /// The number of lines.
+    pub count: usize,
+}
+
+/// A node that another has called the leader of a term, although no line proves it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NamedLeader {
+    /// The named node.
+    pub node: Node,
+    /// The term.
+    pub term: u64,
+    /// The position of the event.
+    pub event: usize,
+}
+
+impl NamedLeader {
+    /// Returns it as a sentence.
+    pub fn sentence(&self, run: &Run) -> String {
+        let believer = run.events[self.event].node.map_or("", |node| run.name(node));
+        let (named, term) = (run.name(self.node), self.term);
+        format!("{believer} calls {named} the leader of term {term}. No line proves that, so it is not counted.")
+    }
+}
+
+/// Returns the first belief about each term that is not among these reigns.
+pub fn named_leaders(run: &Run, reigns: &[Reign]) -> Vec<NamedLeader> {
+    let mut known: HashSet<_> = reigns.iter().map(|reign| (reign.node, reign.term)).collect();
+    let named = run.events.iter().enumerate().filter_map(|(event, it)| match it.kind {
+        Kind::Names(node, term) if known.insert((node, Some(term))) => Some(NamedLeader { node, term, event }),
+        _ => None,
+    });
+    named.collect()
+}
+
+/// A reign, and the position of the leader's event that ended it.
+type Span = (Reign, Option<usize>);
+
+/// Returns all reigns in the order of their starts. A node's belief about another is no proof of one.
+pub fn reigns(run: &Run) -> Vec<Reign> {
+    let mut spans = find_spans(run);
+    let mut by_node = vec![Vec::new(); run.nodes.len()];
+    for (position, event) in run.events.iter().enumerate() {
+        event.node.iter().for_each(|node| by_node[node.index()].push(position));
+    }
+    for number in 0..spans.len() {
+        let (earlier, later) = spans.split_at_mut(number);
+        let reign = &mut later[0].0;
+        let first = earlier.last().map_or(0, |(old, _)| old.event + 1);
+        let is_new_history = run.events[first..reign.event]
+            .iter()
+            .any(|event| event.kind == Kind::Reset);
+        let mut since_us = reign.from_us;
+        match earlier.last_mut().filter(|_| !is_new_history) {
+            Some((old, ended)) => {
+                let own = &by_node[old.node.index()];
+                explain(run, old, *ended, own, reign);
+                since_us = since_us.min(old.until_us);
+            }
+            None => reign.reason = "This is the first leader that the files show.".to_owned(),
+        }
+        reign.warnings = warnings(run, first..reign.event, since_us - WARNINGS_US);
+    }
+    spans.into_iter().map(|(reign, _)| reign).collect()
+}
+
+fn find_spans(run: &Run) -> Vec<Span> {
+    let leads = |event: &Event| Some((event.node?, event.term?)).filter(|_| event.kind == Kind::Role(Role::Leader));
+    let mut proven: HashSet<(Node, u64)> = run.events.iter().filter_map(leads).collect();
+    let mut nodes = vec![NodeState::default(); run.nodes.len()];
+    // The latest reign of each node since its start.
+    let mut latest: Vec<Option<usize>> = vec![None; run.nodes.len()];
+    let mut spans: Vec<Span> = Vec::new();
+    let end_us = run.span().1;
+    for (position, event) in run.events.iter().enumerate() {
+        let begin = |node, term| {
+            let reign = Reign {
+                node,
+                term,
+                event: position,
+                from_us: event.at_us,
+                until_us: end_us,
+                leaderless: None,
+                reason: String::new(),
+                reason_event: None,
+                warnings: Vec::new(),
+            };
+            (reign, None)
+        };
+        if let Kind::Led(leader, term) = event.kind
+            && proven.insert((leader, term))
+        {
+            spans.push(begin(leader, Some(term)));
+        }
+        if event.kind == Kind::Reset {
+            for number in latest.iter_mut().filter_map(Option::take) {
+                let (reign, ended) = &mut spans[number];
+                (reign.until_us, *ended) = (reign.until_us.min(event.at_us), ended.or(Some(position)));
+            }
+            nodes.fill(NodeState::default());
+        }
+        let Some(node) = event.node else { continue };
+        let (state, latest) = (&mut nodes[node.index()], &mut latest[node.index()]);
+        state.apply_role(event);
+        if let Some((reign, ended)) = latest.map(|number| &mut spans[number]) {
+            let is_same = reign.term == state.term && (reign.term.is_some() || ended.is_none());
+            if state.leads() && is_same {
+                (reign.until_us, *ended) = (end_us, None);
+                continue;
+            } else if ended.is_none() {
+                (reign.until_us, *ended) = (event.at_us, Some(position));
+            }
+        }
+        if state.leads() {
+            *latest = Some(spans.len());
+            spans.push(begin(node, state.term));
+        } else if let Kind::Start { .. } | Kind::Wipe = event.kind {
+            *latest = None;
+        }
+    }
+    spans
+}
+
+/// Finds out why `new` has followed `old`. `own` has the positions of all events of the old leader.
+fn explain(run: &Run, old: &mut Reign, ended: Option<usize>, own: &[usize], new: &mut Reign) {
+    let name = run.name(old.node);
+    let is_start = |position: usize| matches!(run.events[position].kind, Kind::Start { .. } | Kind::Wipe);
+    let bound = ended.unwrap_or(usize::MAX).min(new.event);
+    let (before, after) = own.split_at(own.partition_point(|position| *position < bound));
+    let has_stepped_down = ended.is_some_and(|ended| ended <= new.event && !is_start(ended));
+    let is_silent = !has_stepped_down && after.first().is_none_or(|next| is_start(*next));
+    let last = before.last().copied().unwrap_or(0).max(old.event);
+    let from_us = if has_stepped_down {
+        old.until_us
+    } else {
+        let between = &run.events[if is_silent { last } else { old.event }..new.event];
+        first_sign(between, old.node, is_silent).unwrap_or(new.from_us)
+    };
+    if is_silent {
+        old.until_us = from_us;
+    }
+    let leaderless = Leaderless {
+        us: new.from_us - from_us,
+        is_exact: has_stepped_down,
+    };
+    new.leaderless = Some(leaderless).filter(|it| run.clock != Clock::Order && it.us > 0);
+    let end = ended.filter(|_| has_stepped_down);
+    let (reason, event) = match stated_cause(run, old, end, new) {
+        Some((reason, event)) => (reason, Some(event)),
+        None if end.is_some_and(|end| run.events[end].kind == Kind::Stop) => {
+            (format!("{name} has stopped as the leader."), end)
+        }
+        None if has_stepped_down => (format!("{name} stepped down, and its lines do not say why."), end),
+        None if own.is_empty() => (format!("The log of the previous leader, {name}, is missing."), None),
+        None if is_silent => {
+            let since = run.clock.text(run.events[last].at_us);
+            match after.first() {
+                Some(start) => {
+                    let again = run.clock.text(run.events[*start].at_us);
+                    let text = format!(
+                        "{name} has probably crashed: its last line about Raft is at {since}, and it starts again at {again}."
+                    );
+                    (text, Some(*start))
+                }
+                None => (
+                    format!("{name} may have crashed or lost its connection: its last line about Raft is at {since}."),
+                    Some(last),
+                ),
+            }
+        }
+        None => (
+            format!("{name} had not stepped down. The others elected a leader without it."),
+            None,
+        ),
+    };
+    (new.reason, new.reason_event) = (reason, event);
+}
+
+/// Returns when the others first missed a leader, in the last stretch of such signs before the election.
+fn first_sign(between: &[Event], leader: Node, is_silent: bool) -> Option<i64> {
+    let is_sign = |event: &&Event| match event.kind {
+        _ if event.node == Some(leader) => false,
+        Kind::Role(Role::Candidate | Role::PreCandidate) | Kind::Trouble(Trouble::NoHeartbeat) => true,
+        Kind::Trouble(Trouble::Unreachable(peer)) => is_silent && peer == Some(leader),
+        _ => false,
+    };
+    // A single node can miss a leader that still serves the others. Only signs of the last candidate count then.
+    let winner = between.iter().rev().find(is_sign)?.node;
+    let signs = between.iter().rev().take_while(|event| {
+        is_silent || event.node != winner || !matches!(event.kind, Kind::Role(Role::Follower) | Kind::Start { .. })
+    });
+    let signs = signs.filter(is_sign).filter(|event| is_silent || event.node == winner);
+    let times = signs.map(|event| event.at_us);
+    times.reduce(|later, earlier| if later - earlier > WARNINGS_US { later } else { earlier })
+}
+
+/// Returns the reason that a line gives for the end of a reign, with the position of its event.
+fn stated_cause(run: &Run, old: &Reign, ended: Option<usize>, new: &Reign) -> Option<(String, usize)> {
+    let name = run.name(old.node);
+    let end_us = ended.map_or(new.from_us, |ended| run.events[ended].at_us);
+    let recent = (old.event..new.event)
+        .rev()
+        .take_while(|position| run.events[*position].at_us >= end_us - CAUSE_US);
+    let causes = recent.filter_map(|position| {
+        let event = &run.events[position];
+        let Kind::Cause(cause) = event.kind else { return None };
+        let is_own = event.node == Some(old.node) && ended.is_some_and(|ended| position <= ended);
+        let (rank, to) = match cause {
+            Cause::HandsOverTo(to) if is_own => (0, Some(to)),
+            Cause::TakesOverFrom(from) if from == old.node => (1, event.node),
+            Cause::NoQuorum | Cause::HigherTerm(..) if is_own => (2, None),
+            _ => return None,
+        };
+        Some((rank, position, cause, to))
+    });
+    let (_, position, cause, to) = causes.min_by_key(|(rank, ..)| *rank)?;
+    let text = match (cause, to) {
+        (_, Some(to)) => format!("{name} handed the leadership over to {}.", run.name(to)),
+        (Cause::HigherTerm(from, term), _) => {
+            let is_candidate = |event: &&Event| event.node == Some(from) && event.kind == Kind::Role(Role::Candidate);
+            let (tries, other) = (
+                run.events[old.event..position].iter().filter(is_candidate).count(),
+                run.name(from),
+            );
+            let mut text = format!("{name} stepped down, because {other} had the higher term {term}.");
+            let is_cut = |event: &Event| {
+                event.node == Some(from) && event.kind == Kind::Trouble(Trouble::Unreachable(Some(old.node)))
+            };
+            let earlier = run.events[old.event..position].iter().rev();
+            if earlier
+                .take_while(|event| event.at_us >= end_us - WARNINGS_US)
+                .any(is_cut)
+            {
+                text += &format!(" Before that, {other} had lost its connection to {name}.");
+            }
+            match tries {
+                0 => text,
+                1 => text + &format!(" {other} had started an election."),
+                _ => text + &format!(" {other} had raised its term in {tries} elections that it did not win."),
+            }
+        }
+        _ => format!("{name} stepped down, because it no longer heard a majority."),
+    };
+    Some((text, position))
+}
+
+fn warnings(run: &Run, between: std::ops::Range<usize>, since_us: i64) -> Vec<Warnings> {
+    let mut groups: BTreeMap<_, Warnings> = BTreeMap::new();
+    for position in between
+        .rev()
+        .take_while(|position| run.events[*position].at_us >= since_us)
+    {
+        let event = &run.events[position];
+        let what = match &event.kind {
+            Kind::Trouble(trouble) => Ok(*trouble),
+            Kind::Warning(text) | Kind::Fault(text) => Err(text),
+            _ => continue,
+        };
+        let group = groups.entry((event.node, what)).or_insert(Warnings {
+            event: position,
+            count: 0,
+        });
+        (group.event, group.count) = (position, group.count + 1);
+    }
+    let mut groups: Vec<Warnings> = groups.into_values().collect();
+    groups.sort_by_key(|group| group.event);
+    groups
+}
