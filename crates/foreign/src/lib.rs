@@ -1,0 +1,26 @@
+//! Reads the logs and histories of other Rafts into [`observed::Run`]s.
+//!
+//! Add each file to [`Files`], and call [`read`]. It recognises the format of each file by its lines. Files in no known format are read with
+//! [`Patterns`], which it guesses if the caller has none.
+//!
+//! *Architecture Invariant:* a reader reports what a line says, and leaves out what it does not say. It judges nothing.
+//!
+//! *Architecture Invariant:* no file, clock or browser. The text of a file is never run.
+
+mod etcd_trace;
+mod files;
+mod jepsen;
+mod names;
+mod patterns;
+mod porcupine;
+mod problem;
+mod published;
+mod reading;
+mod scan;
+mod servers;
+mod timestamp;
+
+pub use files::{BYTES_MAX, FILES_MAX, File, Files, PATTERNS_ENDING, text_of};
+pub use patterns::{Mark, Patterns, Sample, Span};
+pub use problem::Problem;
+pub use reading::{Reading, read};

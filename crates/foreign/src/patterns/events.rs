@@ -1,0 +1,259 @@
+//! Turns the lines of logs into events, by their patterns.
+
+use std::collections::{BTreeSet, HashMap};
+
+use observed::{Append, Builder, Clock, Entry, Event, Kind, Line, Message, MessageKind, Node, Role, Run, Vote};
+
+use super::rules::Patterns;
+use super::template::Match;
+use super::tester::{self, TesterLine};
+use crate::names::short_names;
+use crate::problem::{Notice, Problem};
+use crate::scan::{Scan, drop_if_cut, shortened, step_us};
+
+/// The name of the format of such runs.
+pub(crate) const FORMAT: &str = "log";
+
+/// The lines of one test, or of a whole file.
+struct Section {
+    builder: Builder,
+    is_test: bool,
+    /// The latest time so far. The tester's lines have none of their own.
+    latest_us: Option<i64>,
+    /// The latest term of each node.
+    terms: HashMap<Node, u64>,
+    /// The events and the term of each node's latest line. Many programs print the same state again and again.
+    previous: HashMap<Node, (Vec<Kind>, Option<u64>)>,
+}
+
+impl Section {
+    fn new(title: &str, is_test: bool) -> Section {
+        Section {
+            builder: Builder::new(FORMAT, title),
+            is_test,
+            latest_us: None,
+            terms: HashMap::new(),
+            previous: HashMap::new(),
+        }
+    }
+
+    fn speakers(&self) -> BTreeSet<Node> {
+        self.builder.run.events.iter().filter_map(|event| event.node).collect()
+    }
+}
+
+/// Reads these files. A file with several nodes is a run of its own, and so is each test in it. All other files are one run together.
+pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> Result<Vec<Run>, Problem> {
+    let (mut whole, mut shared, mut count) = (Vec::new(), Builder::new(FORMAT, ""), 0);
+    for (number, name) in files.iter().zip(short_names(scan.files, files)) {
+        let file = scan.file(*number);
+        let mut sections = vec![Section::new(if files.len() > 1 { &name } else { "" }, false)];
+        scan.each_line(*number, |line, text| {
+            let said = tester::recognise(text);
+            if let Some(TesterLine::Begins(test)) = said {
+                let title = if files.len() > 1 {
+                    format!("{name}: {test}")
+                } else {
+                    test.to_owned()
+                };
+                sections.push(Section::new(&title, true));
+            }
+            let section = sections.last_mut().expect("there is a section");
+            let first = section.builder.run.events.len();
+            if let Some(TesterLine::Fails(text, guarantee)) = said {
+                let kind = Kind::Failure(section.builder.text(text), guarantee);
+                section
+                    .builder
+                    .push(section.latest_us.unwrap_or(step_us(line)), line, None, None, kind);
+            } else {
+                read_line(patterns, line, text, &name, section);
+                if file.may_be_cut(line.number) {
+                    drop_if_cut(&mut section.builder, first);
+                }
+            }
+            count += section.builder.run.events.len() - first;
+            if count > observed::EVENTS_MAX {
+                return Err(observed::TooLarge::Events.into());
+            }
+            Ok(section.builder.check_size()?)
+        })?;
+        for section in sections.into_iter().filter(|section| !section.builder.is_empty()) {
+            if section.is_test || section.speakers().len() > 1 {
+                whole.push(section.builder);
+            } else {
+                shared.absorb(section.builder);
+            }
+        }
+    }
+    whole.push(shared);
+    // A guess that finds neither a role nor a term has read something else than the log of a Raft.
+    let is_of_raft = |event: &Event| match event.kind {
+        Kind::Role(_) | Kind::Term => true,
+        Kind::Failure(_, guarantee) => guarantee.is_some(),
+        _ => false,
+    };
+    whole.retain(|builder| {
+        let (run, is_test) = (&builder.run, builder.run.title.contains("Test ("));
+        let has_context = run.clock != Clock::Order || patterns.has("node") || files.len() > 1;
+        let is_guess_sound = run
+            .events
+            .iter()
+            .any(|it| is_of_raft(it) && (has_context || it.node.is_none()));
+        !builder.is_empty() && (!patterns.is_guessed() || is_guess_sound || is_test)
+    });
+    whole.into_iter().map(|builder| finish(builder, patterns)).collect()
+}
+
+fn finish(mut builder: Builder, patterns: &Patterns) -> Result<Run, Problem> {
+    // One line says `S1`, and another one `1`.
+    let speakers: BTreeSet<Node> = builder.run.events.iter().filter_map(|event| event.node).collect();
+    for other in (0..builder.run.nodes.len() as u32)
+        .map(Node)
+        .filter(|node| !speakers.contains(node))
+    {
+        let number = |node: Node| {
+            builder
+                .run
+                .name(node)
+                .trim_start_matches(|it: char| !it.is_ascii_digit())
+        };
+        let same: Vec<Node> = speakers
+            .iter()
+            .copied()
+            .filter(|it| !number(other).is_empty() && number(*it) == number(other))
+            .collect();
+        if let [speaker] = same[..] {
+            builder.merge(other, speaker);
+        }
+    }
+    let run = &mut builder.run;
+    run.evidence.is_guessed = patterns.is_guessed();
+    run.notices
+        .extend(patterns.is_guessed().then(|| Notice::Guessed.text()));
+    Ok(builder.finish()?)
+}
+
+/// `file_name` names the node if no pattern does.
+fn read_line(patterns: &Patterns, line: Line, text: &str, file_name: &str, section: &mut Section) -> Option<()> {
+    let builder = &mut section.builder;
+    let time = patterns.time(text).map(|(_, time)| time);
+    if let Some(time) = time {
+        if builder.run.clock == Clock::Order {
+            builder.run.clock = time.clock;
+            builder.run.events.iter_mut().for_each(|event| event.at_us = time.at_us);
+        }
+        section.latest_us = section.latest_us.max(Some(time.at_us));
+    }
+    let at_us = time
+        .map(|time| time.at_us)
+        .or(section.latest_us)
+        .unwrap_or(step_us(line));
+    let happenings = patterns.happenings(text);
+    let in_happenings = |field| happenings.iter().find_map(|(_, found)| found.get(field));
+    let anywhere = |field| in_happenings(field).or_else(|| patterns.find(field, text)?.get(field));
+    // In a pattern for an entry, the term is the entry's.
+    let own_terms = happenings
+        .iter()
+        .filter(|(name, _)| !["append", "apply"].contains(name));
+    let term = own_terms.into_iter().find_map(|(_, found)| found.number("term"));
+    let term = term.or_else(|| patterns.find("term", text)?.number("term"));
+    if happenings.is_empty() && term.is_none() || happenings.iter().any(|(name, _)| *name == "ignore") {
+        return None;
+    }
+    let node = builder.node(anywhere("node").or((!patterns.has("node")).then_some(file_name))?);
+    let known_term = section.terms.get(&node).copied();
+    let mut kinds = Vec::new();
+    for (name, found) in &happenings {
+        kinds.extend(kind_of(name, found, node, term, text, patterns, builder));
+    }
+    let has_own_term = kinds
+        .iter()
+        .any(|kind| matches!(kind, Kind::Role(_) | Kind::Start { .. }));
+    if let Some(term) = term {
+        section.terms.insert(
+            node,
+            if has_own_term {
+                term
+            } else {
+                term.max(known_term.unwrap_or(0))
+            },
+        );
+        kinds.extend(kinds.is_empty().then_some(Kind::Term));
+    }
+    let said = (kinds, term);
+    let is_state = |kind: &Kind| matches!(kind, Kind::Term | Kind::Role(_) | Kind::Length(_) | Kind::Commit(_));
+    if section.previous.get(&node) == Some(&said) && said.0.iter().all(is_state) {
+        return None;
+    }
+    for kind in said.0.clone() {
+        let is_inferred = term.is_none() && kind == Kind::Role(Role::Leader);
+        let term = if is_inferred { known_term } else { term };
+        builder.push(at_us, line, Some(node), term, kind).is_inferred = is_inferred;
+    }
+    section.previous.insert(node, said);
+    Some(())
+}
+
+fn kind_of(
+    name: &str,
+    found: &Match<'_>,
+    node: Node,
+    term: Option<u64>,
+    line: &str,
+    patterns: &Patterns,
+    builder: &mut Builder,
+) -> Option<Kind> {
+    let append = |index, entries, is_end| {
+        let previous_term = None;
+        Kind::Append(Box::new(Append {
+            index,
+            previous_term,
+            entries,
+            is_end,
+        }))
+    };
+    Some(match name {
+        "start" => Kind::Start { may_be_empty: false },
+        "stop" => Kind::Stop,
+        "vote" => Kind::Vote(Box::new(Vote {
+            voter: node,
+            candidate: builder.node(found.get("for")?),
+            term: term?,
+            is_sent: true,
+            logs: None,
+        })),
+        "log" => {
+            let (_, template) = patterns.rules.iter().find(|(name, _)| *name == "entry")?;
+            let log = found.get("log")?;
+            let entries: Vec<Entry> = template.find_all(log).map(|found| entry_of(&found, builder)).collect();
+            // A log that the pattern cannot read is not an empty one.
+            if entries.is_empty() && log.contains(char::is_alphanumeric) {
+                return None;
+            }
+            append(found.number("index").unwrap_or(patterns.first_index), entries, true)
+        }
+        "append" => append(found.number("index")?, vec![entry_of(found, builder)], false),
+        "length" => Kind::Length(found.number("last")?),
+        "commit" => Kind::Commit(found.number("index")?),
+        "apply" => Kind::Apply(found.number("index")?, Box::new(entry_of(found, builder))),
+        "send" => Kind::Send(Box::new(Message::new(
+            builder.node(found.get("to")?),
+            MessageKind::Other,
+            term,
+        ))),
+        "warning" => Kind::Warning(builder.text(shortened(&line[found.range.clone()]))),
+        _ => Kind::Role(match &found.get("role").unwrap_or(name).to_ascii_lowercase()[..1] {
+            "l" => Role::Leader,
+            "c" => Role::Candidate,
+            "p" => Role::PreCandidate,
+            _ => Role::Follower,
+        }),
+    })
+}
+
+fn entry_of(found: &Match<'_>, builder: &mut Builder) -> Entry {
+    Entry {
+        term: found.number("term"),
+        command: found.get("command").map(|command| builder.text(command)),
+    }
+}

@@ -1,0 +1,62 @@
+//! Reads files in the published format *raft-events*.
+
+use observed::Run;
+use observed::published::{Reader, Record, VERSION};
+use serde::Deserialize;
+
+use crate::problem::Problem;
+use crate::scan::{BadLines, Scan};
+use crate::timestamp::Timestamp;
+
+const REQUIRED: [&str; 3] = ["\"version\"", "\"kind\"", "\"node\""];
+
+pub(crate) fn recognises(text: &str) -> bool {
+    let is_record = |line: &str| line.contains(REQUIRED[1]) && line.contains(REQUIRED[2]) && version_of(line).is_some();
+    text.contains(REQUIRED[0]) && text.lines().any(is_record)
+}
+
+/// Parses the object of a line. Other text may stand before and after it.
+fn parse<'a, T: Deserialize<'a>>(line: &'a str) -> Result<T, serde_json::Error> {
+    let json = &line[line.find("{\"").or_else(|| line.find('{')).unwrap_or(0)..];
+    T::deserialize(&mut serde_json::Deserializer::from_str(json))
+}
+
+fn version_of(line: &str) -> Option<u64> {
+    #[derive(Deserialize)]
+    struct Versioned {
+        version: u64,
+    }
+    parse::<Versioned>(line).ok().map(|it| it.version)
+}
+
+/// Reads these files as one run.
+pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Run, Problem> {
+    let mut reader = Reader::default();
+    for number in files {
+        let (file, mut bad, mut incomplete) = (scan.file(*number), BadLines::default(), BadLines::default());
+        scan.each_line(*number, |line, text| {
+            if !REQUIRED[..2].iter().any(|key| text.contains(key)) {
+                return Ok(());
+            }
+            match parse::<Record>(text) {
+                Ok(record) if record.version <= VERSION => {
+                    let time = record.time.as_ref().and_then(Timestamp::of_json);
+                    if let Err(field) = reader.add(&record, line, time.map(|time| (time.clock, time.at_us))) {
+                        incomplete.add(line, format!("{}: missing field `{field}`", record.kind));
+                    }
+                }
+                Ok(record) => return Err(Problem::Version(file.name.clone(), record.version)),
+                Err(error) => match version_of(text) {
+                    Some(version) if version > VERSION => return Err(Problem::Version(file.name.clone(), version)),
+                    _ => bad.add(line, error.to_string().split(" at line ").next().unwrap_or_default()),
+                },
+            }
+            Ok(reader.builder.check_size()?)
+        })?;
+        for lines in [bad, incomplete] {
+            reader.has_gaps |= lines.leave_gaps(file);
+            reader.builder.run.notices.extend(lines.notice(file));
+        }
+    }
+    Ok(reader.finish()?)
+}

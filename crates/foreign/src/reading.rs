@@ -1,0 +1,117 @@
+//! Recognises the format of each file, and lets its reader make runs of it.
+
+use observed::{Clock, Run};
+
+use crate::files::Files;
+use crate::names::short_names;
+use crate::patterns::{self, Patterns};
+use crate::problem::{Notice, Problem};
+use crate::scan::Scan;
+use crate::{etcd_trace, jepsen, porcupine, published, servers};
+
+/// The most notices about files that are not recognised. A folder can have hundreds.
+const UNRECOGNISED_MAX: usize = 5;
+
+/// The result of reading files.
+#[derive(Clone, Debug, Default)]
+pub struct Reading {
+    /// A run for each cluster, region, history or test in the files. Empty if no line is recognised.
+    pub runs: Vec<Run>,
+    /// Sentences about the files.
+    pub notices: Vec<String>,
+    /// The patterns that were used, given or guessed. `None` if the files have known formats.
+    pub patterns: Option<Patterns>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Format {
+    Porcupine,
+    Published,
+    EtcdTrace,
+    Jepsen,
+    Server,
+    Other,
+}
+
+/// Reads all files. With `patterns`, these read the logs, also those of servers. `goes_on` gets the share of the work that is done, and
+/// cancels the reading by returning false.
+///
+/// # Errors
+/// A run exceeds a limit, a file is damaged or has a later version, or the reading is cancelled.
+pub fn read(
+    files: &Files,
+    patterns: Option<Patterns>,
+    mut goes_on: impl FnMut(f64) -> bool,
+) -> Result<Reading, Problem> {
+    let format_of = |text: &str| match text {
+        _ if porcupine::recognises(text) => Format::Porcupine,
+        _ if published::recognises(text) => Format::Published,
+        _ if etcd_trace::recognises(text) => Format::EtcdTrace,
+        _ if jepsen::recognises(text) => Format::Jepsen,
+        _ if patterns.is_none() && servers::recognises(text) => Format::Server,
+        _ => Format::Other,
+    };
+    let formats: Vec<Format> = files.all.iter().map(|file| format_of(file.text())).collect();
+    let of = |wanted: Format| -> Vec<u32> {
+        (0..)
+            .zip(&formats)
+            .filter(|(_, it)| **it == wanted)
+            .map(|(file, _)| file)
+            .collect()
+    };
+    let titles = short_names(files, &Vec::from_iter(0..formats.len() as u32));
+    let scan = &mut Scan {
+        files,
+        goes_on: &mut goes_on,
+        bytes_done: 0,
+    };
+    let mut runs = servers::read(scan, &of(Format::Server))?;
+    runs.push(published::read(scan, &of(Format::Published))?);
+    runs.push(etcd_trace::read(scan, &of(Format::EtcdTrace))?);
+    for file in of(Format::Jepsen) {
+        runs.push(jepsen::read(scan, file, &titles[file as usize])?);
+    }
+    for file in of(Format::Porcupine) {
+        runs.push(porcupine::read(scan, file, &titles[file as usize])?);
+    }
+    let is_empty = |run: &Run| run.events.is_empty() && run.calls.is_empty();
+    // Beside logs of a known format, other files are seldom logs.
+    let is_guessing = runs.iter().all(|run| run.events.is_empty());
+    let others = of(Format::Other);
+    let patterns = patterns.or_else(|| (is_guessing && !others.is_empty()).then(|| patterns::guess(files, &others)));
+    if let Some(patterns) = &patterns {
+        runs.extend(patterns::read(scan, &others, patterns)?);
+    }
+    let mut notices = files.notices.clone();
+    notices.extend(
+        runs.iter()
+            .filter(|run| is_empty(run))
+            .flat_map(|run| run.notices.clone()),
+    );
+    runs.retain(|run| !is_empty(run));
+    let mut is_used = vec![false; formats.len()];
+    for run in &mut runs {
+        let lines = run
+            .events
+            .iter()
+            .map(|event| event.line)
+            .chain(run.calls.iter().map(|call| call.began.line));
+        lines.for_each(|line| is_used[line.file as usize] = true);
+        run.notices
+            .extend((run.clock == Clock::Order).then(|| Notice::NoTimes.text()));
+    }
+    if !runs.is_empty() {
+        let unused = files.all.iter().zip(is_used).filter(|(_, is_used)| !is_used);
+        notices.extend(
+            unused
+                .take(UNRECOGNISED_MAX)
+                .map(|(file, _)| Notice::Unrecognised(&file.name).text()),
+        );
+    }
+    let has_patterns = runs.is_empty() || runs.iter().any(|run| run.format == patterns::FORMAT);
+    Ok(Reading {
+        runs,
+        notices,
+        patterns: patterns.filter(|_| has_patterns),
+    })
+}

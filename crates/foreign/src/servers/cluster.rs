@@ -1,0 +1,237 @@
+//! Collects the events of servers, and finds out whose lines they are.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use observed::{Builder, Clock, Event, Kind, Line, Node, Run};
+
+use super::clocks;
+use crate::problem::{Notice, Problem};
+use crate::timestamp::Timestamp;
+
+/// A line with a known phrase.
+pub(super) struct Sentence<'a> {
+    pub(super) line: Line,
+    pub(super) at_us: i64,
+    pub(super) text: &'a str,
+    /// The phrase, as its reader lists it, and the parts of the line around it.
+    pub(super) phrase: &'static str,
+    pub(super) before: &'a str,
+    pub(super) after: &'a str,
+}
+
+/// The lines of one file that have the same tag. Many lines do not name their node; they belong to the node that was named last.
+#[derive(Default)]
+pub(super) struct Stream {
+    file: u32,
+    tag: String,
+    pub(super) node: Option<Node>,
+    nodes: BTreeSet<Node>,
+    /// The positions of the events that wait for a line with a name.
+    waiting: Vec<usize>,
+    /// The members that a waiting start has listed.
+    roster: Vec<Node>,
+    /// The term of an election that the next new leader has won.
+    pub(super) won: Option<u64>,
+}
+
+impl Stream {
+    pub(super) fn is_of_one_node(&self) -> bool {
+        self.nodes.len() == 1
+    }
+}
+
+/// The events of one library and one region.
+#[derive(Default)]
+pub(super) struct Cluster {
+    pub(super) builder: Builder,
+    streams: Vec<Stream>,
+    by_tag: HashMap<(u32, String), usize>,
+    current: usize,
+    is_coarse: bool,
+    /// Pairs of a node and a member that it has listed.
+    rosters: BTreeSet<(Node, Node)>,
+    /// The term of each node's latest election or role.
+    pub(super) elections: HashMap<Node, u64>,
+}
+
+impl Cluster {
+    pub(super) fn new(format: &'static str, region: Option<u64>) -> Cluster {
+        let title = region.map_or(String::new(), |region| format!("region {region}"));
+        Cluster {
+            builder: Builder::new(format, &title),
+            ..Cluster::default()
+        }
+    }
+
+    /// Selects the stream of the next line. Returns the position of its first event.
+    pub(super) fn begin_line(&mut self, file: u32, tag: &str, time: Option<Timestamp>) -> usize {
+        if self
+            .streams
+            .get(self.current)
+            .is_none_or(|it| (it.file, &*it.tag) != (file, tag))
+        {
+            self.current = *self.by_tag.entry((file, tag.to_owned())).or_insert_with(|| {
+                let tag = tag.to_owned();
+                self.streams.push(Stream {
+                    file,
+                    tag,
+                    ..Stream::default()
+                });
+                self.streams.len() - 1
+            });
+        }
+        if let Some(time) = time {
+            self.is_coarse |= time.is_coarse;
+            if self.builder.run.clock == Clock::Order {
+                self.builder.run.clock = time.clock;
+            }
+        }
+        self.builder.run.events.len()
+    }
+
+    pub(super) fn stream(&mut self) -> &mut Stream {
+        &mut self.streams[self.current]
+    }
+
+    /// Notes that the line is from the node with this id.
+    pub(super) fn speaker(&mut self, id: &str) -> Node {
+        let node = self.builder.node(id);
+        self.claim_waiting(self.current, node);
+        node
+    }
+
+    fn claim_waiting(&mut self, stream: usize, node: Node) {
+        let stream = &mut self.streams[stream];
+        stream.node = Some(node);
+        stream.nodes.insert(node);
+        for position in stream.waiting.drain(..) {
+            self.builder
+                .run
+                .events
+                .get_mut(position)
+                .into_iter()
+                .for_each(|event| event.node = Some(node));
+        }
+        self.rosters
+            .extend(stream.roster.drain(..).map(|member| (node, member)));
+    }
+
+    /// Notes that the speaker lists this node as a member of its cluster.
+    pub(super) fn add_member(&mut self, member: Node) {
+        match self.stream().node {
+            Some(node) => drop(self.rosters.insert((node, member))),
+            None => self.stream().roster.push(member),
+        }
+    }
+
+    /// Adds an event of the speaker.
+    pub(super) fn push(&mut self, sentence: &Sentence<'_>, term: Option<u64>, kind: Kind) {
+        let stream = &mut self.streams[self.current];
+        if stream.node.is_none() {
+            stream.waiting.push(self.builder.run.events.len());
+        }
+        self.builder
+            .push(sentence.at_us, sentence.line, stream.node, term, kind);
+    }
+
+    /// Returns the files that have lines of this cluster.
+    pub(super) fn files(&self) -> Vec<u32> {
+        Vec::from_iter(BTreeSet::from_iter(self.streams.iter().map(|stream| stream.file)))
+    }
+
+    /// Names each node after its tag or its file, if these have no other node.
+    pub(super) fn name_nodes(&mut self, file_names: &BTreeMap<u32, String>) {
+        let mut names: BTreeMap<Node, String> = BTreeMap::new();
+        let is_alone = self.streams.len() == 1;
+        let mut streams_of_files: HashMap<u32, usize> = HashMap::new();
+        self.streams
+            .iter()
+            .for_each(|it| *streams_of_files.entry(it.file).or_default() += usize::from(it.node.is_some()));
+        for position in 0..self.streams.len() {
+            let stream = &self.streams[position];
+            let is_tagged = streams_of_files[&stream.file] > 1 && !stream.tag.is_empty();
+            let name = if is_tagged {
+                stream.tag.clone()
+            } else {
+                file_names[&stream.file].clone()
+            };
+            if stream.nodes.is_empty() && !stream.waiting.is_empty() {
+                let node = self.builder.node(&name);
+                self.claim_waiting(position, node);
+            } else if stream.nodes.len() == 1 && !is_alone && !names.values().any(|taken| *taken == name) {
+                names.extend(
+                    stream
+                        .node
+                        .filter(|node| !names.contains_key(node))
+                        .map(|node| (node, name)),
+                );
+            }
+        }
+        for (node, name) in names {
+            let node = self.builder.resolve(node);
+            self.builder.run.nodes[node.index()].name = name;
+        }
+    }
+
+    /// Returns a run for each cluster among the nodes.
+    pub(super) fn finish(mut self) -> Result<Vec<Run>, Problem> {
+        put_in_order(&mut self.builder.run.events);
+        let groups = self.groups();
+        let mut runs = Vec::new();
+        for (number, group) in (1..).zip(&groups) {
+            let mut builder = match groups.len() {
+                1 => std::mem::take(&mut self.builder),
+                _ => self.builder.clone(),
+            };
+            if groups.len() > 1 {
+                let is_inside = |node: Node| group.contains(&self.builder.resolve(node));
+                builder.run.events.retain(|event| event.node.is_some_and(is_inside));
+                builder.run.title = format!("{} cluster {number}", builder.run.title)
+                    .trim_start()
+                    .to_owned();
+            }
+            let mut run = builder.finish()?;
+            let speakers: BTreeSet<Node> = run.events.iter().filter_map(|event| event.node).collect();
+            if speakers.len() < run.nodes.len() {
+                run.notices
+                    .push(Notice::MissingLogs(run.nodes.len() - speakers.len(), run.nodes.len()).text());
+            }
+            if speakers.len() > 1 {
+                clocks::align(&mut run, self.is_coarse);
+            }
+            runs.push(run);
+        }
+        Ok(runs)
+    }
+
+    /// Returns the nodes of each cluster. Two nodes are in different clusters only if their lists of members have nothing in common.
+    fn groups(&self) -> Vec<BTreeSet<Node>> {
+        let mut groups: Vec<BTreeSet<Node>> = Vec::new();
+        for (node, member) in &self.rosters {
+            let pair = [*node, *member].map(|node| self.builder.resolve(node));
+            let touched: Vec<_> = groups
+                .extract_if(.., |group| pair.iter().any(|node| group.contains(node)))
+                .collect();
+            groups.push(touched.into_iter().flatten().chain(pair).collect());
+        }
+        groups.sort();
+        let all = (0..self.builder.run.nodes.len() as u32).map(|node| self.builder.resolve(Node(node)));
+        let unlisted: Vec<Node> = all
+            .filter(|node| !groups.iter().any(|group| group.contains(node)))
+            .collect();
+        groups.resize_with(groups.len().max(1), BTreeSet::new);
+        groups[0].extend(unlisted);
+        groups
+    }
+}
+
+/// Reverses the files that have their newest line first, as `journalctl -r` and many web consoles write them.
+fn put_in_order(events: &mut [Event]) {
+    for file in events.chunk_by_mut(|a, b| a.line.file == b.line.file) {
+        let steps = file.windows(2).map(|pair| (pair[1].at_us - pair[0].at_us).signum());
+        if steps.sum::<i64>() < 0 {
+            file.reverse();
+            file.chunk_by_mut(|a, b| a.line == b.line).for_each(<[Event]>::reverse);
+        }
+    }
+}

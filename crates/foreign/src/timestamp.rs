@@ -1,0 +1,148 @@
+//! Finds the time of a line.
+
+use std::ops::Range;
+use std::sync::LazyLock;
+
+use observed::Clock;
+use regex::{Regex, RegexBuilder};
+use time::{Date, Month};
+
+/// A time of day, with any of the usual dates before it: of ISO 8601 and Go, of glog, or of syslog.
+pub(crate) const EXPRESSION: &str = concat!(
+    r"(?:\d{4}[-/]\d\d[-/]\d\d[T _]|\b[IWEF]\d{4}(?:\d\d)? |(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) +\d\d? |\b)",
+    r"\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d\b)?"
+);
+const MONTHS: &str = "JanFebMarAprMayJunJulAugSepOctNovDec";
+/// The year of a date without one. It has a 29 February.
+const ANY_YEAR: i32 = 2000;
+
+static TIMESTAMP: LazyLock<Regex> = LazyLock::new(|| {
+    RegexBuilder::new(EXPRESSION)
+        .unicode(false)
+        .build()
+        .expect("the expression is valid")
+});
+
+/// The time of a line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Timestamp {
+    pub(crate) clock: Clock,
+    pub(crate) at_us: i64,
+    /// Whether it has only whole seconds.
+    pub(crate) is_coarse: bool,
+}
+
+impl Timestamp {
+    pub(crate) fn of_seconds(seconds: f64) -> Timestamp {
+        let (clock, at_us) = Clock::of_seconds(seconds);
+        let is_coarse = false;
+        Timestamp {
+            clock,
+            at_us,
+            is_coarse,
+        }
+    }
+
+    /// Reads the value of a JSON field: a number of seconds, or a text.
+    pub(crate) fn of_json(value: &serde_json::Value) -> Option<Timestamp> {
+        let text = || value.as_str().and_then(Timestamp::of_text);
+        value.as_f64().map(Timestamp::of_seconds).or_else(text)
+    }
+
+    /// Reads a time of day with its date, or else a number of seconds.
+    pub(crate) fn of_text(text: &str) -> Option<Timestamp> {
+        let seconds = || text.parse().ok().filter(|seconds: &f64| seconds.is_finite());
+        first(text)
+            .map(|(_, time)| time)
+            .or_else(|| seconds().map(Timestamp::of_seconds))
+    }
+}
+
+/// Returns the first time in a line, and where it stands.
+pub(crate) fn first(line: &str) -> Option<(Range<usize>, Timestamp)> {
+    TIMESTAMP
+        .find_iter(line)
+        .find_map(|found| Some((found.range(), parse(found.as_str())?)))
+}
+
+/// Returns the time that the program itself has written before a position of the line. Journald, Kubernetes and CI put theirs further in
+/// front.
+pub(crate) fn before(line: &str, position: usize) -> Option<Timestamp> {
+    let head = &line[..position];
+    let seconds = crate::scan::field(head, "ts").and_then(|seconds| seconds.parse().ok());
+    let own = || parse(TIMESTAMP.find_iter(head).last()?.as_str());
+    let later = || first(&line[position..]).map(|(_, time)| time);
+    seconds.map(Timestamp::of_seconds).or_else(own).or_else(later)
+}
+
+fn parse(text: &str) -> Option<Timestamp> {
+    let (date, time) = text.split_at(text.find(':')? - 2);
+    let number = |text: &str, range: Range<usize>| text.get(range)?.parse::<u8>().ok();
+    let (year, month, day) = match date.as_bytes() {
+        [] => (ANY_YEAR, 1, 1),
+        [b'0'..=b'9', ..] => (date[..4].parse().ok()?, number(date, 5..7)?, number(date, 8..10)?),
+        [_, b'0'..=b'9', _, _, _, _] => (ANY_YEAR, number(date, 1..3)?, number(date, 3..5)?),
+        [_, b'0'..=b'9', ..] => (
+            2000 + i32::from(number(date, 1..3)?),
+            number(date, 3..5)?,
+            number(date, 5..7)?,
+        ),
+        _ => (
+            ANY_YEAR,
+            MONTHS.find(&date[..3])? as u8 / 3 + 1,
+            date[3..].trim().parse().ok()?,
+        ),
+    };
+    let day = Date::from_calendar_date(year, Month::try_from(month).ok()?, day).ok()?;
+    let local = day
+        .with_hms(number(time, 0..2)?, number(time, 3..5)?, number(time, 6..8)?.min(59))
+        .ok()?;
+    let (fraction, zone) = time[8..].split_at(time[8..].find(['Z', ' ', '+', '-']).unwrap_or(time.len() - 8));
+    let digits = fraction.bytes().skip(1).chain([b'0'; 6]).take(6);
+    let micros = digits.fold(0, |micros, digit| micros * 10 + i64::from(digit - b'0'));
+    let zone = zone.trim_start();
+    let zone_s = match (
+        number(zone, 1..3),
+        zone.len().checked_sub(2).and_then(|at| number(zone, at..zone.len())),
+    ) {
+        (Some(hours), Some(minutes)) => i32::from(hours) * 3_600 + i32::from(minutes) * 60,
+        _ => 0,
+    };
+    let zone_s = if zone.starts_with('-') { -zone_s } else { zone_s };
+    let at_us = (local.assume_utc().unix_timestamp() - i64::from(zone_s)) * 1_000_000 + micros;
+    Some(Timestamp {
+        clock: Clock::wall(zone_s),
+        at_us: at_us.clamp(-Clock::US_MAX, Clock::US_MAX),
+        is_coarse: fraction.is_empty(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_usual_form_is_read_with_its_zone() {
+        const NOON_US: i64 = 1_709_208_000_000_000;
+        for (line, after_noon_us) in [
+            ("2024-02-29 12:00:00.250000 I | raft: X", 250_000),
+            ("raft2024/02/29 12:00:01 INFO: X", 1_000_000),
+            ("[2024/02/29 14:00:00.001 +02:00] [INFO] X", 1_000),
+            ("2024-02-29T05:00:00,5-0700 [INFO] X", 500_000),
+            ("I240229 12:00:00.000007 394 raft.go:7 X", 7),
+            (r#"{"level":"info","ts":1709208000.5,"msg":"X"#, 500_000),
+            (
+                r#"Mar 01 03:04:05 host etcd[7]: {"ts":"2024-02-29T12:00:00.123456789Z","msg":"X"#,
+                123_456,
+            ),
+            (r#"{"msg":"X","ts":"2024-02-29T12:00:02Z"}"#, 2_000_000),
+        ] {
+            let time = before(line, line.find('X').unwrap()).unwrap();
+            assert_eq!(time.at_us - NOON_US, after_noon_us, "{line}");
+        }
+        let text = |line| first(line).map(|(_, time)| time.clock.text(time.at_us));
+        assert_eq!(text("Feb  3 07:00:39 host").as_deref(), Some("07:00:39.000"));
+        assert_eq!(text("2024-02-29T05:00:00.5-0700").as_deref(), Some("05:00:00.500"));
+        assert_eq!(text("2024-13-45 25:61:00"), None);
+    }
+}

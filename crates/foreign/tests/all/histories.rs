@@ -1,0 +1,154 @@
+//! The histories of Jepsen, and the pages of Porcupine.
+
+use observed::{Guarantee, Kind, Verdict};
+use serde_json::json;
+
+use crate::{judgement, leaders, proof, run_of};
+
+/// A write of 1, then of 2, and then a read of `READ`.
+const STEPS: [(u8, &str, &str, &str); 6] = [
+    (0, "invoke", "write", "1"),
+    (0, "ok", "write", "1"),
+    (1, "invoke", "cas", "[1 2]"),
+    (1, "ok", "cas", "[1 2]"),
+    (2, "invoke", "read", "nil"),
+    (2, "ok", "read", "READ"),
+];
+
+fn maps(value: impl Fn(&str) -> String) -> Vec<String> {
+    let map = |(index, (process, r#type, f, raw)): (usize, (u8, &str, &str, &str))| {
+        format!(
+            "{{:index {index}, :time {index}000000, :value {}, :type :{type}, :process {process}, :f :{f}}}",
+            value(raw)
+        )
+    };
+    STEPS.into_iter().enumerate().map(map).collect()
+}
+
+fn verdict(text: &str) -> Verdict {
+    judgement(&run_of(&[("history.edn", text)]), Guarantee::Linearizable).verdict
+}
+
+#[test]
+fn a_stale_read_is_found_in_each_form() {
+    let (plain, keyed) = (maps(str::to_owned), maps(|value| format!("[7 {value}]")));
+    let console =
+        STEPS.map(|(process, r#type, f, value)| format!("INFO  jepsen.util - {process}\t:{type}\t:{f}\t{value}"));
+    let records = plain
+        .iter()
+        .map(|map| format!("#jepsen.history.Op{map}"))
+        .collect::<Vec<_>>()
+        .join("\n");
+    let pretty = format!("[{}]", plain.join("\n ").replace(", ", ",\n  "));
+    for text in [
+        plain.join("\n"),
+        keyed.join("\n"),
+        format!("[{}]", plain.join(" ")),
+        pretty,
+        records,
+        console.join("\n"),
+    ] {
+        assert_eq!(verdict(&text.replace("READ", "2")), Verdict::Held, "{text}");
+        assert_eq!(verdict(&text.replace("READ", "1")), Verdict::Broken, "{text}");
+    }
+    let run = run_of(&[("history.edn", plain.join("\n").replace("READ", "1"))]);
+    assert_eq!(proof(&run, Guarantee::Linearizable), (String::new(), vec![6, 4]));
+    assert!(
+        judgement(&run, Guarantee::Linearizable)
+            .text
+            .ends_with("So this is a stale read.")
+    );
+}
+
+#[test]
+fn an_incomplete_history_proves_nothing() {
+    let mut lines = maps(|value| value.replace("READ", "2"));
+    assert_eq!(verdict(&lines[2..].join("\n")), Verdict::Unknown);
+    assert_eq!(verdict(&lines.join("\n").replace(":cas", ":add")), Verdict::Unknown);
+    // A call with an unknown outcome may take effect later, and a failed one never does.
+    assert_eq!(
+        verdict(&lines.join("\n").replace(":ok, :process 1", ":info, :process 1")),
+        Verdict::Held
+    );
+    assert_eq!(
+        verdict(&lines.join("\n").replace(":ok, :process 1", ":fail, :process 1")),
+        Verdict::Broken
+    );
+    lines[2] = lines[2].replace("[1 2]", "[1 2}");
+    assert_eq!(verdict(&lines.join("\n")), Verdict::Unknown);
+}
+
+#[test]
+fn few_successes_and_the_cuts_are_told() {
+    let failure = "{:type :invoke, :f :read, :process 3}\n{:type :fail, :f :read, :process 3}\n";
+    let cut = "{:type :info, :f :start, :process :nemesis}\n\
+        {:type :info, :f :start, :value [:isolated {\"n1\" #{\"n2\" \"n3\"}, \"n2\" #{\"n1\"}, \"n3\" #{\"n1\"}}], :process :nemesis}\n";
+    let run = run_of(&[(
+        "history.edn",
+        maps(str::to_owned)[..2].join("\n") + "\n" + cut + &failure.repeat(20),
+    )]);
+    assert_eq!(
+        judgement(&run, Guarantee::Linearizable).text,
+        "Only 1 of 21 calls succeeded, so this says little."
+    );
+    assert_eq!(run.events[0].kind, Kind::Fault("n1 | n2 n3".into()));
+    assert_eq!(verdict(failure), Verdict::Unknown);
+}
+
+fn page(data: &serde_json::Value) -> [(&'static str, String); 1] {
+    [(
+        "porcupine.html",
+        format!("<html><script>\nalert(1)\nconst data = {data}\n\nrender(data)</script></html>"),
+    )]
+}
+
+#[test]
+fn the_calls_of_a_porcupine_page_are_judged() {
+    let verdict = |descriptions: [&str; 3], found: usize, is_old: bool| {
+        let call = |(at, text): (usize, &str)| json!({ "ClientId": at, "Start": at * 200, "End": at * 200 + 100, "Description": text });
+        let history: Vec<_> = descriptions.into_iter().enumerate().map(call).collect();
+        let partitions = json!([{ "History": history, "PartialLinearizations": [vec![json!({}); found]] }]);
+        let data = if is_old {
+            partitions
+        } else {
+            json!({ "Partitions": partitions, "Annotations": null })
+        };
+        judgement(&run_of(&page(&data)), Guarantee::Linearizable).verdict
+    };
+    assert_eq!(
+        verdict(["put('k', 'a')", "append('k', 'b')", "get('k') -> 'ab'"], 3, true),
+        Verdict::Held
+    );
+    assert_eq!(
+        verdict(["put('k', 'a')", "append('k', 'b')", "get('k') -> 'a'"], 2, true),
+        Verdict::Broken
+    );
+    let (put, maybe) = ("put('k', 'a', '0') -> ('OK')", "put('k', 'b', '1') -> ('ErrMaybe')");
+    assert_eq!(
+        verdict([put, maybe, "get('k') -> ('b', '2', 'OK')"], 3, false),
+        Verdict::Held
+    );
+    assert_eq!(
+        verdict([put, maybe, "get('k') -> ('', '0', 'ErrNoKey')"], 2, false),
+        Verdict::Broken
+    );
+    assert_eq!(verdict(["lock", "unlock", "lock"], 3, false), Verdict::Held);
+    assert_eq!(verdict(["lock", "lock", "lock"], 1, false), Verdict::Broken);
+}
+
+#[test]
+fn annotations_give_leaders_crashes_and_failures() {
+    let note = |tag: &str, at: u32, text: &str, colour: &str| json!({ "Tag": tag, "Start": at, "End": at + 100, "Description": text, "BackgroundColor": colour });
+    let annotations = [
+        note("$ Checker", 0, "leader in term 4 = 2", "#C8E6C9"),
+        note("$ Failure", 200, "partition = [0] [1] / crash = [2]", "#B3E5FC"),
+        note("$ Checker", 400, "agreement failed", "#FFCDD2"),
+    ];
+    let run = run_of(&page(&json!({ "Partitions": [], "Annotations": annotations })));
+    assert_eq!(leaders(&run), "4 2");
+    assert!(run.events.iter().any(|event| event.kind == Kind::Stop));
+    assert_eq!(
+        run.events.last().unwrap().kind,
+        Kind::Failure("agreement failed".into(), None)
+    );
+}

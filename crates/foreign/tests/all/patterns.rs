@@ -1,0 +1,137 @@
+//! Logs in any wording: guessed patterns, a file of patterns, and marked parts of a line.
+
+use foreign::{Files, Mark, Patterns};
+use observed::{Guarantee, Kind, Verdict};
+
+use crate::{assert_sound, judgement, leaders, proof, run_of, sample, texts, try_read, with};
+
+#[test]
+fn a_file_of_patterns_shows_who_broke_which_rule() {
+    let runs = try_read(&texts(&sample("course")), None).unwrap().runs;
+    assert_eq!(
+        (&*runs[0].title, &*runs[1].title),
+        ("Test (3A): first election", "Test (3B): a leader comes back")
+    );
+    assert_sound(&runs[0]);
+    assert_eq!(leaders(&runs[1]), "1 S2, 2 S1");
+    assert_eq!(
+        proof(&runs[1], Guarantee::LeaderAppendOnly),
+        ("S1".to_owned(), vec![17, 16])
+    );
+    assert_eq!(
+        proof(&runs[1], Guarantee::StateMachineSafety),
+        ("S1".to_owned(), vec![19, 12])
+    );
+    let failure = runs[1].events.last().unwrap();
+    assert!(matches!(failure.kind, Kind::Failure(..)) && runs[1].clock.text(failure.at_us) == "3.900 s");
+}
+
+#[test]
+fn a_leader_that_reports_its_new_role_late_has_dropped_nothing() {
+    let mut files = texts(&sample("course"));
+    files[0].1 = files[0].1.replace("S1 T2 sends heartbeats", "S1 T3 follows");
+    let run = try_read(&files, None).unwrap().runs.remove(1);
+    assert_eq!(judgement(&run, Guarantee::LeaderAppendOnly).verdict, Verdict::Held);
+}
+
+#[test]
+fn the_usual_wordings_are_guessed() {
+    let runs = try_read(&texts(&sample("course/two-tests.log")), None).unwrap().runs;
+    assert_eq!(
+        (leaders(&runs[1]), runs[1].evidence.is_guessed),
+        ("1 S2, 2 S1".to_owned(), true)
+    );
+    let states = |name: &str, role: &str| {
+        format!("1798268456.5 {name} role=follower term=0\n1798268457.5 {name} role={role} term=4\n")
+    };
+    assert_eq!(
+        leaders(&run_of(&[
+            ("n1.log", states("n1", "follower")),
+            ("n2.log", states("n2", "leader"))
+        ])),
+        "4 n2"
+    );
+    let mixed = "2025/01/02 03:04:05.1 [Server 1] starting election, term 2\n2025/01/02 03:04:05.2 [Server 2] term 2: ok\n\
+                 2025/01/02 03:04:05.3 [Server 1] Switching to leader\n";
+    assert_eq!(leaders(&run_of(&[("out.txt", mixed)])), "2 1");
+}
+
+#[test]
+fn a_guess_proves_nothing_until_a_person_or_the_tester_confirms_it() {
+    let text = "000100 LEAD S0 became leader at term 2\n000200 LEAD S1 became leader at term 2\n";
+    let reading = try_read(&[("out.log", text)], None).unwrap();
+    assert_eq!(with(&reading.runs[0], Verdict::Broken), []);
+    assert!(
+        judgement(&reading.runs[0], Guarantee::ElectionSafety)
+            .text
+            .contains("S0 and S1 are both leaders")
+    );
+    let confirmed = try_read(&[("out.log", text)], Some(&reading.patterns.unwrap().confirmed())).unwrap();
+    assert_eq!(proof(&confirmed.runs[0], Guarantee::ElectionSafety).1, [2, 1]);
+    let run = run_of(&[("out.log", format!("{text}    config.go:9: term 2 has 2 (>1) leaders\n"))]);
+    assert_eq!(proof(&run, Guarantee::ElectionSafety).1, [2, 1, 3]);
+}
+
+#[test]
+fn marked_parts_become_patterns() {
+    let text = "17 <ada> epoch#3 crowned after 2 ballots\n25 <bob> epoch#4 crowned after 3 ballots\n30 <bob> ü idle\n";
+    let reading = try_read(&[("out.log", text)], None).unwrap();
+    assert!(reading.runs.is_empty());
+    let (mut patterns, line) = (reading.patterns.unwrap(), text.lines().next().unwrap());
+    for (name, marked) in [
+        ("time", "17"),
+        ("node", "ada"),
+        ("term", "3"),
+        ("leader", "crowned after 2"),
+    ] {
+        let (name, before, marked) = (
+            name.to_owned(),
+            line.split(marked).next().unwrap().to_owned(),
+            marked.to_owned(),
+        );
+        patterns = Patterns::parse(&patterns.with_mark(&Mark { name, before, marked }).unwrap()).unwrap();
+    }
+    let run = try_read(&[("out.log", text)], Some(patterns.text()))
+        .unwrap()
+        .runs
+        .remove(0);
+    assert_eq!(
+        (leaders(&run), run.span()),
+        ("3 ada, 4 bob".to_owned(), (17_000_000, 25_000_000)),
+        "{}",
+        patterns.text()
+    );
+    let mut files = Files::default();
+    files.add("out.log", text.into()).unwrap();
+    let samples = patterns.samples(&files);
+    let named: Vec<_> = samples[0]
+        .spans
+        .iter()
+        .filter_map(|span| Some((span.name.as_deref()?, &*span.text)))
+        .collect();
+    assert_eq!(
+        named,
+        [
+            ("time", "17"),
+            ("node", "ada"),
+            ("term", "3"),
+            ("leader", "crowned after 2")
+        ]
+    );
+    assert!(samples[2].names.is_empty());
+}
+
+#[test]
+fn a_wrong_pattern_is_named_with_its_line() {
+    for (line, said) in [
+        ("became leader", "must begin with a name"),
+        ("king: crowned", "“king”"),
+        ("vote: votes", "“for”"),
+        ("term: {term} {term}", "only once"),
+        ("unit: fast", "unit: 0.1 ms"),
+        ("version: 2", "version: 1"),
+    ] {
+        let problem = Patterns::parse(&format!("# mine\n{line}\n")).unwrap_err().to_string();
+        assert!(problem.starts_with("Line 2 ") && problem.contains(said), "{problem}");
+    }
+}

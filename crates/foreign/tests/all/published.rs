@@ -1,0 +1,87 @@
+//! The format raft-events, as other programs write it.
+
+use foreign::Problem;
+use observed::{Guarantee, Verdict};
+
+use crate::{assert_sound, judgement, leaders, proof, run_of, try_read};
+
+/// Returns a file from rows of a node, a kind and further fields.
+fn file(rows: &[(&str, &str, &str)]) -> [(&'static str, String); 1] {
+    let line = |(node, kind, fields): &(&str, &str, &str)| {
+        format!("{{\"version\":1,\"node\":\"{node}\",\"kind\":\"{kind}\"{fields}}}\n")
+    };
+    [("run.jsonl", rows.iter().map(line).collect())]
+}
+
+#[test]
+fn only_three_fields_are_needed_and_names_are_free() {
+    let run = run_of(&file(&[
+        ("<b>ü", "start", ""),
+        ("<b>ü", "tea", ""),
+        ("<b>ü", "role", r#","role":"leader","term":3,"mine":[]"#),
+    ]));
+    assert_eq!((leaders(&run), run.events.len()), ("3 <b>ü".to_owned(), 3));
+    let numbered = "12:00:00 INFO {\"version\":1,\"node\":7,\"kind\":\"role\",\"role\":\"Leader\",\"term\":1,\"time\":\"2025-01-01T00:00:00Z\"}";
+    assert_eq!(leaders(&run_of(&[("log", numbered)])), "1 7");
+    let later = try_read(
+        &[("run.jsonl", r#"{"version":2,"node":"a","kind":"role","role":7}"#)],
+        None,
+    );
+    assert_eq!(later.unwrap_err(), Problem::Version("run.jsonl".to_owned(), 2));
+}
+
+#[test]
+fn each_guarantee_of_logs_can_break() {
+    let leader = |term: &'static str| ("a", "role", term);
+    let (first, second) = (
+        leader(r#","role":"leader","term":1"#),
+        ("b", "role", r#","role":"leader","term":2"#),
+    );
+    let two = (
+        "a",
+        "append",
+        r#","index":1,"entries":[{"term":1,"command":"x"},{"term":1,"command":{"b":1,"a":2}}]"#,
+    );
+    let one = ("b", "append", r#","index":1,"entries":[{"term":1,"command":"x"}]"#);
+    let (commit, new) = (
+        ("a", "commit", r#","index":2"#),
+        ("b", "append", r#","index":2,"entries":[{"term":2}]"#),
+    );
+    let same = (
+        "b",
+        "append",
+        r#","index":2,"entries":[{"term":1,"command":{"a":2,"b":1}}]"#,
+    );
+    assert_sound(&run_of(&file(&[first, two, one, same, commit, second])));
+
+    let run = run_of(&file(&[
+        first,
+        two,
+        commit,
+        one,
+        second,
+        new,
+        ("b", "commit", r#","index":2"#),
+    ]));
+    assert_eq!(proof(&run, Guarantee::LeaderCompleteness), ("b".to_owned(), vec![5, 3]));
+    assert_eq!(proof(&run, Guarantee::StateMachineSafety), ("b".to_owned(), vec![7, 3]));
+    let run = run_of(&file(&[first, two, ("a", "truncate", r#","index":2"#)]));
+    assert_eq!(proof(&run, Guarantee::LeaderAppendOnly).1, [3, 2]);
+    let run = run_of(&file(&[
+        two,
+        ("b", "append", r#","index":1,"entries":[{"term":1,"command":"y"}]"#),
+    ]));
+    assert_eq!(proof(&run, Guarantee::LogMatching).1, [2, 1]);
+
+    // A line that cannot be read may have had the missing entry.
+    let run = run_of(&file(&[
+        first,
+        two,
+        commit,
+        one,
+        ("b", "append", r#","index":"two""#),
+        second,
+    ]));
+    assert_eq!(judgement(&run, Guarantee::LeaderCompleteness).verdict, Verdict::Unknown);
+    assert!(run.notices[0].contains("The first is line 5"), "{:?}", run.notices);
+}

@@ -1,0 +1,307 @@
+//! The logs of etcd, hashicorp/raft and TiKV, and etcd's state trace.
+
+use observed::{Cursor, Guarantee, Verdict};
+
+use crate::{Named, assert_sound, judgement, leaders, proof, run_of, sample, texts, try_read, with};
+
+const IDS: [&str; 3] = ["aaaaaaaaaaaaaaa1", "bbbbbbbbbbbbbbb2", "ccccccccccccccc3"];
+
+/// Returns a log of etcd 3.1 from lines like `10.5 A became leader at term 2`, where A, B and C are ids.
+fn etcd(name: &str, lines: &[&str]) -> Named {
+    let line = |line: &&str| {
+        let (seconds, sentence) = line.split_once(' ').unwrap();
+        let words = sentence.split(' ').map(|word| {
+            ["A", "B", "C"]
+                .iter()
+                .position(|id| *id == word)
+                .map_or(word, |at| IDS[at])
+        });
+        let (seconds, sentence) = (seconds.parse::<f64>().unwrap(), words.collect::<Vec<_>>().join(" "));
+        format!("2018-05-05 12:00:{seconds:09.6} I | raft: {sentence}\n")
+    };
+    (format!("{name}.log"), lines.iter().map(line).collect())
+}
+
+#[test]
+fn a_killed_leader_is_found_in_both_forms_of_etcd() {
+    for (folder, expected, old) in [
+        ("etcd-3.4-plain", "2 n2, 3 n1", "n2"),
+        ("etcd-json", "2 n3, 3 n2", "n3"),
+    ] {
+        let run = run_of(&texts(&sample(folder)));
+        assert_eq!(leaders(&run), expected);
+        assert_sound(&run);
+        let held = [
+            Guarantee::ElectionSafety,
+            Guarantee::OneVoteATerm,
+            Guarantee::NoVoteForAWorseLog,
+            Guarantee::Monotonic,
+        ];
+        assert_eq!(with(&run, Verdict::Held), held);
+        let second = observed::reigns(&run).remove(1);
+        assert!(
+            second.reason.starts_with(&format!("{old} has probably crashed")),
+            "{}",
+            second.reason
+        );
+        assert!(
+            (500_000..3_000_000).contains(&second.leaderless.unwrap().us),
+            "{second:?}"
+        );
+        let first_warning = run.describe(&run.events[second.warnings[0].event]);
+        assert_eq!(first_warning, format!("no connection to {old}"));
+        assert_eq!(run.notices, [""; 0]);
+    }
+}
+
+#[test]
+fn prefixes_and_other_orders_change_nothing() {
+    let files = texts(&sample("etcd-json"));
+    let prefixes: [fn(usize, &str) -> String; 5] = [
+        |node, line| format!("Jan 02 03:04:05 n{node} etcd[81]: {line}\n"),
+        |node, line| format!("[pod/n{node}/etcd] 2031-01-02T03:04:05.000000006Z stderr F {line}\n"),
+        |node, line| format!("\x1b[33mn{node}  |\x1b[0m {line}\n"),
+        |node, line| format!("2031-01-02T03:04:05+0100 n{node} etcd[81]: {line}\n"),
+        |node, line| format!("n{node} | {{\"log\":{:?},\"time\":\"2031-01-02T03:04:05Z\"}}\n", line),
+    ];
+    let plain = run_of(&files);
+    for prefix in prefixes {
+        let lines = (1..)
+            .zip(&files)
+            .flat_map(|(node, (_, text))| text.lines().map(move |line| prefix(node, line)));
+        let run = run_of(&[("all.txt", lines.collect::<String>())]);
+        assert_eq!(
+            (leaders(&run), run.span(), run.events.len()),
+            (leaders(&plain), plain.span(), plain.events.len())
+        );
+    }
+    let reversed = |(name, text): &Named| {
+        (
+            name.clone(),
+            text.lines().rev().flat_map(|line| [line, "\n"]).collect::<String>(),
+        )
+    };
+    let run = run_of(&files.iter().map(reversed).collect::<Vec<_>>());
+    assert_eq!(leaders(&run), leaders(&plain));
+    assert_sound(&run);
+    let pasted = run_of(&[(
+        "pasted",
+        files.iter().map(|(_, text)| text.as_str()).collect::<String>(),
+    )]);
+    assert_eq!((pasted.nodes.len(), observed::reigns(&pasted).len()), (3, 2));
+}
+
+#[test]
+fn any_part_of_a_correct_run_is_not_broken() {
+    for folder in ["etcd-3.4-plain", "etcd-json", "hashicorp", "tikv"] {
+        let files = texts(&sample(folder));
+        for (changed, (name, text)) in files.iter().enumerate() {
+            let cut = (0..text.len())
+                .step_by(7)
+                .flat_map(|at| [text[..at].to_owned(), text[at..].to_owned()]);
+            let filtered = ["became", "Vote", "leader"]
+                .map(|word| text.split_inclusive('\n').filter(|line| line.contains(word)).collect());
+            for part in cut.chain(filtered) {
+                let mut files = files.clone();
+                files[changed].1 = part;
+                for run in try_read(&files, None).unwrap().runs {
+                    assert_eq!(with(&run, Verdict::Broken), [], "{name}:\n{}", files[changed].1);
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_named_leader_and_a_pre_vote_are_no_facts() {
+    let run = run_of(&[
+        etcd(
+            "a",
+            &[
+                "1 A became leader at term 2",
+                &format!(
+                    "8 A [term: 2] received a MsgAppResp message with higher term from {} [term: 6]",
+                    IDS[1]
+                ),
+                "8.1 A became follower at term 6",
+                "8.2 raft.node: A changed leader from A to B at term 6",
+                "9 A [logterm: 2, index: 9, vote: 0] cast MsgVote for C [logterm: 2, index: 9] at term 7",
+                "12 A [logterm: 7, index: 10, vote: 3] cast MsgPreVote for B [logterm: 7, index: 10] at term 7",
+            ],
+        ),
+        etcd("c", &["9.1 C became leader at term 7"]),
+    ]);
+    assert_eq!(leaders(&run), "2 a, 7 c");
+    assert_sound(&run);
+    let reigns = observed::reigns(&run);
+    assert_eq!(reigns[1].leaderless.unwrap().sentence(), "Nobody led for 1.0 s.");
+    assert!(reigns[1].reason.contains("had the higher term 6"));
+    assert_eq!(observed::named_leaders(&run, &reigns)[0].term, 6);
+}
+
+#[test]
+fn real_violations_are_found_with_their_lines() {
+    let run = run_of(&[
+        etcd("a", &["1 A became leader at term 2"]),
+        etcd("b", &["1 B became candidate at term 2", "2 B became leader at term 2"]),
+        etcd(
+            "c",
+            &[
+                "0.5 newRaft C [peers: [], term: 1, commit: 3, applied: 3, lastindex: 4, lastterm: 1]",
+                "0.9 C [logterm: 1, index: 4, vote: 0] cast MsgVote for A [logterm: 1, index: 4] at term 2",
+                "1.9 C [logterm: 1, index: 4, vote: 0] cast MsgVote for B [logterm: 1, index: 3] at term 2",
+                "3 C became follower at term 3",
+                "4 C became follower at term 2",
+            ],
+        ),
+    ]);
+    assert_eq!(proof(&run, Guarantee::ElectionSafety), ("b".to_owned(), vec![2, 1]));
+    assert_eq!(proof(&run, Guarantee::OneVoteATerm), ("c".to_owned(), vec![3, 2]));
+    assert_eq!(proof(&run, Guarantee::NoVoteForAWorseLog), ("c".to_owned(), vec![3]));
+    assert_eq!(proof(&run, Guarantee::Monotonic), ("c".to_owned(), vec![5, 4]));
+}
+
+#[test]
+fn a_crash_takes_back_a_vote_that_was_not_flushed() {
+    assert_sound(&run_of(&[etcd(
+        "c",
+        &[
+            "1 C became follower at term 2",
+            "1.1 C [logterm: 1, index: 4, vote: 0] cast MsgVote for A [logterm: 1, index: 4] at term 2",
+            "5 C became follower at term 1",
+            "5.1 newRaft C [peers: [], term: 1, commit: 3, applied: 3, lastindex: 4, lastterm: 1]",
+            "6 C [logterm: 1, index: 4, vote: 0] cast MsgVote for B [logterm: 1, index: 4] at term 2",
+        ],
+    )]));
+}
+
+#[test]
+fn a_cluster_that_was_made_again_cannot_be_judged() {
+    let run = run_of(&[
+        etcd(
+            "a",
+            &[
+                "1 A became leader at term 2",
+                "30 A became follower at term 0",
+                "30 newRaft A [peers: [], term: 0, commit: 0, applied: 0, lastindex: 0, lastterm: 0]",
+            ],
+        ),
+        etcd("b", &["31 B became leader at term 2"]),
+    ]);
+    assert_eq!(with(&run, Verdict::Broken), []);
+    assert!(
+        judgement(&run, Guarantee::ElectionSafety)
+            .text
+            .starts_with("a may have lost its data")
+    );
+}
+
+#[test]
+fn two_clusters_are_two_runs() {
+    let files = [
+        texts(&sample("etcd-3.4-plain")),
+        texts(&sample("etcd-json")),
+        texts(&sample("hashicorp")),
+    ]
+    .concat();
+    let runs = try_read(&files, None).unwrap().runs;
+    assert_eq!(runs.iter().map(|run| run.nodes.len()).collect::<Vec<_>>(), [3, 3, 3]);
+    runs.iter().for_each(assert_sound);
+}
+
+#[test]
+fn a_last_line_that_is_cut_in_its_term_is_left_out() {
+    let (name, text) = etcd(
+        "b",
+        &["5 B became candidate at term 21", "6 B became leader at term 21"],
+    );
+    let a = etcd("a", &["1 A became leader at term 2"]);
+    assert_eq!(
+        leaders(&run_of(&[a.clone(), (name.clone(), text.trim_end().to_owned())])),
+        "2 a, 21 b"
+    );
+    assert_eq!(leaders(&run_of(&[a, (name, text[..text.len() - 2].to_owned())])), "2 a");
+}
+
+#[test]
+fn a_clock_that_is_behind_is_moved() {
+    let run = run_of(&[
+        etcd(
+            "a",
+            &[
+                "40 A [logterm: 1, index: 4] sent MsgVote request to B at term 2",
+                "40.004 A received MsgVoteResp from B at term 2",
+            ],
+        ),
+        etcd(
+            "b",
+            &["10.002 B [logterm: 1, index: 4, vote: 0] cast MsgVote for A [logterm: 1, index: 4] at term 2"],
+        ),
+    ]);
+    assert!(
+        run.notices[0].starts_with("The clock of b is behind by at least 30.0 s"),
+        "{:?}",
+        run.notices
+    );
+    assert_eq!(run.span().1 - run.span().0, 4_000);
+}
+
+#[test]
+fn hashicorp_is_read_in_its_old_and_new_wording() {
+    let run = run_of(&texts(&sample("hashicorp")));
+    assert_eq!((leaders(&run), run.nodes.len()), ("7 alpha, 8 beta".to_owned(), 3));
+    assert_sound(&run);
+    assert_eq!(
+        with(&run, Verdict::Held),
+        [Guarantee::ElectionSafety, Guarantee::OneVoteATerm]
+    );
+    let second = observed::reigns(&run).remove(1);
+    assert_eq!(
+        second.reason,
+        "alpha stepped down, because it no longer heard a majority."
+    );
+    assert_eq!(
+        run.describe(&run.events[second.warnings[0].event]),
+        "no connection to beta"
+    );
+    assert_eq!(
+        Cursor::default().at(&run, i64::MAX)[2].term,
+        None,
+        "gamma has only proposed its term"
+    );
+}
+
+#[test]
+fn each_region_is_a_run() {
+    let runs = try_read(&texts(&sample("tikv")), None).unwrap().runs;
+    let found: Vec<_> = runs
+        .iter()
+        .map(|run| format!("{}: {}", run.title, leaders(run)))
+        .collect();
+    assert_eq!(found, ["region 2: 6 22", "region 3: 6 31"]);
+    runs.iter().for_each(assert_sound);
+    let ranges = "I170918 03:59:30.709710 39 raft.go:1 [n3,s7,r11/2:/Table/5] 2 became leader at term 6\n\
+                  I170918 03:59:30.809710 39 raft.go:1 [n1,s1,r12/1:/Table/6] 1 became leader at term 6\n";
+    assert_eq!(try_read(&[("cockroach.log", ranges)], None).unwrap().runs.len(), 2);
+}
+
+#[test]
+fn a_state_trace_has_roles_and_commits() {
+    let line = |seconds: u32, name: &str, role: &str, commit: u32| {
+        let state = format!(
+            r#""state":{{"term":2,"vote":"1","commit":{commit}}},"role":"State{role}","log":9,"conf":[["1"],[]]"#
+        );
+        format!("{{\"ts\":171232972{seconds}.5,\"event\":{{\"name\":\"{name}\",\"nid\":\"1\",{state}}}}}\n")
+    };
+    let mut text =
+        line(0, "InitState", "Follower", 5) + "{\"msg\":\"other\"}\n" + &line(1, "BecomeLeader", "Leader", 5);
+    text += &line(2, "Commit", "Leader", 7);
+    let run = run_of(&[("trace.ndjson", &text)]);
+    assert_eq!(
+        (leaders(&run), Cursor::default().at(&run, i64::MAX)[0].commit),
+        ("2 1".to_owned(), Some(7))
+    );
+    assert_sound(&run);
+    let run = run_of(&[("trace.ndjson", text + &line(3, "Commit", "Leader", 6))]);
+    assert_eq!(proof(&run, Guarantee::Monotonic).1, [5, 4]);
+}
