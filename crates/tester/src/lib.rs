@@ -1,0 +1,53 @@
+//! Runs a program that speaks the protocol of [Maelstrom](https://github.com/jepsen-io/maelstrom) as a cluster, under faults.
+//!
+//! [`test`] starts the nodes as child processes, carries their messages, and acts as their clients, with the workload `lin-kv`. It
+//! recognises the messages of Raft by their fields, aims its faults at the leader, and writes the run in the format *raft-events*.
+//!
+//! The programs have clocks of their own, so a run cannot be repeated from its seed.
+//!
+//! *Architecture Invariant:* no child outlives the caller, however that ends.
+
+mod child;
+mod clients;
+mod fields;
+mod network;
+mod options;
+mod problem;
+mod script;
+mod session;
+mod transcript;
+mod translate;
+
+use observed::published::Record;
+
+pub use fields::Fields;
+pub use options::{Fault, Options};
+pub use problem::Problem;
+pub use translate::of_lines;
+
+/// The result of a test.
+#[derive(Debug)]
+pub struct Tested {
+    /// The run.
+    pub records: Vec<Record>,
+    /// Why the test has ended early, unless it has found a violation.
+    pub problem: Option<Problem>,
+    /// Sentences about what the program does wrong without ending the test.
+    pub warnings: Vec<String>,
+}
+
+/// Runs the test. It ends after the first fault under which a guarantee breaks. `goes_on` gets what the test does now, many times a
+/// second, and ends it by returning false.
+///
+/// # Errors
+/// The nodes cannot be started, or do not answer `init`.
+pub fn test(options: &Options, goes_on: &mut dyn FnMut(&str) -> bool) -> Result<Tested, Problem> {
+    let mut session = session::Session::start(options, goes_on)?;
+    let problem = script::play(&mut session).err();
+    let (records, warnings) = (session.records(), session.warnings());
+    Ok(Tested {
+        records,
+        problem,
+        warnings,
+    })
+}

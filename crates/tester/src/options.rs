@@ -1,0 +1,105 @@
+//! What a test does.
+
+use std::ffi::OsString;
+use std::str::FromStr;
+use std::time::Duration;
+
+use crate::fields::Fields;
+
+/// The settings of a test.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// The program and its arguments.
+    pub command: Vec<OsString>,
+    /// The number of nodes. With fewer than five, some faults provoke less.
+    pub nodes: usize,
+    /// The faults of one round, in order.
+    pub faults: Vec<Fault>,
+    /// The number of rounds.
+    pub rounds: u32,
+    /// The calls of all clients in a second, at most. With few, each fault lasts longer; with many, a slow program falls behind.
+    pub rate: u32,
+    /// How long a healthy cluster may need for a write. If it is shorter than some elections, a correct program fails.
+    pub patience: Duration,
+    /// The seed of delays, losses and calls.
+    pub seed: u64,
+    /// The names of the fields in the program's messages.
+    pub fields: Fields,
+}
+
+impl Options {
+    /// Returns the usual settings for a program.
+    pub fn new(command: Vec<OsString>) -> Options {
+        Options {
+            command,
+            nodes: 5,
+            faults: Fault::USUAL.into(),
+            rounds: 1,
+            rate: 100,
+            patience: Duration::from_secs(20),
+            seed: 0,
+            fields: Fields::default(),
+        }
+    }
+}
+
+/// A scripted fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// Cuts the leader off, and delivers the requests of two candidates together. This provokes a second vote.
+    SplitVote,
+    /// Lets a follower miss writes, makes it the only candidate, and then gives it a new leader. This provokes a vote for a worse log,
+    /// and an append after an entry that it lacks.
+    Lag,
+    /// Leaves the leader in a minority, where clients still reach it. This provokes a commit without a majority, and a stale read.
+    Cut,
+    /// Suspends the leader's process until another one has committed a write.
+    Pause,
+    /// Loses messages.
+    Loss,
+    /// Delays messages.
+    Delay,
+    /// Lets messages overtake each other.
+    Reorder,
+    /// Kills the leader, and starts it again.
+    Kill,
+}
+
+impl Fault {
+    /// All faults except [`Fault::Kill`]: most of these programs store nothing, and then no Raft survives it.
+    pub const USUAL: [Fault; 7] = [
+        Fault::SplitVote,
+        Fault::Lag,
+        Fault::Cut,
+        Fault::Pause,
+        Fault::Loss,
+        Fault::Delay,
+        Fault::Reorder,
+    ];
+
+    /// Returns its name in commands.
+    pub fn name(self) -> &'static str {
+        match self {
+            Fault::SplitVote => "split-vote",
+            Fault::Lag => "lag",
+            Fault::Cut => "cut",
+            Fault::Pause => "pause",
+            Fault::Loss => "loss",
+            Fault::Delay => "delay",
+            Fault::Reorder => "reorder",
+            Fault::Kill => "kill",
+        }
+    }
+}
+
+impl FromStr for Fault {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Fault, String> {
+        let all = || Fault::USUAL.into_iter().chain([Fault::Kill]);
+        all().find(|fault| fault.name() == text).ok_or_else(|| {
+            let names: Vec<&str> = all().map(Fault::name).collect();
+            format!("there is no fault {text:?}; use some of {}", names.join(", "))
+        })
+    }
+}

@@ -1,0 +1,328 @@
+//! The running cluster: it carries lines between the nodes and the clients, and writes them into the transcript.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::mpsc::{self, Receiver, SyncSender};
+use std::time::{Duration, Instant};
+
+use observed::published::Record;
+use serde_json::{Value, json};
+
+use crate::child::{Child, Output};
+use crate::clients::Clients;
+use crate::fields::Rpc;
+use crate::network::{Flight, Network};
+use crate::options::Options;
+use crate::problem::Problem;
+use crate::transcript::{Item, Sent, Transcript, name, node_named};
+use crate::translate::translate;
+
+/// How long a node has for `init`, as in Maelstrom.
+const INIT_WITHIN: Duration = Duration::from_secs(10);
+/// A node floods if it has written this many lines, and more than so many a second.
+const FLOOD_LINES: u64 = 50_000;
+const FLOOD_LINES_A_SECOND: u64 = 5_000;
+/// The most items, and the most bytes of messages, in a run.
+const ITEMS_MAX: usize = 1_000_000;
+const BYTES_MAX: usize = 200_000_000;
+/// The number of lines of each node's standard error that the run keeps, and the number of its last lines in an error.
+const LOG_LINES_MAX: usize = 2_000;
+const LAST_WORDS: usize = 8;
+
+/// What is known of a node's process.
+#[derive(Default)]
+struct Process {
+    child: Option<Child>,
+    /// The number of its starts. A killed process can still have lines on their way.
+    starts: u32,
+    is_ready: bool,
+    is_paused: bool,
+    lines: u64,
+    /// Since when it has got messages and written none.
+    silent_since: Option<Instant>,
+    garbage: Option<String>,
+    log_lines: usize,
+    last_words: VecDeque<String>,
+    has_log_ended: bool,
+    exited_at: Option<Instant>,
+}
+
+pub(crate) struct Session<'a> {
+    pub(crate) options: &'a Options,
+    goes_on: &'a mut dyn FnMut(&str) -> bool,
+    began: Instant,
+    processes: Vec<Process>,
+    sender: SyncSender<(usize, u32, Output)>,
+    outputs: Receiver<(usize, u32, Output)>,
+    pub(crate) network: Network,
+    pub(crate) clients: Clients,
+    pub(crate) transcript: Transcript,
+    bytes: usize,
+    /// The highest term in an append, and its sender.
+    pub(crate) leader: Option<(u64, usize)>,
+    /// What the test does now.
+    pub(crate) phase: String,
+    /// Each kind of mistake of the program, with the sentence about its first time, and its count.
+    mistakes: BTreeMap<&'static str, (String, usize)>,
+}
+
+impl<'a> Session<'a> {
+    /// Starts all nodes, and waits until they have answered `init`.
+    pub(crate) fn start(
+        options: &'a Options,
+        goes_on: &'a mut dyn FnMut(&str) -> bool,
+    ) -> Result<Session<'a>, Problem> {
+        let (sender, outputs) = mpsc::sync_channel(256);
+        let mut session = Session {
+            options,
+            goes_on,
+            began: Instant::now(),
+            processes: (0..options.nodes).map(|_| Process::default()).collect(),
+            sender,
+            outputs,
+            network: Network::new(options.nodes, options.seed),
+            clients: Clients::new(options.nodes, options.rate, options.seed),
+            transcript: Vec::new(),
+            bytes: 0,
+            leader: None,
+            phase: "the nodes start".to_owned(),
+            mistakes: BTreeMap::new(),
+        };
+        session.start_nodes(0..options.nodes)?;
+        Ok(session)
+    }
+
+    pub(crate) fn start_nodes(&mut self, nodes: std::ops::Range<usize>) -> Result<(), Problem> {
+        let all: Vec<String> = (0..self.options.nodes).map(name).collect();
+        for node in nodes {
+            let (sender, starts) = (self.sender.clone(), self.processes[node].starts + 1);
+            let child = Child::start(&self.options.command, move |output| {
+                sender.send((node, starts, output)).is_ok()
+            });
+            let program = || {
+                self.options
+                    .command
+                    .first()
+                    .map(|it| it.display().to_string())
+                    .unwrap_or_default()
+            };
+            let child = child.map_err(|error| Problem::NotStarted(program(), error.to_string()))?;
+            let body = json!({ "type": "init", "msg_id": 1, "node_id": name(node), "node_ids": all });
+            child.send(json!({ "src": "c0", "dest": name(node), "body": body }).to_string());
+            let child = Some(child);
+            self.processes[node] = Process {
+                child,
+                starts,
+                ..Process::default()
+            };
+            self.record(Record::new(self.now_us(), &name(node), "start"));
+        }
+        let waited = INIT_WITHIN.max(self.options.patience / 2);
+        self.wait(waited, |session| session.processes.iter().all(|it| it.is_ready))?;
+        match self.processes.iter().position(|process| !process.is_ready) {
+            Some(node) => {
+                let (node, garbage) = (name(node), self.processes[node].garbage.clone());
+                Err(Problem::NoInit { node, waited, garbage })
+            }
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) fn now_us(&self) -> u64 {
+        self.began.elapsed().as_micros() as u64
+    }
+
+    pub(crate) fn record(&mut self, record: Record) {
+        self.transcript.push((self.now_us(), Item::Record(Box::new(record))));
+    }
+
+    pub(crate) fn set_paused(&mut self, node: usize, is_paused: bool) {
+        let process = &mut self.processes[node];
+        (process.is_paused, process.silent_since) = (is_paused, None);
+        process.child.iter().for_each(|child| child.set_paused(is_paused));
+    }
+
+    pub(crate) fn kill(&mut self, node: usize) {
+        let process = &mut self.processes[node];
+        (process.child, process.starts, process.silent_since) = (None, process.starts + 1, None);
+        self.transcript.push((self.now_us(), Item::Killed(node)));
+    }
+
+    /// Runs the cluster until a condition holds, but not longer than `most`. Reports whether it holds.
+    pub(crate) fn wait(
+        &mut self,
+        most: Duration,
+        mut holds: impl FnMut(&Session<'_>) -> bool,
+    ) -> Result<bool, Problem> {
+        let (deadline, mut next_look) = (Instant::now() + most, Instant::now());
+        loop {
+            if let Ok((node, starts, output)) = self.outputs.recv_timeout(Duration::from_millis(1))
+                && starts == self.processes[node].starts
+            {
+                self.take(node, output)?;
+            }
+            while let Some(Flight { position, to, line }) = self.network.take_arrived(self.now_us()) {
+                if self.write(to, line) {
+                    self.transcript.push((self.now_us(), Item::Delivered(position)));
+                }
+            }
+            if Instant::now() < next_look {
+                continue;
+            }
+            next_look = Instant::now() + Duration::from_millis(1);
+            self.check_processes()?;
+            if self.processes.iter().all(|process| process.is_ready) {
+                let (records, lines) = self.clients.act(self.now_us());
+                records.into_iter().for_each(|record| self.record(record));
+                for (node, line) in lines {
+                    self.write(node, line);
+                }
+            }
+            if !(self.goes_on)(&self.phase) {
+                return Err(Problem::Cancelled);
+            } else if holds(self) {
+                return Ok(true);
+            } else if Instant::now() >= deadline {
+                return Ok(false);
+            }
+        }
+    }
+
+    /// Writes a line to a node, unless it is down or has not answered `init`. Reports whether it did.
+    fn write(&mut self, node: usize, line: String) -> bool {
+        let process = &mut self.processes[node];
+        let Some(child) = process.child.as_ref().filter(|_| process.is_ready) else {
+            return false;
+        };
+        if !process.is_paused {
+            process.silent_since.get_or_insert_with(Instant::now);
+        }
+        child.send(line)
+    }
+
+    fn check_processes(&mut self) -> Result<(), Problem> {
+        let patience = self.options.patience;
+        for (node, process) in self.processes.iter_mut().enumerate() {
+            if let Some(status) = process.child.as_mut().and_then(Child::status) {
+                // Its last words may still be in the pipe, which a process that it has started can keep open.
+                let waited = process.exited_at.get_or_insert_with(Instant::now).elapsed();
+                if process.has_log_ended || waited > Duration::from_secs(1) {
+                    let garbage = process.garbage.take().filter(|_| process.last_words.is_empty());
+                    let last_words = process.last_words.drain(..).chain(garbage).collect();
+                    let (node, status) = (name(node), status.to_string());
+                    return Err(Problem::Exited {
+                        node,
+                        status,
+                        last_words,
+                    });
+                }
+            } else if process.silent_since.is_some_and(|since| since.elapsed() > patience) {
+                return Err(Problem::Hangs(name(node), patience));
+            }
+        }
+        Ok(())
+    }
+
+    fn take(&mut self, node: usize, output: Output) -> Result<(), Problem> {
+        let (seconds, process) = (self.began.elapsed().as_secs() + 1, &mut self.processes[node]);
+        match output {
+            Output::Endless => return Err(Problem::Floods(name(node))),
+            Output::LogEnded => process.has_log_ended = true,
+            Output::Log(line) => {
+                let line: String = line.chars().take(300).collect();
+                process.last_words.push_back(line.clone());
+                if process.last_words.len() > LAST_WORDS {
+                    process.last_words.pop_front();
+                }
+                process.log_lines += 1;
+                if process.log_lines <= LOG_LINES_MAX {
+                    let text = Some(line);
+                    self.record(Record {
+                        text,
+                        ..Record::new(self.now_us(), &name(node), "note")
+                    });
+                }
+            }
+            Output::Line(line) => {
+                process.lines += 1;
+                self.bytes += line.len();
+                let floods_bytes = self.bytes > BYTES_MAX && seconds < 20;
+                if process.lines > FLOOD_LINES.max(FLOOD_LINES_A_SECOND * seconds) || floods_bytes {
+                    return Err(Problem::Floods(name(node)));
+                }
+                if self.transcript.len() > ITEMS_MAX || self.bytes > BYTES_MAX {
+                    return Err(Problem::Full);
+                }
+                // Two threads can print two messages into one line.
+                for message in serde_json::Deserializer::from_str(&line).into_iter::<Value>() {
+                    if message.ok().and_then(|message| self.route(node, &message)).is_none() {
+                        let line: String = line.chars().take(80).collect();
+                        let said = format!(
+                            "{} prints lines that are no messages, such as {line:?}. They are dropped: print them on standard error",
+                            name(node)
+                        );
+                        self.add_mistake("garbage", said);
+                        self.processes[node].garbage.get_or_insert(line);
+                        break;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn add_mistake(&mut self, kind: &'static str, sentence: String) {
+        self.mistakes.entry(kind).or_insert((sentence, 0)).1 += 1;
+    }
+
+    /// Passes a message on. Returns `None` if it is none.
+    fn route(&mut self, from: usize, message: &Value) -> Option<()> {
+        let (dest, body, now_us) = (
+            message.get("dest")?.as_str()?,
+            message.get("body")?.as_object()?,
+            self.now_us(),
+        );
+        self.processes[from].silent_since = None;
+        if let Some(to) = node_named(dest, self.options.nodes) {
+            let sent = Sent::new(from, to, body, &self.options.fields);
+            if let Rpc::Append(append) = &sent.rpc {
+                self.leader = self
+                    .leader
+                    .filter(|(term, _)| *term > append.term)
+                    .or(Some((append.term, from)));
+            }
+            let (position, line) = (self.transcript.len(), message.to_string());
+            self.network.send(now_us, &sent, Flight { position, to, line });
+            self.transcript.push((now_us, Item::Sent(sent)));
+        } else if body.get("type").is_some_and(|r#type| r#type == "init_ok") {
+            self.processes[from].is_ready = true;
+        } else if !dest.starts_with('c') {
+            let said = format!(
+                "{} sends messages to {dest:?}, which is neither a node nor a client. The services of Maelstrom are not there",
+                name(from)
+            );
+            self.add_mistake("address", said);
+        } else if let Some(record) = self.clients.receive(now_us, dest, body) {
+            self.record(record);
+        }
+        Some(())
+    }
+
+    /// Returns the run so far.
+    pub(crate) fn records(&self) -> Vec<Record> {
+        translate(&self.transcript, self.options.nodes)
+    }
+
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let mistakes = self
+            .mistakes
+            .values()
+            .map(|(sentence, count)| format!("{sentence} (count: {count})"));
+        let has_messages = self.transcript.iter().any(|(_, item)| matches!(item, Item::Sent(_)));
+        let unrecognised = (self.leader.is_none() && has_messages).then(|| {
+            "no message has the fields of an append, so the faults are not aimed at a leader, and only the answers to clients are judged. \
+             If this is a Raft, name its fields with --fields"
+                .to_owned()
+        });
+        mistakes.chain(unrecognised).collect()
+    }
+}

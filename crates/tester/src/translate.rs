@@ -1,0 +1,394 @@
+//! Concludes roles, votes, logs and commits from the messages of a run.
+//!
+//! A node's threads can print in any order, and a refusal may repeat the term of its request. So this concludes only what a message
+//! proves.
+
+mod numbering;
+
+use std::collections::{BTreeMap, HashMap};
+
+use observed::published::{Record, RecordedEntry};
+use observed::{MessageKind, Position, Role};
+use serde_json::Value;
+
+use crate::fields::{Append, Fields, Rpc};
+use crate::transcript::{Item, Sent, Transcript, name, node_named};
+use numbering::Numbering;
+
+/// The most requests on a link that wait for their answers. Older ones are forgotten.
+const UNANSWERED_MAX: usize = 256;
+
+/// What the messages have shown of a node.
+#[derive(Default)]
+struct Known {
+    term: u64,
+    role: Option<Role>,
+    /// The terms of the entries that it has sent or accepted in this term.
+    shown: BTreeMap<u64, Option<u64>>,
+    commit: u64,
+    /// An entry that it surely has, and the term in which this became known.
+    has: Option<(Position, u64)>,
+}
+
+struct Translation<'a> {
+    transcript: &'a Transcript,
+    numbering: Numbering,
+    nodes: Vec<Known>,
+    /// The positions of the delivered requests without an answer, by their sender and their receiver.
+    unanswered: HashMap<(usize, usize), Vec<usize>>,
+    /// Whether requests for votes were seen to count entries as appends do.
+    counts_alike: bool,
+    records: Vec<Record>,
+    now_us: u64,
+}
+
+/// Returns the records of a run of so many nodes.
+pub(crate) fn translate(transcript: &Transcript, nodes: usize) -> Vec<Record> {
+    let head = Record {
+        voters: Some(nodes),
+        text: Some("ftq test has recorded all messages. Roles and logs are concluded from them.".to_owned()),
+        ..Record::new(0, "", "all_messages")
+    };
+    let mut it = Translation {
+        transcript,
+        numbering: Numbering::of(transcript),
+        nodes: (0..nodes).map(|_| Known::default()).collect(),
+        unanswered: HashMap::new(),
+        counts_alike: false,
+        records: vec![head],
+        now_us: 0,
+    };
+    for (position, (at_us, item)) in transcript.iter().enumerate() {
+        it.now_us = *at_us;
+        match item {
+            Item::Record(record) => it.records.push(Record::clone(record)),
+            Item::Sent(sent) => it.send(position, sent),
+            Item::Delivered(position) => it.deliver(*position),
+            Item::Killed(node) => {
+                it.nodes[*node] = Known::default();
+                it.unanswered.retain(|(_, to), _| to != node);
+                it.records
+                    .extend(["stop", "wipe"].map(|kind| Record::new(*at_us, &name(*node), kind)));
+            }
+        }
+    }
+    it.records
+}
+
+/// Returns the records of messages between the nodes `n0` to `n4`, one a line, each of which is delivered at once. Tests and the fuzzer
+/// call this.
+pub fn of_lines(text: &str, fields: &Fields) -> Vec<Record> {
+    const NODES: usize = 5;
+    let mut transcript = Transcript::new();
+    for message in text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()) {
+        let node = |field: &str| node_named(message.get(field)?.as_str()?, NODES);
+        if let (Some(from), Some(to), Some(body)) = (
+            node("src"),
+            node("dest"),
+            message.get("body").and_then(Value::as_object),
+        ) {
+            let position = transcript.len();
+            transcript.push((position as u64, Item::Sent(Sent::new(from, to, body, fields))));
+            transcript.push((position as u64, Item::Delivered(position)));
+        }
+    }
+    translate(&transcript, NODES)
+}
+
+impl<'a> Translation<'a> {
+    fn sent_at(&self, position: usize) -> &'a Sent {
+        match &self.transcript[position].1 {
+            Item::Sent(sent) => sent,
+            _ => unreachable!("only messages are delivered"),
+        }
+    }
+
+    fn conclude(&mut self, node: usize, kind: &str, fill: impl FnOnce(&mut Record)) {
+        let record = self.records.push_mut(Record::new(self.now_us, &name(node), kind));
+        record.inferred = Some(true);
+        fill(record);
+    }
+
+    /// Notes that a node has a role in a term. Reports whether this is its latest term.
+    fn set_role(&mut self, node: usize, term: u64, role: Role) -> bool {
+        let known = &mut self.nodes[node];
+        // A late request or answer does not end the role that a node has reached in this term.
+        let is_late =
+            term == known.term && known.role.is_some() && (role == Role::Candidate || known.role == Some(role));
+        if term >= known.term && !is_late {
+            (known.term, known.role) = (term, Some(role));
+            known.shown.clear();
+            self.conclude(node, "role", |record| {
+                (record.role, record.term) = (Some(role), Some(term))
+            });
+        }
+        self.nodes[node].term == term
+    }
+
+    fn send(&mut self, position: usize, sent: &'a Sent) {
+        let mut record = Record {
+            to: Some(name(sent.to).into()),
+            id: Some(position as u64),
+            ..Record::new(self.now_us, &name(sent.from), "send")
+        };
+        let (kind, term) = match &sent.rpc {
+            Rpc::Forwarded
+            | Rpc::Other {
+                may_have_entries: false,
+            } => (MessageKind::Other, None),
+            Rpc::Other { .. } => (MessageKind::Snapshot, None),
+            Rpc::RequestVote {
+                term,
+                is_pre_vote: true,
+                ..
+            } => (MessageKind::RequestPreVote, Some(*term)),
+            Rpc::RequestVote {
+                term,
+                last_index,
+                last_term,
+                ..
+            } => {
+                let index = self.numbering.index(*last_index);
+                self.stand(
+                    sent.from,
+                    *term,
+                    Position {
+                        term: *last_term,
+                        index,
+                    },
+                );
+                (MessageKind::RequestVote, Some(*term))
+            }
+            Rpc::Append(append) => return self.lead(sent.from, append, record),
+            Rpc::Answer { term, is_ok, .. } => {
+                record.ok = Some(*is_ok);
+                (self.answer(sent), Some(*term))
+            }
+        };
+        self.records.push(Record {
+            message: Some(kind),
+            message_term: term,
+            ..record
+        });
+    }
+
+    fn stand(&mut self, node: usize, term: u64, last: Position) {
+        let known = &mut self.nodes[node];
+        if term <= known.term {
+            return;
+        }
+        // What a leader has sent does not tell where its log ends, so only a follower's log is compared.
+        let is_confirmed = known.role == Some(Role::Follower) && known.has.is_some_and(|(has, _)| has == last);
+        self.counts_alike |= is_confirmed && last.term > 0;
+        self.set_role(node, term, Role::Candidate);
+        self.conclude(node, "vote", |record| {
+            (record.candidate, record.term) = (Some(name(node).into()), Some(term))
+        });
+    }
+
+    /// Returns the previous entry and the entries of an append, if they can be read.
+    fn contents(&self, append: &'a Append) -> Option<(Position, &'a [RecordedEntry])> {
+        self.numbering.previous(append).zip(append.entries.as_deref())
+    }
+
+    fn kind_of(&self, append: &'a Append) -> MessageKind {
+        match self.contents(append) {
+            Some((_, [])) => MessageKind::Heartbeat,
+            Some(_) => MessageKind::Append,
+            None => MessageKind::Snapshot,
+        }
+    }
+
+    fn lead(&mut self, node: usize, append: &'a Append, mut record: Record) {
+        let is_current = self.set_role(node, append.term, Role::Leader);
+        let contents = self.contents(append);
+        (record.message, record.message_term) = (Some(self.kind_of(append)), Some(append.term));
+        if let Some((previous, entries)) = contents.filter(|(_, entries)| !entries.is_empty()) {
+            (record.index, record.previous_term) = (Some(previous.index + 1), Some(previous.term));
+            record.entry_terms = Some(entries.iter().filter_map(|entry| entry.term).collect());
+        }
+        self.records.push(record);
+        if is_current {
+            contents
+                .into_iter()
+                .for_each(|(previous, entries)| self.show(node, append.term, previous, entries));
+            self.commit(node, append.term, self.numbering.commit(append));
+        }
+    }
+
+    /// Notes that a node has these entries in this term.
+    fn show(&mut self, node: usize, term: u64, previous: Position, entries: &[RecordedEntry]) {
+        let known = &mut self.nodes[node];
+        let last = entries.last().map_or(previous, |entry| Position {
+            term: entry.term.unwrap_or_default(),
+            index: previous.index + entries.len() as u64,
+        });
+        known.has = known
+            .has
+            .filter(|(has, since)| *since == term && *has > last)
+            .or(Some((last, term)));
+        let mut is_new = false;
+        for (index, entry) in (previous.index + 1..).zip(entries) {
+            is_new |= known.shown.insert(index, entry.term) != Some(entry.term);
+        }
+        if is_new {
+            self.conclude(node, "append", |record| {
+                (record.index, record.previous_term) = (Some(previous.index + 1), Some(previous.term));
+                (record.entries, record.term) = (Some(entries.to_vec()), Some(term));
+            });
+        }
+    }
+
+    fn commit(&mut self, node: usize, term: u64, index: Option<u64>) {
+        if let Some(index) = index.filter(|index| *index > self.nodes[node].commit) {
+            self.nodes[node].commit = index;
+            self.conclude(node, "commit", |record| {
+                (record.index, record.term) = (Some(index), Some(term))
+            });
+        }
+    }
+
+    fn deliver(&mut self, position: usize) {
+        let sent = self.sent_at(position);
+        let mut kind = None;
+        if let Rpc::RequestVote { .. } | Rpc::Append(_) = sent.rpc {
+            let unanswered = self.unanswered.entry((sent.from, sent.to)).or_default();
+            unanswered.push(position);
+            unanswered.drain(..unanswered.len().saturating_sub(UNANSWERED_MAX));
+        }
+        let has = self.nodes[sent.to].has;
+        match &sent.rpc {
+            Rpc::Append(append) => {
+                kind = Some(self.kind_of(append));
+                // Another leader's append can remove entries, also if the node refuses it.
+                self.nodes[sent.to].has = has.filter(|(_, since)| *since >= append.term);
+            }
+            Rpc::Other { may_have_entries: true } => {
+                (kind, self.nodes[sent.to].has) = (Some(MessageKind::Snapshot), None)
+            }
+            _ => {}
+        }
+        self.records.push(Record {
+            from: Some(name(sent.from).into()),
+            id: Some(position as u64),
+            message: kind,
+            ..Record::new(self.now_us, &name(sent.to), "receive")
+        });
+    }
+
+    /// Returns the request that an answer belongs to, if that is certain.
+    fn request_of(&mut self, answer: &Sent) -> Option<&'a Rpc> {
+        let Rpc::Answer {
+            term,
+            is_vote,
+            is_pre_vote,
+            ..
+        } = answer.rpc
+        else {
+            return None;
+        };
+        let mut unanswered = self.unanswered.remove(&(answer.to, answer.from))?;
+        let fits = |position: &usize| match self.sent_at(*position) {
+            request if answer.in_reply_to.is_some() && request.msg_id.is_some() => request.msg_id == answer.in_reply_to,
+            Sent {
+                rpc:
+                    Rpc::RequestVote {
+                        term: asked,
+                        is_pre_vote: asks_early,
+                        ..
+                    },
+                ..
+            } => *asked == term && (*asks_early || !is_pre_vote),
+            Sent {
+                rpc: Rpc::Append(append),
+                ..
+            } => append.term == term && !is_vote,
+            _ => false,
+        };
+        let fitting: Vec<usize> = unanswered.iter().copied().filter(fits).collect();
+        // A node can drop a request without an answer, so the oldest one is only a guess.
+        unanswered.retain(|position| Some(position) != fitting.first());
+        self.unanswered.insert((answer.to, answer.from), unanswered);
+        let first = &self.sent_at(*fitting.first()?).rpc;
+        fitting
+            .iter()
+            .all(|position| self.sent_at(*position).rpc == *first)
+            .then_some(first)
+    }
+
+    fn answer(&mut self, sent: &Sent) -> MessageKind {
+        let Rpc::Answer {
+            is_ok,
+            is_vote,
+            is_pre_vote,
+            ..
+        } = sent.rpc
+        else {
+            return MessageKind::Other;
+        };
+        match self.request_of(sent) {
+            Some(Rpc::RequestVote { is_pre_vote: true, .. }) => MessageKind::PreVote,
+            Some(Rpc::RequestVote {
+                term,
+                last_index,
+                last_term,
+                ..
+            }) => {
+                if is_ok {
+                    let index = self.numbering.index(*last_index);
+                    self.vote(
+                        sent,
+                        *term,
+                        Position {
+                            term: *last_term,
+                            index,
+                        },
+                    );
+                }
+                MessageKind::Vote
+            }
+            Some(Rpc::Append(append)) => {
+                // Some programs accept each heartbeat, so only accepted entries tell what a log has.
+                if is_ok
+                    && self.set_role(sent.from, append.term, Role::Follower)
+                    && let Some((previous, entries @ [_, ..])) = self.contents(append)
+                {
+                    self.show(sent.from, append.term, previous, entries);
+                    let last = previous.index + entries.len() as u64;
+                    self.commit(
+                        sent.from,
+                        append.term,
+                        self.numbering.commit(append).map(|commit| commit.min(last)),
+                    );
+                }
+                MessageKind::AppendAnswer
+            }
+            _ if is_pre_vote => MessageKind::PreVote,
+            _ if is_vote => MessageKind::Vote,
+            _ => MessageKind::AppendAnswer,
+        }
+    }
+
+    fn vote(&mut self, sent: &Sent, term: u64, candidate: Position) {
+        // Entries from this term can have arrived after the node decided.
+        let has = self.nodes[sent.from]
+            .has
+            .filter(|(_, since)| *since < term)
+            .map(|(has, _)| has);
+        let own = has.map(|has| Position {
+            index: if self.counts_alike || has.term != candidate.term {
+                has.index
+            } else {
+                has.index.saturating_sub(1)
+            },
+            ..has
+        });
+        if term > self.nodes[sent.from].term {
+            self.set_role(sent.from, term, Role::Follower);
+        }
+        self.conclude(sent.from, "vote", |record| {
+            (record.candidate, record.term) = (Some(name(sent.to).into()), Some(term));
+            (record.log, record.candidate_log) = (own, own.map(|_| candidate));
+        });
+    }
+}

@@ -1,0 +1,222 @@
+//! Tests correct programs, programs with planted bugs, and programs that misbehave.
+
+use std::time::Duration;
+
+use observed::published::{Reader, Record};
+use observed::{Guarantee, Judgement, Verdict};
+use tester::{Fault, Fields, Options, Problem, Tested};
+
+fn node(flags: &str) -> Options {
+    let words = [env!("CARGO_BIN_EXE_test-node")]
+        .into_iter()
+        .chain(flags.split_whitespace());
+    Options::new(words.map(Into::into).collect())
+}
+
+fn shell(script: &str) -> Options {
+    Options {
+        nodes: 2,
+        ..Options::new(["sh", "-c", script].map(Into::into).into())
+    }
+}
+
+fn test(options: &Options) -> Result<Tested, Problem> {
+    tester::test(options, &mut |_| true)
+}
+
+fn judge(records: &[Record]) -> Vec<Judgement> {
+    let mut reader = Reader::default();
+    assert!(records.iter().all(|record| reader.add_own(record)));
+    observed::judge(&reader.finish().unwrap())
+}
+
+fn with(judgements: &[Judgement], verdict: Verdict) -> Vec<Guarantee> {
+    judgements
+        .iter()
+        .filter(|it| it.verdict == verdict)
+        .map(|it| it.guarantee)
+        .collect()
+}
+
+fn passes(options: &Options) -> Vec<Guarantee> {
+    let tested = test(options).unwrap();
+    let judgements = judge(&tested.records);
+    assert_eq!(with(&judgements, Verdict::Broken), [], "{judgements:#?}");
+    assert_eq!((tested.problem, tested.warnings), (None, Vec::new()));
+    with(&judgements, Verdict::Held)
+}
+
+#[test]
+fn the_example_passes_all_faults() {
+    let held = passes(&node(""));
+    for guarantee in [
+        Guarantee::OneVoteATerm,
+        Guarantee::LogMatching,
+        Guarantee::CommitByMajority,
+        Guarantee::Linearizable,
+    ] {
+        assert!(held.contains(&guarantee), "{guarantee:?} is not in {held:?}");
+    }
+}
+
+#[test]
+fn the_papers_raft_passes_in_another_dialect_and_without_ids() {
+    assert!(passes(&node("--paper --camel --pairs --no-ids")).contains(&Guarantee::CommitByMajority));
+}
+
+/// A busy machine can spoil a scripted fault, so it is repeated until the test ends at a violation.
+fn finds(options: Options, fault: Fault, guarantee: Guarantee, words: &str) -> Vec<Guarantee> {
+    let options = Options {
+        faults: vec![fault],
+        rounds: 20,
+        ..options
+    };
+    for _ in 0..5 {
+        let judgements = judge(&test(&options).unwrap().records);
+        let found = judgements.iter().find(|it| it.guarantee == guarantee).unwrap();
+        // One bug can break another guarantee first.
+        if found.verdict == Verdict::Broken && found.text.contains(words) {
+            return with(&judgements, Verdict::Broken);
+        }
+    }
+    panic!("{guarantee:?} was not found broken with {words:?}");
+}
+
+#[test]
+fn a_second_vote_is_found() {
+    finds(
+        node("--without vote_once"),
+        Fault::SplitVote,
+        Guarantee::OneVoteATerm,
+        "gives a second vote",
+    );
+}
+
+#[test]
+fn a_vote_for_a_worse_log_is_found() {
+    let options = node("--without compare_logs_before_voting --camel");
+    finds(
+        options,
+        Fault::Lag,
+        Guarantee::NoVoteForAWorseLog,
+        "votes for a worse log",
+    );
+}
+
+#[test]
+fn a_missing_check_of_the_previous_entry_is_found() {
+    let options = node("--without check_previous_entry --pairs");
+    finds(
+        options,
+        Fault::Lag,
+        Guarantee::LogMatching,
+        "does not check the previous entry",
+    );
+}
+
+#[test]
+fn a_commit_without_a_majority_is_found_with_a_mapping_file() {
+    let mapping = r#"{"term": "t", "last_log_index": "i", "lastLogTerm": "j", "vote_granted": "g", "prev_log_index": "p",
+        "prev_log_term": "q", "leader_commit": "c", "entries": "e"}"#;
+    let options = Options {
+        fields: Fields::parse(mapping).unwrap(),
+        ..node("--without full_majority --short")
+    };
+    finds(options, Fault::Cut, Guarantee::CommitByMajority, "without a majority");
+    assert!(
+        Fields::parse(r#"{"epoch": "t"}"#)
+            .unwrap_err()
+            .contains("prev_log_index")
+    );
+}
+
+#[test]
+fn a_stale_read_is_found_by_the_history_alone() {
+    let options = node("--without confirm_leadership_before_read");
+    assert_eq!(
+        finds(options, Fault::Cut, Guarantee::Linearizable, "stale read"),
+        [Guarantee::Linearizable]
+    );
+}
+
+#[test]
+fn unknown_fields_leave_only_the_history_and_a_warning() {
+    let tested = test(&Options {
+        faults: vec![Fault::Kill],
+        ..node("--short --paper")
+    })
+    .unwrap();
+    assert!(tested.warnings[0].contains("--fields"), "{:?}", tested.warnings);
+    assert_eq!(tested.records.iter().filter(|record| record.kind == "start").count(), 6);
+    assert!(!with(&judge(&tested.records), Verdict::Held).contains(&Guarantee::ElectionSafety));
+}
+
+const INIT_OK: &str = r#"read -r _; echo '{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}';"#;
+
+#[test]
+fn a_program_that_misbehaves_gets_a_sentence() {
+    let flood = r#"yes '{"src":"n0","dest":"c99","body":{}}'"#;
+    for (script, patience_s, said) in [
+        (
+            "echo 'no such module' >&2; exit 3".to_owned(),
+            20,
+            "has exited (exit status: 3)",
+        ),
+        ("echo 'no such module' >&2; exit 3".to_owned(), 20, "\n  no such module"),
+        (format!("{INIT_OK} read -r _; kill -s SEGV $$"), 20, "SIGSEGV"),
+        (format!("{INIT_OK} sleep 600"), 1, "hang"),
+        (format!("{INIT_OK} {flood}"), 60, "floods"),
+        ("cat /dev/zero".to_owned(), 60, "floods"),
+        (
+            "echo Starting up; sleep 600".to_owned(),
+            20,
+            "no messages, such as \"Starting up\"",
+        ),
+    ] {
+        let options = Options {
+            patience: Duration::from_secs(patience_s),
+            ..shell(&script)
+        };
+        let problem = test(&options).map_or_else(|problem| problem, |tested| tested.problem.unwrap());
+        assert!(problem.to_string().contains(said), "{script}: {problem}");
+    }
+    let missing = test(&Options::new(vec!["no-such-raft".into()])).unwrap_err();
+    assert!(missing.to_string().starts_with("no-such-raft cannot be started"));
+}
+
+/// Returns lines of messages. Each row has a sender, a receiver and the fields of the body.
+fn lines(rows: &[(u8, u8, &str)]) -> String {
+    let line =
+        |(from, to, body): &(u8, u8, &str)| format!("{{\"src\":\"n{from}\",\"dest\":\"n{to}\",\"body\":{{{body}}}}}\n");
+    rows.iter().map(line).collect()
+}
+
+#[test]
+fn the_habits_of_correct_programs_break_nothing() {
+    let ask = r#""term":1,"last_log_index":-1,"last_log_term":-1"#;
+    let first = r#""term":1,"prev_log_index":-1,"prev_log_term":-1,"entries":[["a",1]],"leader_commit":0"#;
+    let echo = format!(r#"{first},"success":true"#);
+    let pre_vote = r#""type":"pre_vote","term":1,"last_log_index":0,"last_log_term":0,"msg_id":7"#;
+    let text = lines(&[
+        // A pre-vote is no vote.
+        (4, 1, pre_vote),
+        (1, 4, r#""term":1,"granted":true,"in_reply_to":7"#),
+        (0, 1, &format!(r#"{ask},"msg_id":1"#)),
+        // The answer has the voter's old term, and the field of an append's answer.
+        (1, 0, r#""term":0,"success":true,"in_reply_to":1"#),
+        // The commit index counts entries, so 0 commits nothing. The answer repeats the append.
+        (0, 1, first),
+        (1, 0, &echo),
+    ]);
+    let records = tester::of_lines(&text, &Fields::default());
+    assert_eq!(with(&judge(&records), Verdict::Broken), []);
+    let kinds = |node: &str| {
+        records
+            .iter()
+            .filter(|it| it.node == node && it.inferred.is_some())
+            .map(|it| &*it.kind)
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(kinds("n0"), ["role", "vote", "role", "append"]);
+    assert_eq!(kinds("n1"), ["role", "vote", "append"]);
+}
