@@ -287,7 +287,8 @@ impl Past {
             | RunEventKind::FaultBegan { .. }
             | RunEventKind::FaultEnded { .. }
             | RunEventKind::Recovered { .. }
-            | RunEventKind::State { .. } => {}
+            | RunEventKind::State { .. }
+            | RunEventKind::Changed { .. } => {}
         }
     }
 

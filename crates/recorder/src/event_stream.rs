@@ -2,14 +2,14 @@
 //!
 //! The stream has its own references to the recorded inputs, so the runs can continue, and drop old parts, in the meantime.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 
 use raft_core::{Instant, NodeId};
 use sim::Scenario;
 use sim::checked_run::CheckedRun;
 use trace::tape::{NodeSegment, TapeReader, TapeSegment};
-use trace::{RunEvent, RunEventKind};
+use trace::{NodeWatch, RunEvent, RunEventKind};
 
 use crate::task::Yielder;
 
@@ -19,6 +19,8 @@ const STEPS_A_PAUSE: usize = 500;
 /// The events of some sections, in order.
 pub(crate) struct EventStream {
     sections: Vec<Section>,
+    /// `Some` if the events include how each step changes its node.
+    watch: Option<NodeWatch>,
 }
 
 /// A part of one run.
@@ -41,7 +43,13 @@ pub(crate) enum Source {
 
 impl EventStream {
     pub(crate) fn of(sections: Vec<Section>) -> EventStream {
-        EventStream { sections }
+        EventStream { sections, watch: None }
+    }
+
+    /// Adds a [`RunEventKind::Changed`] for each step that changes a node.
+    pub(crate) fn with_changes(self) -> EventStream {
+        let watch = Some(NodeWatch::default());
+        EventStream { watch, ..self }
     }
 
     /// Passes all events to `handle`, in order.
@@ -49,7 +57,7 @@ impl EventStream {
     /// # Errors
     /// Stops at the first error of `handle` and returns it.
     pub(crate) async fn replay(
-        self,
+        mut self,
         yielder: &Yielder,
         mut handle: impl FnMut(&RunEvent) -> io::Result<()>,
     ) -> io::Result<()> {
@@ -80,17 +88,20 @@ impl EventStream {
                         yielder.pause(done(progress.now)).await;
                         progress.now <= until
                     };
-                    sim::run_observed_async(&scenario, continues, |event| {
+                    let on_event = |event| {
                         if outcome.is_ok() {
                             outcome = pass_on(&event);
                         }
-                    })
-                    .await;
+                    };
+                    match self.watch {
+                        Some(_) => sim::run_with_changes(&scenario, |progress| progress.now <= until, on_event),
+                        None => sim::run_observed_async(&scenario, continues, on_event).await,
+                    };
                     outcome?;
                 }
                 Source::Tape(mut replay) => {
                     let mut events = Vec::new();
-                    while replay.advance(&mut events) {
+                    while replay.advance(&mut events, self.watch.as_mut()) {
                         for event in events.drain(..) {
                             pass_on(&event)?;
                         }
@@ -136,16 +147,12 @@ impl TapeReplay {
     }
 
     /// Replays the next steps and appends their events to `events`, in order. Returns `false` once the replay has ended.
-    fn advance(&mut self, events: &mut Vec<RunEvent>) -> bool {
+    fn advance(&mut self, events: &mut Vec<RunEvent>, mut watch: Option<&mut NodeWatch>) -> bool {
         if self.is_over {
             return false;
         }
         let (held, mut steps) = (&mut self.held, 0);
-        let mut see = |event: RunEvent| {
-            if !matches!(event.what, RunEventKind::Violated { .. }) {
-                held.push(event);
-            }
-        };
+        let mut watched = held.len();
         while steps < STEPS_A_PAUSE
             && let Some(NodeSegment { node, boot, segment }) = self.reader.next()
         {
@@ -156,15 +163,25 @@ impl TapeReplay {
             let _ = self.checked_run.add_segment(node, boot, segment);
             // The members that run at the beginning start together.
             if !self.checked_run.has_started() && !self.reader.begins() {
-                self.checked_run.start_known_members(&mut see);
+                self.checked_run.start_known_members(&mut hold_in(held));
             }
         }
         if !self.checked_run.has_started() {
-            self.checked_run.start_known_members(&mut see);
+            self.checked_run.start_known_members(&mut hold_in(held));
         }
         let next = self.reader.earliest();
         self.is_over = next.is_none();
-        while self.checked_run.replay_next(&mut see) || self.is_over && self.checked_run.tape.skip_awaited_node() {}
+        loop {
+            if let Some(watch) = &mut watch {
+                let changes = changes_after(&held[watched..], &self.checked_run, watch);
+                held.extend(changes);
+                watched = held.len();
+            }
+            let has_stepped = self.checked_run.replay_next(&mut hold_in(held));
+            if !(has_stepped || self.is_over && self.checked_run.tape.skip_awaited_node()) {
+                break;
+            }
+        }
         let waiting = self.checked_run.tape.earliest_pending().filter(|_| !self.is_over);
         let border = next.into_iter().chain(waiting).min();
         let is_before = |event: &RunEvent| border.is_none_or(|border| event.at < border);
@@ -177,4 +194,27 @@ impl TapeReplay {
         events.sort_by_key(|event| event.at);
         true
     }
+}
+
+/// Returns a function that collects the events of nodes. Violations come from the run itself.
+fn hold_in(held: &mut Vec<RunEvent>) -> impl FnMut(RunEvent) {
+    |event| {
+        if !matches!(event.what, RunEventKind::Violated { .. }) {
+            held.push(event);
+        }
+    }
+}
+
+/// Returns how the nodes that have just reported these events have changed.
+fn changes_after(events: &[RunEvent], run: &CheckedRun, watch: &mut NodeWatch) -> Vec<RunEvent> {
+    let reporters = events.iter().filter_map(|event| match event.what {
+        RunEventKind::Reported { node, .. } | RunEventKind::Started { node, .. } => Some((node, event.at)),
+        _ => None,
+    });
+    let changes = BTreeMap::from_iter(reporters).into_iter().filter_map(|(node, at)| {
+        let change = watch.changes(run.tape.node(node)?)?;
+        let what = RunEventKind::Changed { node, change };
+        Some(RunEvent { at, what })
+    });
+    changes.collect()
 }

@@ -13,7 +13,10 @@
 //! | `Searches` | repetitions of a run with other rules, or with other luck |
 //!
 //! [`why`] has no state. It reads a [`Recording`], and explains a value by the steps that led to it.
+//!
+//! [`AnyRun`] is a run of our own nodes, or one that the logs of another Raft show.
 
+mod any_run;
 pub mod claims;
 mod cluster_names;
 mod event_stream;
@@ -42,9 +45,10 @@ mod timeline_control;
 pub mod why;
 mod words;
 
+pub use any_run::{AnyRun, NodeSummary};
 pub use exhaustive::{STATES_MAX, broken_run, possibility};
 pub use fault_search::Search;
-pub use files::{Boot, Boots, FilePart, OPENED_BYTES_MAX, ReplayedRun, RunFiles, open_recording};
+pub use files::{Boot, Boots, FilePart, OPENED_BYTES_MAX, RaftEvents, ReplayedRun, RunFiles, open_recording};
 pub use pictures::Picture;
 pub use recorder::Recorder;
 pub use recording::{FileCommand, KEPT_BYTES_MAX, Recording};

@@ -142,6 +142,17 @@ pub fn run_with_states(
     carry_out(&mut world, progress, on_event)
 }
 
+/// Carries out a scenario like [`run_observed`], with a [`RunEventKind::Changed`] for each step that changes a node.
+pub fn run_with_changes(
+    scenario: &Scenario,
+    progress: impl FnMut(Progress) -> bool,
+    on_event: impl FnMut(RunEvent),
+) -> RunOutcome {
+    let mut world = started(World::watched(scenario));
+    world.node_watch = Some(trace::NodeWatch::default());
+    carry_out(&mut world, progress, on_event)
+}
+
 /// Carries out a scenario up to `last`, or to its end if that comes first.
 ///
 /// Returns the world as it is then, and the result so far.

@@ -147,6 +147,8 @@ pub struct World<'a> {
     sent_writes: Vec<SentWrite>,
     /// Whether the events include the state of each node after each of its steps.
     pub(crate) reports_states: bool,
+    /// `Some` if the events include how each step changes its node.
+    pub(crate) node_watch: Option<trace::NodeWatch>,
     /// The node that the last event touched.
     touched: Option<NodeId>,
     requests: Vec<(NodeId, RequestId, Request)>,
@@ -309,6 +311,7 @@ impl<'a> World<'a> {
             served_until_loss: None,
             step_checker: StepChecker::default(),
             reports_states: false,
+            node_watch: None,
             history_checker: HistoryChecker::default(),
             coverage: Coverage::default(),
             slow_disks: SlowDisks::default(),

@@ -160,7 +160,7 @@ impl EventIndex {
                 let position = self.violations.partition_point(|(known, _)| *known <= at);
                 self.violations.insert(position, (at, text.clone()));
             }
-            RunEventKind::Recovered { .. } | RunEventKind::State { .. } => {}
+            RunEventKind::Recovered { .. } | RunEventKind::State { .. } | RunEventKind::Changed { .. } => {}
         }
         self.enforce_limit();
     }

@@ -7,6 +7,7 @@ use ftqueue::{Answer, Operation, QueueError};
 use raft_core::{Instant, LogIndex, NodeId, Role, Term};
 use serde::Serialize;
 
+use crate::changes::NodeChange;
 use crate::membership::Membership;
 
 /// One event of a run.
@@ -117,6 +118,13 @@ pub enum RunEventKind {
         /// Its state.
         state: NodeState,
     },
+    /// A step has changed a node's role, log or commit index. Only a replay that is asked for it reports this.
+    Changed {
+        /// The node.
+        node: NodeId,
+        /// The changes.
+        change: Box<NodeChange>,
+    },
 }
 
 /// What a node has in memory.
@@ -165,6 +173,7 @@ impl fmt::Display for RunEventKind {
             } => write!(f, "client {client}  receives: {error}"),
             RunEventKind::GaveUp { client, .. } => write!(f, "client {client}  gives up waiting"),
             RunEventKind::Violated { text } => f.write_str(text),
+            RunEventKind::Changed { node, .. } => write!(f, "{node}"),
             RunEventKind::State { node, state } => {
                 let role = if state.leads { "leads" } else { "is in" };
                 let vote = state

@@ -8,6 +8,7 @@
 //! *Architecture Invariant:* this crate decides nothing about a run. It only reports what nodes, clients and the simulator said.
 
 mod act;
+mod changes;
 mod client;
 mod cuts;
 mod event;
@@ -22,6 +23,7 @@ mod time;
 pub mod words;
 
 pub use act::{Alteration, SimulatedFault, UserAction};
+pub use changes::{NodeChange, NodeWatch};
 pub use client::ClientEvent;
 pub use cuts::cut_from;
 pub use event::{CallNumber, NodeState, RunEvent, RunEventKind};

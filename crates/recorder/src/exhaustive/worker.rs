@@ -2,12 +2,14 @@
 
 use cluster::codec;
 use js_sys::{Date, Uint8Array};
+use raft_core::Rule;
 use trace::protocol::{Effort, ExhaustiveJob, ExhaustiveReport};
 use wasm_bindgen::prelude::*;
 use web_sys::DedicatedWorkerGlobalScope;
 
 use super::futures::{STATES_MAX, possibility};
 use super::without_rule::broken_run;
+use crate::files::ReplayedRun;
 
 /// The time between two reports of progress, in wall milliseconds.
 const REPORT_EVERY_MS: f64 = 100.0;
@@ -41,6 +43,23 @@ pub fn search_all_states(build: &str, state: &[u8], job: &[u8]) {
             ExhaustiveReport::Failed("The site has changed since this page was opened. Reload the page.".to_owned())
         }
     });
+}
+
+/// Returns a short run without the rule of this name, in the format *raft-events*.
+///
+/// # Errors
+/// No such run is known.
+#[wasm_bindgen]
+#[allow(unreachable_pub, reason = "JavaScript calls it")]
+pub fn raft_events_without(rule: &str) -> Result<Vec<u8>, String> {
+    console_error_panic_hook::set_once();
+    let began_ms = Date::now();
+    let rule = Rule::ALL.iter().find(|known| known.name() == rule).ok_or(rule)?;
+    let goes_on = |effort| matches!(effort, Effort::Visited(_)) || Date::now() - began_ms < REDUCTION_MS_MAX;
+    let run = ReplayedRun::of_any(broken_run(*rule, goes_on)?.file).map_err(|error| error.to_string())?;
+    let mut bytes = Vec::new();
+    run.each_record(|record| record.write(&mut bytes).is_ok());
+    Ok(bytes)
 }
 
 fn post(report: &ExhaustiveReport) {

@@ -3,16 +3,20 @@
 use std::io::ErrorKind;
 
 use cluster::clock::Clock;
+use observed::published::Record;
 use raft_core::{Instant, NodeId};
 use sim::Scenario;
 use trace::RunEvent;
 use trace::protocol::Verdict;
+use trace::tape::ClusterAt;
 
 use super::boots::{Boots, boots_of};
 use super::exports::events_of;
 use super::opening::{open_any, open_saved};
+use super::raft_events::RaftEvents;
+use crate::event_stream::EventStream;
 use crate::recording::{KEPT_BYTES_MAX, Recording};
-use crate::run_file::{self, Head, RunFileError};
+use crate::run_file::{self, RunFileError};
 use crate::task::{Yielder, run_to_completion};
 
 /// Returns a recording that shows a saved run or a saved simulation.
@@ -38,7 +42,9 @@ fn without_page(members: u8) -> Recording {
 /// rebuilds the saved state.
 pub struct ReplayedRun {
     recording: Recording,
-    head: Head,
+    /// The instant that the file shows, and its hash of the nodes.
+    at: Instant,
+    hash: u64,
     build: String,
 }
 
@@ -54,8 +60,56 @@ impl ReplayedRun {
         Ok(ReplayedRun {
             recording,
             build: opened.build,
-            head: opened.head,
+            at: opened.head.at,
+            hash: opened.head.hash,
         })
+    }
+
+    /// Rebuilds the run of a file, which may also be a saved simulation.
+    ///
+    /// # Errors
+    /// As for [`open_recording`].
+    pub fn of_any(bytes: Vec<u8>) -> Result<ReplayedRun, RunFileError> {
+        if !bytes.starts_with(&sim::file::MAGIC) {
+            return ReplayedRun::of(&bytes);
+        }
+        let recording = open_recording(bytes)?;
+        let (run, at) = recording.shown();
+        let (hash, build) = (recording.hash_at(run, at), crate::BUILD.to_owned());
+        Ok(ReplayedRun {
+            recording,
+            at,
+            hash,
+            build,
+        })
+    }
+
+    /// Returns the first and the last instant of the run that the file shows.
+    pub(crate) fn span(&self) -> (Instant, Instant) {
+        let run = self.recording.run_shown();
+        // The run of a link can begin long after 0.
+        let first = self.recording.run_at(run, self.recording.first_known(run));
+        (first.first_state(), run.end())
+    }
+
+    /// Returns its nodes at an instant.
+    pub(crate) fn cluster_at(&self, at: Instant) -> ClusterAt {
+        let run = self.recording.run_at(self.recording.run_shown(), at);
+        run.checked_run.tape.cluster_at(at)
+    }
+
+    /// Passes its records in the format *raft-events* to `goes_on`, in order, until it returns false.
+    pub fn each_record(&self, mut goes_on: impl FnMut(&Record) -> bool) {
+        let mut writer = RaftEvents::new((), &self.boots());
+        self.each_event_with_changes(|event| writer.records(event).iter().all(&mut goes_on));
+    }
+
+    /// Like [`ReplayedRun::each_event`], with a [`trace::RunEventKind::Changed`] for each step that changes a node.
+    pub fn each_event_with_changes(&self, goes_on: impl FnMut(&RunEvent) -> bool) {
+        replay(
+            events_of(&self.recording, self.recording.run_shown()).with_changes(),
+            goes_on,
+        );
     }
 
     /// Returns a hash of all nodes at an instant, in virtual microseconds, of the run that the file shows.
@@ -65,17 +119,17 @@ impl ReplayedRun {
 
     /// Returns the hash of all nodes at the instant that the file shows.
     pub fn hash(&self) -> u64 {
-        self.hash_at(self.head.at.0)
+        self.hash_at(self.at.0)
     }
 
     /// Returns the hash that the file contains: of the same nodes, as the build that saved the file rebuilt them.
     pub fn kept_hash(&self) -> u64 {
-        self.head.hash
+        self.hash
     }
 
     /// Returns the instant that the file shows, in virtual microseconds.
     pub fn at_us(&self) -> u64 {
-        self.head.at.0
+        self.at.0
     }
 
     /// Returns the name of the build that saved the file, or `unknown` if a native program did.
@@ -93,11 +147,8 @@ impl ReplayedRun {
     }
 
     /// Passes the events of the run that the file shows to `goes_on`, in order, until it returns false.
-    pub fn each_event(&self, mut goes_on: impl FnMut(&RunEvent) -> bool) {
-        let events = events_of(&self.recording, self.recording.run_shown());
-        let handle = |event: &RunEvent| goes_on(event).then_some(()).ok_or(ErrorKind::Interrupted.into());
-        // The only error is the one that ends the replay.
-        let _ = run_to_completion(events.replay(&Yielder::default(), handle));
+    pub fn each_event(&self, goes_on: impl FnMut(&RunEvent) -> bool) {
+        replay(events_of(&self.recording, self.recording.run_shown()), goes_on);
     }
 
     /// Returns which starts among these events are boots, and what the events do not say about them.
@@ -121,4 +172,10 @@ impl ReplayedRun {
         let verdict = self.recording.verdict();
         verdict.violation.into_iter().map(|(_, text)| text).collect()
     }
+}
+
+fn replay(events: EventStream, mut goes_on: impl FnMut(&RunEvent) -> bool) {
+    let handle = |event: &RunEvent| goes_on(event).then_some(()).ok_or(ErrorKind::Interrupted.into());
+    // The only error is the one that ends the replay.
+    let _ = run_to_completion(events.replay(&Yielder::default(), handle));
 }

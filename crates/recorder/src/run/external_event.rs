@@ -42,7 +42,8 @@ impl ExternalEvent {
             RunEventKind::Reported { .. }
             | RunEventKind::Started { .. }
             | RunEventKind::Crashed { .. }
-            | RunEventKind::State { .. } => return None,
+            | RunEventKind::State { .. }
+            | RunEventKind::Changed { .. } => return None,
         })
     }
 

@@ -25,6 +25,7 @@ mod rollback;
 mod opening;
 mod page;
 mod paper;
+mod raft_events;
 #[path = "../../../sim/tests/all/readers/mod.rs"]
 mod readers;
 mod recorder;

@@ -120,6 +120,7 @@ impl World<'_> {
             reports_nodes: self.reports_nodes,
             segments: None,
             sent_writes: Vec::new(),
+            node_watch: None,
             reports_states: self.reports_states,
             touched: None,
             requests: self.requests.clone(),

@@ -94,6 +94,7 @@ impl World<'_> {
             role: node.view().role,
             membership: trace::Membership::of(&node),
         });
+        self.report_start_change(&node);
         self.facts.clear();
         node.take_facts(&mut self.facts);
         self.report_facts(id);

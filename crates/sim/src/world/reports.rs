@@ -95,12 +95,28 @@ impl World<'_> {
         }
     }
 
+    /// Reports how a node that starts differs from what it was, if changes are reported.
+    pub(super) fn report_start_change(&mut self, started: &Node) {
+        let node = started.view().id;
+        let change = self.node_watch.as_mut().and_then(|watch| watch.changes(started));
+        if let Some(change) = change {
+            self.report(|| RunEventKind::Changed { node, change });
+        }
+    }
+
     /// Reports what a node reported about itself. The world decided the fate of each message that passed the node's own
     /// links; messages that were not sent are lost.
     pub(super) fn report_facts(&mut self, node: NodeId) {
         let Some(reported) = self.reported.as_mut().filter(|_| self.reports_nodes) else {
             return self.fates.clear();
         };
+        if let Some(watch) = &mut self.node_watch
+            && let Some(running) = &self.slots[super::position(node)].node
+            && let Some(change) = watch.changes(running)
+        {
+            let what = RunEventKind::Changed { node, change };
+            reported.push(RunEvent { at: self.now, what });
+        }
         let mut fates = self.fates.drain(..);
         for (at, fact) in &mut self.facts {
             if let NodeEvent::Sent { fate, .. } = fact

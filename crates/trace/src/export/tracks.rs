@@ -473,7 +473,7 @@ impl<T: TrackWriter> Exporter for Tracks<T> {
                 self.end_call(*call, at, "none: the operation may have been applied, or may still be")
             }
             RunEventKind::Violated { text } => self.writer.mark_all(at, text),
-            RunEventKind::Recovered { .. } | RunEventKind::State { .. } => Ok(()),
+            RunEventKind::Recovered { .. } | RunEventKind::State { .. } | RunEventKind::Changed { .. } => Ok(()),
         }
     }
 

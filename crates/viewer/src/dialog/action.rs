@@ -1,0 +1,30 @@
+//! What the buttons of the dialog do. Each button carries its action as JSON, and one listener carries all out.
+
+use serde::{Deserialize, Serialize};
+
+use crate::protocol::Request;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) enum Action {
+    Send(Request),
+    Close,
+    ChooseFiles,
+    ChooseFolder,
+    /// Shows the place for pasting again.
+    Begin,
+    ReadPasted,
+    Cancel,
+    /// Asks whether a link may contain the lines.
+    AskLink,
+    CloseLink,
+    /// Shows our own run without the rule of this name, or hides that run.
+    Compare(Option<String>),
+    TogglePatterns,
+    /// Puts a sample into the field in which a person marks its parts.
+    Sample(String),
+    /// Makes a pattern of this name from the marked part.
+    Mark(String),
+    ApplyPatterns,
+    UndoPatterns,
+    SavePatterns,
+}

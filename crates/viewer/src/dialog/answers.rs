@@ -1,0 +1,93 @@
+//! The first thing that a person reads: the headline, the leaders and the guarantees.
+
+use observed::Verdict;
+
+use super::action::Action;
+use super::dom::{El, button, el, part};
+use crate::protocol::{Gesture, Item, Judged, Leader, Report, Request, Side, Source};
+
+pub(super) fn show(report: &Report) {
+    let class = if report.is_broken {
+        "h3.first-line.is-bad"
+    } else {
+        "h3.first-line"
+    };
+    let first = [
+        el(class).attr("tabindex", "-1").say(&report.headline),
+        el("p.summary").say(&report.summary),
+    ];
+    part(".first-answer").cleared().with(first);
+    let notices = el("ul.reading").with(report.notices.iter().map(|notice| el("li").say(notice)));
+    let leaders = el("ol.leaders").with(report.leaders.iter().map(leader));
+    let remarks = el("ul.remarks").with(report.remarks.iter().map(|it| item("li.dim", it)));
+    let failures = el("ul.remarks").with(report.failures.iter().map(|it| item("li", it)));
+    let guarantees = el("ul.guarantees").with(report.guarantees.iter().map(guarantee));
+    let mut sections = [
+        (!report.leaders.is_empty() || !report.remarks.is_empty()).then(|| section("Who led when", [leaders, remarks])),
+        (!report.failures.is_empty()).then(|| section("The tester reports", [failures])),
+        (!report.guarantees.is_empty()).then(|| section("Guarantees, in what these files show", [guarantees])),
+    ];
+    if report.is_broken || report.guarantees.first().is_some_and(|first| !first.lines.is_empty()) {
+        sections.reverse();
+    }
+    let answers = part(".findings")
+        .cleared()
+        .with((!report.notices.is_empty()).then_some(notices));
+    answers.with(sections.into_iter().flatten()).0.set_scroll_top(0);
+}
+
+fn section<const N: usize>(title: &str, children: [El; N]) -> El {
+    el("section").with([el("h4").say(title)]).with(children)
+}
+
+/// Returns a button that leads to a line.
+fn visit(source: &Source) -> El {
+    let go = Action::Send(Request::View(Side::Theirs, Gesture::Go(source.place)));
+    el("button.source").own(&source.label).does(&go)
+}
+
+fn item(tag: &str, item: &Item) -> El {
+    let node = (!item.node.is_empty()).then(|| el("b").own(&item.node).own(" "));
+    el(tag)
+        .with(node)
+        .say(&item.text)
+        .own(" ")
+        .with(item.source.iter().map(visit))
+}
+
+fn leader(leader: &Leader) -> El {
+    let hue = leader.term.map_or("li".to_owned(), |term| format!("li.t{}", term % 5));
+    let warnings = (!leader.warnings.is_empty()).then(|| {
+        let list = el("ul.warnings").with(leader.warnings.iter().map(|it| item("li", it)));
+        list.label("aria-label", "Warnings before the election")
+    });
+    el(&hue)
+        .with([
+            el("p.num.dim").say(&leader.at),
+            item("p.title", &leader.title),
+            item("p", &leader.reason),
+        ])
+        .with(warnings)
+}
+
+fn guarantee(judged: &Judged) -> El {
+    let (tag, sign) = match judged.verdict {
+        Verdict::Broken => ("li.is-broken", "✗"),
+        Verdict::Held => ("li.is-held", "✓"),
+        Verdict::Unknown => ("li.is-unknown", "?"),
+    };
+    let head = el("p.title").label("title", &judged.promise).with([
+        el("span.sign").attr("aria-hidden", "true").own(sign),
+        el("span").say(&judged.name),
+        el("span.state").say(judged.verdict.words()),
+    ]);
+    let promise = (!judged.lines.is_empty()).then(|| el("p.dim").say(&judged.promise));
+    let text = (!judged.text.is_empty()).then(|| el("p.explanation").say(&judged.text));
+    let lines = judged
+        .lines
+        .iter()
+        .map(|(source, text)| el("p.quote").with([visit(source), el("code").own(text)]));
+    let compare = Action::Compare(Some(judged.rule.clone()));
+    let offer = (judged.verdict == Verdict::Broken).then(|| button("Show our Raft without this rule", &compare));
+    el(tag).with([head]).with(promise).with(text).with(lines).with(offer)
+}

@@ -1,0 +1,167 @@
+//! The viewer without a browser: its answers, its pictures, and where its marks lead.
+
+use std::fs;
+
+use foreign::Files;
+use viewer::Session;
+use viewer::protocol::{Frame, Gesture, Lines, Report, Request, Response, Side};
+
+fn open(folder: &str) -> Session {
+    let mut files = Files::default();
+    let folder = format!("{}/../foreign/tests/samples/{folder}", env!("CARGO_MANIFEST_DIR"));
+    let mut paths: Vec<_> = fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .collect();
+    paths.sort();
+    for path in paths {
+        files.add(&path.display().to_string(), fs::read(path).unwrap()).unwrap();
+    }
+    Session::open(files, None, |_| ()).unwrap()
+}
+
+#[derive(Default)]
+struct Shown {
+    report: Report,
+    frame: Frame,
+    lines: Option<Lines>,
+    link: Option<String>,
+}
+
+impl Shown {
+    fn of(session: &mut Session) -> Shown {
+        let mut shown = Shown::default();
+        for response in session.take_responses() {
+            match response {
+                Response::Report(report) => shown.report = *report,
+                Response::Frame(_, frame) => shown.frame = *frame,
+                Response::Lines(lines) => shown.lines = Some(lines),
+                Response::Link(link) => shown.link = link,
+                other => panic!("{other:?}"),
+            }
+        }
+        shown
+    }
+
+    fn after(session: &mut Session, gesture: Gesture) -> Shown {
+        session.handle(Request::View(Side::Theirs, gesture));
+        Shown::of(session)
+    }
+
+    fn line(&self) -> &str {
+        let lines = self.lines.as_ref().unwrap();
+        &lines.texts[(lines.selected.unwrap().number - lines.numbers.0) as usize]
+    }
+}
+
+#[test]
+fn the_first_answer_says_why_the_leader_changed_and_each_mark_has_its_line() {
+    let mut session = open("etcd-json");
+    let first = Shown::of(&mut session);
+    assert!(
+        first.report.headline.starts_with("The leader changed once: to n2"),
+        "{}",
+        first.report.headline
+    );
+    assert!(first.report.summary.starts_with("n3 has probably crashed"));
+    assert!(first.line().contains("became leader at term 3"));
+    assert_eq!(
+        (first.frame.columns.join(", "), first.frame.indexes),
+        ("role, term, voted for".to_owned(), vec![])
+    );
+    assert!(
+        first
+            .frame
+            .picture
+            .legend
+            .iter()
+            .any(|(_, meaning)| meaning.contains("guessed"))
+    );
+
+    let (_, outline) = first
+        .frame
+        .picture
+        .paths
+        .iter()
+        .find(|(class, _)| class == "warning")
+        .unwrap();
+    let point: Vec<f64> = outline[1..]
+        .split([' ', 'm'])
+        .take(2)
+        .map(|it| it.parse().unwrap())
+        .collect();
+    let clicked = Shown::after(&mut session, Gesture::Click(point[0], point[1] - 9.0));
+    assert!(clicked.line().contains("higher term"), "{}", clicked.line());
+    let warning = first.report.leaders[1].warnings[0].source.as_ref().unwrap();
+    assert!(
+        Shown::after(&mut session, Gesture::Go(warning.place))
+            .line()
+            .contains("lost TCP streaming connection")
+    );
+}
+
+#[test]
+fn a_broken_test_is_chosen_and_shown_at_its_first_violation() {
+    let mut session = open("course");
+    let first = Shown::of(&mut session);
+    assert_eq!(
+        (first.report.chosen, &*first.report.headline),
+        (1, "S1 breaks the guarantee “Leader Append-Only” at 3.800 s.")
+    );
+    let commands: Vec<_> = first.frame.nodes[1]
+        .entries
+        .iter()
+        .flatten()
+        .map(|entry| &*entry.command)
+        .collect();
+    assert_eq!(commands, ["a", "x"]);
+    session.handle(Request::Choose(0));
+    assert!(!Shown::of(&mut session).report.is_broken);
+    session.handle(Request::Choose(1));
+    assert_eq!(Shown::of(&mut session).report, first.report);
+
+    session.handle(Request::Link);
+    let (link, mut files) = (Shown::of(&mut session).link.unwrap(), Files::default());
+    files.add("link", viewer::bundle_of(&link)).unwrap();
+    assert_eq!(
+        Shown::of(&mut Session::open(files, None, |_| ()).unwrap()).report,
+        first.report
+    );
+    assert!(
+        Files::default()
+            .add("link", viewer::bundle_of(&link[..link.len() - 9]))
+            .is_err()
+    );
+}
+
+#[test]
+fn no_gesture_loses_the_picture() {
+    for folder in ["etcd-3.4-plain", "hashicorp", "tikv", "course"] {
+        let mut session = open(folder);
+        let gestures = [
+            Gesture::Zoom(1e-30, Some(-50.0)),
+            Gesture::Pan(1e18),
+            Gesture::RealTime(true),
+            Gesture::Click(1e9, 0.0),
+        ];
+        let more = [
+            Gesture::Resize(0.0),
+            Gesture::End(true),
+            Gesture::Step(true),
+            Gesture::End(false),
+            Gesture::Step(false),
+        ];
+        for gesture in
+            gestures
+                .into_iter()
+                .chain(more)
+                .chain([Gesture::Zoom(1e30, None), Gesture::RealTime(false), Gesture::Fit])
+        {
+            let paths = Shown::after(&mut session, gesture).frame.picture.paths;
+            assert!(
+                !paths.is_empty() && paths.iter().all(|(_, it)| !it.contains("NaN") && !it.contains("inf")),
+                "{gesture:?}"
+            );
+        }
+    }
+}
