@@ -42,6 +42,10 @@ const FLUSH_MS_MAX: u64 = file::FLUSH_US_MAX / 1000;
 ///                                 prints what led to the violation
 ///   ftq explore                   tries every order of events
 ///
+/// For your own Raft:
+///   ftq check n1.log n2.log       tells who led when, and judges the logs
+///   ftq test -- ./my-raft         runs your program under faults
+///
 /// `ftq COMMAND --help` explains a command and all of its flags.
 #[derive(Debug, Parser)]
 #[command(name = "ftq", version, verbatim_doc_comment, term_width = help::WIDTH, after_help = EXIT_CODES)]
@@ -132,6 +136,17 @@ pub(crate) enum Command {
     Explain(crate::explain::Explain),
     /// Writes the events of a saved run for other programs
     Export(Export),
+    /// Reads the logs or the history of any Raft, and judges them
+    ///
+    /// It tells who led when, how long nobody did, and which warnings came before each election. Each
+    /// guarantee is held in what the files show, broken at an instant, or cannot be judged.
+    Check(crate::check::Check),
+    /// Runs your own Raft under faults, and judges it
+    ///
+    /// The program must speak the protocol of Maelstrom, with the workload lin-kv: one JSON message a
+    /// line, on standard input and output. The messages between its nodes show elections, logs and
+    /// commits. The answers to clients must be linearizable.
+    Test(crate::test_program::Test),
     /// Measures FTQueue next to other programs
     Bench(Bench),
     /// Compares scenarios and writes a report with tables and plots
@@ -390,19 +405,20 @@ pub(crate) struct Export {
     /// A saved simulation, or a run that the page or `ftq cluster` has recorded
     pub(crate) file: PathBuf,
     /// The format
-    #[arg(long, value_name = "jsonl|shiviz|chrome|perfetto|history|tla")]
+    #[arg(long, value_name = "jsonl|shiviz|chrome|perfetto|history|tla|raft-events")]
     pub(crate) to: To,
     /// The file to write (default: standard output)
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
 }
 
-/// The format of an export: one that the page writes, too, Perfetto's own, or a module of TLA+.
+/// The format of an export: one that the page writes, too, Perfetto's own, a module of TLA+, or the one that any Raft can write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum To {
     Text(Format),
     Perfetto,
     Tla,
+    RaftEvents,
 }
 
 impl FromStr for To {
@@ -412,10 +428,11 @@ impl FromStr for To {
         match text {
             "perfetto" => Ok(To::Perfetto),
             "tla" => Ok(To::Tla),
+            "raft-events" => Ok(To::RaftEvents),
             text => text
                 .parse()
                 .map(To::Text)
-                .map_err(|why: String| format!("{why}, perfetto, tla")),
+                .map_err(|why: String| format!("{why}, perfetto, tla, raft-events")),
         }
     }
 }
@@ -431,6 +448,9 @@ const FORMATS: &str = "Formats:
             linearizability (Jepsen's EDN)
   tla       the steps of all nodes as a module of TLA+, which `cargo xtask spec`
             holds against the specification
+  raft-events
+            roles, votes, logs and messages, in the format that any Raft can
+            write for `ftq check`
 
 Example:
   ftq export failure.ftq --to perfetto --out failure.pftrace

@@ -9,8 +9,8 @@ use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::Path;
 
 use raft_core::Instant;
-use recorder::{Boots, ReplayedRun};
-use sim::{FaultSpec, Progress, Scenario, run_observed, run_with_states};
+use recorder::{Boots, RaftEvents, ReplayedRun};
+use sim::{FaultSpec, Progress, Scenario, run_observed, run_with_changes, run_with_states};
 use trace::RunEvent;
 use trace::export::tracks::Tracks;
 use trace::export::{Exporter, Format};
@@ -72,7 +72,11 @@ impl Source {
         };
         match self {
             Source::Simulated(scenario) => {
-                let run = if to == To::Tla { run_with_states } else { run_observed };
+                let run = match to {
+                    To::Tla => run_with_states,
+                    To::RaftEvents => run_with_changes,
+                    _ => run_observed,
+                };
                 let outcome = run(
                     scenario,
                     |progress: Progress| goes_on_at(progress.now),
@@ -81,10 +85,14 @@ impl Source {
                 outcome.violation.is_some()
             }
             Source::Recorded(run) => {
-                run.each_event(|event| {
+                let handle = |event: &RunEvent| {
                     on_event(event);
                     goes_on_at(event.at)
-                });
+                };
+                match to {
+                    To::RaftEvents => run.each_event_with_changes(handle),
+                    _ => run.each_event(handle),
+                }
                 !run.violations().is_empty()
             }
         }
@@ -97,6 +105,7 @@ impl To {
             To::Text(format) => format.exporter(out),
             To::Perfetto => Box::new(Tracks::new(Perfetto::new(out))),
             To::Tla => Box::new(Tla::new(out, source.rollbacks(), source.boots())),
+            To::RaftEvents => Box::new(RaftEvents::new(out, &source.boots())),
         }
     }
 }

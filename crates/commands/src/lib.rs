@@ -9,6 +9,7 @@
 mod ablations;
 mod args;
 mod bench;
+mod check;
 mod client;
 mod cluster_file;
 mod cluster_run;
@@ -42,6 +43,7 @@ mod servers;
 mod signals;
 mod sim;
 mod store;
+mod test_program;
 
 use std::env;
 use std::io::{Write, stderr};
@@ -97,6 +99,8 @@ pub fn run(build: &Build) -> ExitCode {
         Command::Client(args) => client::client(&args),
         Command::Store(args) => store::store(&args),
         Command::Open(args) => open::open(&args, build.page),
+        Command::Check(args) => check::check(&args, build.page),
+        Command::Test(args) => test_program::test(&args, build.page),
         Command::Completions(args) => manual::completions(&args, Args::command()),
         Command::Man => manual::man(Args::command().version(build.version)),
     };

@@ -33,6 +33,13 @@ pub(crate) struct Open {
     /// The run to show: a .ftq or .ftqr file, or a link that the page made
     #[arg(value_name = "RUN", value_hint = ValueHint::FilePath)]
     run: Option<String>,
+    #[command(flatten)]
+    page: PageFlags,
+}
+
+/// The flags for serving the page.
+#[derive(Clone, Debug, clap::Args)]
+pub(crate) struct PageFlags {
     /// The port of the page
     ///
     /// If it is in use, the next free port is taken. The browser stores a separate cluster for
@@ -54,48 +61,74 @@ pub(crate) struct Open {
 pub(crate) fn open(args: &Open, page: &[u8]) -> Result<Exit, String> {
     // Reads the run before signals are handled: until then, Ctrl-C must end the program at once.
     let run = args.run.as_deref().map(read).transpose()?;
-    let signals = Signals::listen()?;
-    let files = page_files::find(args.site.as_deref(), page)?;
-    let listener = listen_from(args.port, page_server::bind)
-        .map_err(|_| format!("no port from {} on is free: choose another with --port", args.port))?;
-    let (link, file) = match run {
-        Some(Run::Link(link)) => (link, None),
-        Some(Run::File(file)) => (format!("#open={}", page_server::SAVED_RUN), Some(file)),
-        None => (String::new(), None),
-    };
-    let address = page_server::serve_alone(&files, listener, file)? + &link;
-    if !args.no_browser {
-        open_browser(&address);
-    }
-    out::print(&format!("{address}\n"))?;
-    out::warn("the nodes run in the browser, which stores a cluster for each port; Ctrl-C ends only this server");
-    while !signals.received() {
-        thread::sleep(POLL_INTERVAL);
-    }
+    serve(&args.page, page, run, |address| {
+        out::print(&format!("{address}\n"))?;
+        out::warn("the nodes run in the browser, which stores a cluster for each port; Ctrl-C ends only this server");
+        Ok(())
+    })?;
     Ok(Exit::Clean)
 }
 
-/// A run to show.
+/// Serves the page until a signal ends the program. `say` gets its address.
+///
+/// # Errors
+/// There is no page, no port is free, or `say` fails.
+pub(crate) fn serve(
+    flags: &PageFlags,
+    page: &[u8],
+    offer: Option<Offer>,
+    say: impl FnOnce(&str) -> Result<(), String>,
+) -> Result<(), String> {
+    let signals = Signals::listen()?;
+    let files = page_files::find(flags.site.as_deref(), page)?;
+    let listener = listen_from(flags.port, page_server::bind)
+        .map_err(|_| format!("no port from {} on is free: choose another with --port", flags.port))?;
+    let (link, file) = match offer {
+        Some(Offer::Link(link)) => (link, None),
+        Some(Offer::Run(file)) => (format!("#open={}", page_server::SAVED_RUN), Some(file)),
+        Some(Offer::Logs(bytes)) => {
+            let name = "logs".to_owned();
+            (
+                format!("#check={}", page_server::SAVED_RUN),
+                Some(SavedRun { name, bytes }),
+            )
+        }
+        None => (String::new(), None),
+    };
+    let address = page_server::serve_alone(&files, listener, file)? + &link;
+    if !flags.no_browser {
+        open_browser(&address);
+    }
+    say(&address)?;
+    while !signals.received() {
+        thread::sleep(POLL_INTERVAL);
+    }
+    Ok(())
+}
+
+/// What the page opens.
 #[derive(Debug, PartialEq, Eq)]
-enum Run {
-    File(SavedRun),
+pub(crate) enum Offer {
+    Run(SavedRun),
     /// The part of a link from `#run=` on.
     Link(String),
+    /// The files of another Raft, as a bundle.
+    Logs(Vec<u8>),
 }
 
 /// Reads the argument `RUN`: a link, or the path of a file with a run or a link.
 ///
 /// # Errors
 /// It is none of them, or it is incomplete. The error names the file.
-fn read(run: &str) -> Result<Run, String> {
+fn read(run: &str) -> Result<Offer, String> {
     if let Some(link) = find_link(run) {
-        return link.map(Run::Link);
+        return link.map(Offer::Link);
     }
     let path = Path::new(run);
     read_file(path).map_err(|why| format!("{run}: {why}"))
 }
 
-fn read_file(path: &Path) -> Result<Run, String> {
+fn read_file(path: &Path) -> Result<Offer, String> {
     let bytes = files::read(path, FILE_BYTES_MAX).map_err(|error| error.to_string())?;
     if bytes.len() > FILE_BYTES_MAX {
         return Err(format!(
@@ -115,7 +148,7 @@ fn read_file(path: &Path) -> Result<Run, String> {
             .unwrap_or(path.as_os_str())
             .to_string_lossy()
             .into_owned();
-        return Ok(Run::File(SavedRun { name, bytes }));
+        return Ok(Offer::Run(SavedRun { name, bytes }));
     }
     // A saved link is ASCII, or UTF-16, which becomes ASCII without its zeros.
     let text: String = bytes
@@ -124,8 +157,8 @@ fn read_file(path: &Path) -> Result<Run, String> {
         .map(|byte| char::from(*byte))
         .collect();
     let link = find_link(&text);
-    link.ok_or("this is not a run: use a .ftq or .ftqr file, or a link that the page made")?
-        .map(Run::Link)
+    link.ok_or("this is not a run: use a .ftq or .ftqr file, or a link that the page made. For the logs of another Raft, use `ftq check --open`")?
+        .map(Offer::Link)
 }
 
 /// Checks that a file with a run is complete. The page checks this, too, but only in the browser.

@@ -19,6 +19,7 @@ mod lost_disks;
 mod members;
 mod moving;
 mod namespaces;
+mod own_raft;
 mod perfetto;
 mod ready;
 mod recover;

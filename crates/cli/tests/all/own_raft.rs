@@ -1,0 +1,354 @@
+//! Tests `ftq check` and `ftq test`, and the emitters of the format raft-events.
+
+#[path = "../../../../docs/reference/raft-events/emit.rs"]
+mod emitter;
+
+use std::fs::{self, File};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+use std::{env, thread};
+
+use serde_json::{Value, json};
+
+use crate::command::{ftq, json, refused};
+use crate::tls::Running;
+
+const FTQ: &str = env!("CARGO_BIN_EXE_ftq");
+
+fn in_repository(path: &str) -> String {
+    format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR"))
+}
+
+fn sample(name: &str) -> String {
+    in_repository(&format!("crates/foreign/tests/samples/{name}"))
+}
+
+fn text_of(path: &Path) -> &str {
+    path.to_str().unwrap()
+}
+
+/// Reports whether a program is installed. `cargo xtask test` installs it where it can.
+fn has(program: &str) -> bool {
+    let is_there = env::split_paths(&env::var_os("PATH").unwrap()).any(|folder| folder.join(program).is_file());
+    if !is_there {
+        println!("skipped: {program} is not installed");
+    }
+    is_there
+}
+
+fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+    let deadline = Instant::now() + Duration::from_secs(90);
+    loop {
+        if let Some(found) = look() {
+            return found;
+        }
+        assert!(Instant::now() < deadline, "{what} did not happen");
+        thread::sleep(Duration::from_millis(50));
+    }
+}
+
+fn leaders(result: &Value) -> Vec<(u64, String)> {
+    let all = result["leaders"].as_array().into_iter().flatten();
+    all.map(|it| (it["term"].as_u64().unwrap(), it["node"].as_str().unwrap().to_owned()))
+        .collect()
+}
+
+fn named(result: &Value, verdict: &str) -> Vec<String> {
+    let all = result["guarantees"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|it| it["verdict"] == verdict);
+    all.map(|it| it["name"].as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn check_has_three_exit_codes_and_its_keys() {
+    let (code, result) = json(&["check", &sample("etcd-json"), "--json"]);
+    assert_eq!(
+        (code, leaders(&result)),
+        (0, vec![(2, "n3".to_owned()), (3, "n2".to_owned())])
+    );
+    assert_eq!((named(&result, "held").len(), named(&result, "unknown").len()), (4, 6));
+
+    let (log, patterns) = (sample("course/two-tests.log"), sample("course/two-tests.patterns"));
+    let (code, result) = json(&["check", &log, "--patterns", &patterns, "--json"]);
+    assert_eq!((code, named(&result, "broken").len()), (1, 3), "{result}");
+    let text = String::from_utf8(ftq(&["check", &log, "--patterns", &patterns]).stdout).unwrap();
+    assert!(
+        text.contains("Leader Append-Only, at 3.800 s by S1") && text.contains("two-tests.log:17: 038000"),
+        "{text}"
+    );
+
+    assert_eq!(
+        leaders(&json(&["check", &sample("tikv"), "--region", "3", "--json"]).1),
+        [(6, "31".to_owned())]
+    );
+    assert!(refused(&["check", &sample("tikv"), "--region", "9"]).contains("region 2, region 3"));
+    assert!(refused(&["check", &in_repository("LICENSE-MIT")]).contains("No line is recognised"));
+    assert!(refused(&["check", "nowhere.log"]).contains("nowhere.log: "));
+    assert!(refused(&["check", &log, "--patterns", &log]).contains("Line 1 of the patterns"));
+    assert_eq!(json(&["check", "nowhere.log", "--json"]).0, 2);
+}
+
+#[test]
+fn a_guess_is_saved_and_a_log_gives_no_orders_to_the_terminal() {
+    let folder = tempfile::tempdir().unwrap();
+    let patterns = folder.path().join("my.patterns");
+    let mut check = Command::new(FTQ);
+    check.args(["check", "-", "--save-patterns", text_of(&patterns)]);
+    let mut check = check
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
+    let log = b"000100 LEAD S0 became leader in T2 \x1b]0;title\x07\n000200 LEAD S1 became leader in T2 and so on and so on\n";
+    check.stdin.take().unwrap().write_all(log).unwrap();
+    let output = check.wait_with_output().unwrap();
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert!(
+        output.status.success() && text.contains("title") && !text.contains(['\x1b', '\x07']),
+        "{text}"
+    );
+    assert!(fs::read_to_string(&patterns).unwrap().contains("guessed: yes"));
+    let again = refused(&[
+        "check",
+        &sample("course/two-tests.log"),
+        "--save-patterns",
+        text_of(&patterns),
+    ]);
+    assert!(again.contains("exists"));
+}
+
+/// Checks each line of a file against the published schema, if the Python packages are there.
+fn validate(path: &Path) {
+    let Ok(packages) = env::var("FTQUEUE_PYTHON") else {
+        return;
+    };
+    let script = "import json, sys, jsonschema\n\
+        schema = json.load(open(sys.argv[1])) | {'additionalProperties': False}\n\
+        validator = jsonschema.Draft202012Validator(schema)\n\
+        for line in list(open(sys.argv[2]))[:3000]: validator.validate(json.loads(line))";
+    let schema = in_repository("docs/reference/raft-events/schema.json");
+    let output = Command::new("python3")
+        .args(["-c", script, &schema])
+        .arg(path)
+        .env("PYTHONPATH", packages)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}
+
+#[test]
+fn our_own_run_has_the_same_verdict_in_both_forms() {
+    let folder = tempfile::tempdir().unwrap();
+    let (run, events) = (folder.path().join("run.ftq"), folder.path().join("run.jsonl"));
+    ftq(&[
+        "sim",
+        "--seed",
+        "0",
+        "--ablate",
+        "check_previous_entry",
+        "--faults",
+        "partition,crash",
+        "--trace",
+        text_of(&run),
+    ]);
+    assert_eq!(
+        ftq(&[
+            "export",
+            text_of(&run),
+            "--to",
+            "raft-events",
+            "--out",
+            text_of(&events)
+        ])
+        .status
+        .code(),
+        Some(1)
+    );
+    validate(&events);
+    let [(own_code, own), (code, read_back)] = [&run, &events].map(|path| json(&["check", text_of(path), "--json"]));
+    assert_eq!((own_code, code, leaders(&own)), (1, 1, leaders(&read_back)));
+    assert_eq!(named(&own, "broken"), ["Log Matching"]);
+    assert_eq!(named(&read_back, "broken"), ["Log Matching"]);
+}
+
+#[test]
+#[ignore = "the test of the emitters runs it as a program"]
+fn emit_in_rust() {
+    for node in ["a", "b"] {
+        emitter::emit(node, "role", json!({ "role": "leader", "term": 2 }));
+    }
+}
+
+#[test]
+fn each_emitter_is_short_and_its_events_are_judged() {
+    let folder = tempfile::tempdir().unwrap();
+    let in_folder = |name: &str| folder.path().join(name);
+    for name in ["emit.go", "emit.py", "emit.rs"] {
+        let source = fs::read_to_string(in_repository(&format!("docs/reference/raft-events/{name}"))).unwrap();
+        assert!(source.lines().count() <= 40, "{name}");
+        fs::write(in_folder(name), source).unwrap();
+    }
+    let go = r#"package main
+        func main() { for _, node := range []string{"a", "b"} { Emit(node, "role", Fields{"role": "leader", "term": 2}) } }"#;
+    fs::write(in_folder("main.go"), go).unwrap();
+    let python = "from emit import emit\nfor node in 'ab': emit(node, 'role', {'role': 'leader', 'term': 2})";
+    let programs: [(PathBuf, &[&str]); 3] = [
+        (
+            env::current_exe().unwrap(),
+            &["--ignored", "--exact", "own_raft::emit_in_rust", "--nocapture"],
+        ),
+        ("python3".into(), &["-c", python]),
+        ("go".into(), &["run", "emit.go", "main.go"]),
+    ];
+    for (program, arguments) in programs
+        .into_iter()
+        .filter(|(program, _)| program.is_absolute() || has(text_of(program)))
+    {
+        let events = in_folder("events.jsonl");
+        let mut command = Command::new(&program);
+        command
+            .args(arguments)
+            .current_dir(folder.path())
+            .env("GOCACHE", in_folder("cache"));
+        assert!(
+            command
+                .stderr(File::create(&events).unwrap())
+                .output()
+                .unwrap()
+                .status
+                .success(),
+            "{program:?}"
+        );
+        validate(&events);
+        let (code, result) = json(&["check", text_of(&events), "--json"]);
+        assert_eq!(
+            (code, named(&result, "broken")),
+            (1, vec!["Election Safety".to_owned()]),
+            "{program:?}"
+        );
+        assert_eq!(result["runs"][0]["notices"], json!([]), "{program:?}");
+    }
+}
+
+#[test]
+fn the_logs_of_three_etcd_processes_show_that_the_leader_was_killed() {
+    if !has("etcd") {
+        return;
+    }
+    let (folder, data) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let addresses = crate::servers::Servers::new(6);
+    let url = |number: usize| format!("http://{}", addresses.config.nodes[number].address());
+    let cluster = (0..3)
+        .map(|node| format!("n{node}={}", url(node)))
+        .collect::<Vec<_>>()
+        .join(",");
+    let start = |node: usize| {
+        let (peers, clients) = (url(node), url(node + 3));
+        let mut etcd = Command::new("etcd");
+        etcd.args(["--name", &format!("n{node}"), "--initial-cluster", &cluster])
+            .current_dir(data.path());
+        etcd.args(["--listen-peer-urls", &peers, "--initial-advertise-peer-urls", &peers]);
+        etcd.args(["--listen-client-urls", &clients, "--advertise-client-urls", &clients]);
+        let log = File::create(folder.path().join(format!("n{node}.log"))).unwrap();
+        Some(Running(etcd.stderr(log).spawn().unwrap()))
+    };
+    let mut servers = [0, 1, 2].map(start);
+    let check = || json(&["check", text_of(folder.path()), "--json"]);
+    let is_named = |(_, node): &(u64, String)| node.starts_with('n');
+    let (term, killed) = eventually("an election", || leaders(&check().1).pop().filter(is_named));
+    servers[killed[1..].parse::<usize>().unwrap()] = None;
+    let is_new = |(_, result): &(i32, Value)| {
+        leaders(result)
+            .pop()
+            .is_some_and(|(later, node)| later > term && node != killed)
+    };
+    let (code, result) = eventually("a new leader", || Some(check()).filter(is_new));
+    assert!(
+        code == 0 && named(&result, "held").contains(&"Election Safety".to_owned()),
+        "{result}"
+    );
+    let reasons = result["leaders"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|leader| leader["reason"].as_str().unwrap());
+    // On a busy machine, the node can have lost its leadership just before it was killed.
+    let mut reasons = reasons.filter(|reason| reason.starts_with(&killed));
+    assert!(
+        reasons.any(|reason| reason.contains("may have crashed") || reason.contains("stepped down")),
+        "{result}"
+    );
+}
+
+#[test]
+fn a_raft_in_python_passes_and_its_stale_reads_do_not() {
+    let folder = tempfile::tempdir().unwrap();
+    let (run, node) = (
+        folder.path().join("run.jsonl"),
+        in_repository("crates/cli/tests/raft_node.py"),
+    );
+    let test = ["test", "--json", "--rate", "50", "--out", text_of(&run)];
+    let (code, result) = json(&[&test[..], &["--", "python3", &node]].concat());
+    assert_eq!((code, named(&result, "broken")), (0, vec![]), "{result}");
+    for guarantee in ["Election Safety", "Log Matching", "Commit by Majority", "Linearizable"] {
+        assert!(named(&result, "held").contains(&guarantee.to_owned()), "{result}");
+    }
+    validate(&run);
+    assert!(
+        fs::read_to_string(&run).unwrap().contains("leads term"),
+        "the run has the nodes' own logs"
+    );
+    assert_eq!(json(&["check", text_of(&run), "--json"]), (code, result));
+
+    let (code, result) = json(
+        &[
+            &test[..],
+            &["--faults", "cut", "--rounds", "20", "--", "python3", &node, "stale"],
+        ]
+        .concat(),
+    );
+    assert_eq!(
+        (code, named(&result, "broken")),
+        (1, vec!["Linearizable".to_owned()]),
+        "{result}"
+    );
+    assert!(refused(&["test", "--out", text_of(&run), "--", "false"]).contains("has exited"));
+    assert!(refused(&["test", "--faults", "fire", "--", "true"]).contains("split-vote"));
+}
+
+#[test]
+fn no_child_outlives_a_test() {
+    for signal in ["-INT", "-KILL"] {
+        let folder = tempfile::tempdir().unwrap();
+        let script = r#"trap '' HUP INT TERM; read -r _; sleep 600 & echo $$ $! >> pids
+            echo '{"dest":"c0","body":{"type":"init_ok"}}'; wait"#;
+        let mut test = Command::new(FTQ);
+        test.args(["test", "--nodes", "2", "--patience", "600", "--", "sh", "-c", script])
+            .current_dir(folder.path());
+        let mut test = Running(test.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
+        let pids = eventually("the start", || {
+            fs::read_to_string(folder.path().join("pids"))
+                .ok()
+                .filter(|it| it.lines().count() == 2)
+        });
+        assert!(
+            Command::new("kill")
+                .args([signal, &test.0.id().to_string()])
+                .status()
+                .unwrap()
+                .success()
+        );
+        test.0.wait().unwrap();
+        let has_ended =
+            |pid: &str| fs::read_to_string(format!("/proc/{pid}/stat")).map_or(true, |stat| stat.contains(") Z "));
+        eventually("the end of all children", || {
+            pids.split_whitespace().all(has_ended).then_some(())
+        });
+    }
+}

@@ -1,0 +1,152 @@
+"""A small Raft for Maelstrom's protocol, which shares no code with raft-core. Its log begins at index 0, and followers pass calls on.
+
+With the argument `stale`, a leader answers reads from its own state.
+"""
+
+import json
+import queue
+import random
+import sys
+import threading
+import time
+
+lines = queue.Queue()
+
+
+def read_lines():
+    for line in sys.stdin:
+        lines.put(json.loads(line))
+    lines.put(None)
+
+
+class Node:
+    def __init__(self, init):
+        self.me = init["body"]["node_id"]
+        self.peers = [node for node in init["body"]["node_ids"] if node != self.me]
+        self.role, self.term, self.voted, self.leader = "follower", 0, None, None
+        self.log, self.commit, self.store, self.sent = [], -1, {}, 0
+        self.wait()
+        self.reply(init, type="init_ok")
+
+    def wait(self):
+        self.deadline = time.monotonic() + random.uniform(0.3, 0.6)
+
+    def send(self, dest, **body):
+        self.sent += 1
+        print(json.dumps({"src": self.me, "dest": dest, "body": {"msg_id": self.sent, **body}}), flush=True)
+
+    def reply(self, request, **body):
+        self.send(request["src"], in_reply_to=request["body"]["msg_id"], **body)
+
+    def term_at(self, index):
+        return self.log[index][1] if index >= 0 else -1
+
+    def tick(self):
+        if time.monotonic() < self.deadline:
+            return
+        if self.role == "leader":
+            self.deadline = time.monotonic() + 0.04
+            for peer in self.peers:
+                before = self.next[peer] - 1
+                fields = {"prevLogIndex": before, "prevLogTerm": self.term_at(before), "leaderCommit": self.commit}
+                self.send(peer, type="ae", term=self.term, entries=self.log[before + 1 :], **fields)
+            return
+        self.role, self.term, self.voted, self.votes = "candidate", self.term + 1, self.me, {self.me}
+        self.wait()
+        last = len(self.log) - 1
+        for peer in self.peers:
+            self.send(peer, type="rv", term=self.term, lastLogIndex=last, lastLogTerm=self.term_at(last))
+
+    def receive(self, message):
+        body = message["body"]
+        if body.get("term", 0) > self.term:
+            if self.role == "leader":
+                self.wait()
+            self.role, self.term, self.voted, self.leader = "follower", body["term"], None, None
+        getattr(self, "on_" + body["type"], self.on_call)(message, body)
+
+    def on_rv(self, message, body):
+        last = len(self.log) - 1
+        is_as_good = (body["lastLogTerm"], body["lastLogIndex"]) >= (self.term_at(last), last)
+        grants = body["term"] == self.term and self.voted in (None, message["src"]) and is_as_good
+        if grants:
+            self.voted = message["src"]
+            self.wait()
+        self.reply(message, type="rv_res", term=self.term, voteGranted=grants)
+
+    def on_rv_res(self, message, body):
+        if self.role == "candidate" and body["term"] == self.term and body["voteGranted"]:
+            self.votes.add(message["src"])
+            if 2 * len(self.votes) > len(self.peers) + 1:
+                print("leads term", self.term, file=sys.stderr)
+                self.role, self.deadline = "leader", 0
+                self.next = dict.fromkeys(self.peers, len(self.log))
+                self.match = dict.fromkeys(self.peers, -1)
+
+    def on_ae(self, message, body):
+        before = body["prevLogIndex"]
+        if body["term"] == self.term:
+            self.role, self.leader = "follower", message["src"]
+            self.wait()
+        if body["term"] < self.term or before >= len(self.log) or self.term_at(before) != body["prevLogTerm"]:
+            self.reply(message, type="ae_res", term=self.term, success=False)
+            return
+        for index, entry in enumerate(body["entries"], before + 1):
+            if index >= len(self.log) or self.term_at(index) != entry[1]:
+                self.log[index:] = [entry]
+        last = before + len(body["entries"])
+        self.apply(min(body["leaderCommit"], last))
+        self.reply(message, type="ae_res", term=self.term, success=True, match=last)
+
+    def on_ae_res(self, message, body):
+        peer = message["src"]
+        if self.role != "leader" or body["term"] != self.term:
+            return
+        if not body["success"]:
+            self.next[peer] = max(self.next[peer] - 20, 0)
+            return
+        self.match[peer] = max(self.match[peer], body["match"])
+        self.next[peer] = self.match[peer] + 1
+        index = sorted([len(self.log) - 1, *self.match.values()])[len(self.peers) // 2]
+        if self.term_at(index) == self.term:
+            self.apply(index)
+
+    def on_call(self, message, body):
+        if self.role == "leader" and body["type"] == "read" and "stale" in sys.argv:
+            self.reply(message, **self.execute(body))
+        elif self.role == "leader":
+            self.log.append([message, self.term])
+        elif self.leader and message["dest"] == self.me and "passed" not in body:
+            print(json.dumps({**message, "dest": self.leader, "body": {**body, "passed": True}}), flush=True)
+        else:
+            self.reply(message, type="error", code=11, text="no leader")
+
+    def apply(self, index):
+        while self.commit < index:
+            self.commit += 1
+            call = self.log[self.commit][0]
+            answer = self.execute(call["body"])
+            if self.role == "leader":
+                self.reply(call, **answer)
+
+    def execute(self, body):
+        value = self.store.get(body["key"])
+        if body["type"] == "read":
+            return {"type": "read_ok", "value": value}
+        if body["type"] == "cas" and value != body["from"]:
+            return {"type": "error", "code": 22}
+        self.store[body["key"]] = body.get("value", body.get("to"))
+        return {"type": body["type"] + "_ok"}
+
+
+threading.Thread(target=read_lines, daemon=True).start()
+node = Node(lines.get())
+while True:
+    try:
+        received = lines.get(timeout=0.01)
+        if received is None:
+            break
+        node.receive(received)
+    except queue.Empty:
+        pass
+    node.tick()
