@@ -100,3 +100,5 @@ const start = async () => {
   }
 };
 document.addEventListener("DOMContentLoaded", start);
+// The first screen is whole by then.
+window.addEventListener("ftqueue-started", () => import("./viewer-start.js").catch(() => {}));

@@ -8,7 +8,7 @@ use crate::opening::recorder_is_there;
 use crate::time::{look, now_us, presses};
 
 /// Returns the serious problems, each with its first elements.
-fn serious(page: &Page, axe: &str) -> Value {
+pub(crate) fn serious(page: &Page, axe: &str) -> Value {
     page.eval(&format!(
         "if (!window.axe) {{ {axe}; }}
          const {{ violations }} = await window.axe.run(document, {{ resultTypes: ['violations'] }});

@@ -34,6 +34,7 @@ mod losses;
 mod members;
 mod messages;
 mod opening;
+mod own_raft;
 mod panel_sizes;
 mod paper;
 mod pictures;

@@ -179,6 +179,7 @@ pub(crate) fn Gallery() -> impl IntoView {
                     <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up logs"</button>
                     <button data-do="alter-run" aria-haspopup="dialog" title=ALTERATIONS
                         on:click=act(|| question_views::call(|views| (views.open_alterations)(NodeId::NOBODY)))>"Alter the run"</button>
+                    <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
                     <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
                     <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>
                 </div>

@@ -35,6 +35,8 @@ pub(crate) fn Share() -> impl IntoView {
             }).collect_view()}
             <button data-do="embed" on:click=act(embedding::open)>"Embed…"</button>
             <button on:click=act(choose_file)>"Open a run…"</button>
+            // `www/viewer-start.js` listens for this click.
+            <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
             <button data-do="add-step" title="Write a lesson about this run" on:click=act(|| app().add_step())>"Add a step"</button>
         </div></details>
     }

@@ -15,7 +15,7 @@ pub enum Stage {
     FirstLeader,
     /// The simple layout is whole. The texts of all languages count, although a visitor loads one.
     SimpleLayout,
-    /// The recorder, the lessons, the views for questions and the code for the tab *Paper* are there too.
+    /// The recorder, the lessons, the views for questions, the viewer and the code for the tab *Paper* are there too.
     Everything,
 }
 
@@ -35,7 +35,8 @@ impl Stage {
     /// Returns the stage that first needs a file, by its path within a build.
     fn of(name: &str) -> Stage {
         let begins = |beginnings: &[&str]| beginnings.iter().any(|beginning| name.starts_with(beginning));
-        if begins(&["recorder", "split_questions", "questions"])
+        if begins(&["recorder", "split_questions", "questions", "viewer"])
+            || name.ends_with("viewer.txt")
             || name.ends_with("lessons.json")
             || name == excerpts::FILE
         {

@@ -1,4 +1,4 @@
-//! Compiles the page and its recorder to WebAssembly.
+//! Compiles the page, its recorder and its viewer to WebAssembly.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -38,6 +38,8 @@ impl Profile {
 const PAGE: &str = "page";
 /// The crate with the recorder, which the page fetches when the cluster runs.
 const RECORDER: &str = "recorder";
+/// The crate that shows the logs of other Rafts. The page fetches it when a person opens such logs.
+const VIEWER: &str = "viewer";
 
 /// In `www`, a script that the glue begins with: it decides which text may become an element or the address of a script.
 pub const GLUE_GUARD: &str = "glue.js";
@@ -105,18 +107,20 @@ impl Binder for GlueProgram<'_> {
     }
 }
 
-/// Compiles both modules and writes a `.js` and a `_bg.wasm` of each into `out`.
+/// Compiles all modules and writes a `.js` and a `_bg.wasm` of each into `out`.
 ///
 /// # Errors
 /// A compiler or tool fails, or the disk does.
 pub fn build(workspace: &Workspace, profile: Profile, binder: &dyn Binder, out: &Path) -> Result<()> {
     ensure_target(workspace, WASM_TARGET)?;
-    // Both modules carry one name, whatever is edited meanwhile: modules of two builds do not work together.
+    // All modules carry one name, whatever is edited meanwhile: modules of two builds do not work together.
     let build = workspace.build_hash()?;
     let modules = thread::scope(|scope| {
         let preparing = scope.spawn(|| binder.prepare());
         let modules = match profile {
-            Profile::Serve | Profile::Installed => compile_together(workspace, profile, &build, [PAGE, RECORDER]),
+            Profile::Serve | Profile::Installed => {
+                compile_together(workspace, profile, &build, [PAGE, RECORDER, VIEWER])
+            }
             Profile::Release => compile_apart(workspace, &build, out),
         };
         join(preparing)?;
@@ -133,10 +137,10 @@ pub fn build(workspace: &Workspace, profile: Profile, binder: &dyn Binder, out: 
     Ok(())
 }
 
-/// The files of the recorder. The page fetches them only after its first election.
-pub const RECORDER_FILES: [&str; 2] = ["recorder.js", "recorder_bg.wasm"];
+/// The files of the recorder and of the viewer. The page shows its first election without them.
+pub const LATER_FILES: [&str; 4] = ["recorder.js", "recorder_bg.wasm", "viewer.js", "viewer_bg.wasm"];
 
-/// Writes the page's module into `out`, calls `page_is_built`, and only then compiles the recorder. The profile is [`Profile::Serve`].
+/// Writes the page's module into `out`, calls `page_is_built`, and only then compiles the others. The profile is [`Profile::Serve`].
 ///
 /// # Errors
 /// A compiler or tool fails, or the disk or `page_is_built` does.
@@ -158,8 +162,8 @@ pub(crate) fn build_page_first(
     bind(workspace, profile, binder, PAGE, &page, out)?;
     page_is_built()?;
     // The page is named again, so the dependencies keep their features and are not compiled twice.
-    let [_, (_, recorder)] = compile_together(workspace, profile, &build, [PAGE, RECORDER])?;
-    bind(workspace, profile, binder, RECORDER, &recorder, out)
+    let [_, later @ ..] = compile_together(workspace, profile, &build, [PAGE, RECORDER, VIEWER])?;
+    (later.iter()).try_for_each(|(name, path)| bind(workspace, profile, binder, name, path, out))
 }
 
 fn bind(
@@ -232,7 +236,7 @@ const SMALLEST: [&str; 2] = ["profile.release.lto=\"fat\"", "profile.release.cod
 const KEEP_RELOCATIONS: &str = "target.wasm32-unknown-unknown.rustflags=[\"-Clink-args=--emit-relocs\"]";
 
 /// Compiles them side by side, each with its own settings, and splits the page's module.
-fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'static str, PathBuf); 2]> {
+fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'static str, PathBuf); 3]> {
     let compile = |name: &'static str| -> Result<PathBuf> {
         let target = wasm_target_folder(workspace).join(name);
         let subcommand = if name == PAGE { "rustc" } else { "build" };
@@ -249,6 +253,9 @@ fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'s
                 cargo.arg("--config");
                 cargo.arg(format!("profile.release.package.{small}.opt-level=\"z\""));
             }
+        } else {
+            // These two share most of their dependencies.
+            cargo.args(["--package", VIEWER]);
         }
         run(&mut cargo, &format!("compiling {name} to WebAssembly"))?;
         Ok(compiled(&target, Profile::Release, name))
@@ -262,7 +269,8 @@ fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'s
     let mut split = release_tool(workspace)?;
     split.arg("split").args([&page, &first]).arg(out).arg(PAGE);
     run(&mut split, "splitting the page's module")?;
-    Ok([(PAGE, first), (RECORDER, recorder)])
+    let viewer = recorder.with_file_name(VIEWER).with_extension("wasm");
+    Ok([(PAGE, first), (RECORDER, recorder), (VIEWER, viewer)])
 }
 
 /// Returns the program of the package `site-release`.

@@ -31,7 +31,7 @@ pub fn make(workspace: &Workspace, profile: Profile, audience: Audience) -> Resu
     Ok(site)
 }
 
-/// Builds the site for developers, and calls `can_run` with its folder as soon as only [`compile::RECORDER_FILES`] are missing.
+/// Builds the site for developers, and calls `can_run` with its folder as soon as only [`compile::LATER_FILES`] are missing.
 ///
 /// # Errors
 /// A compiler or tool fails, or the disk does.

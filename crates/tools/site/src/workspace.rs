@@ -28,7 +28,9 @@ pub const BROWSER_TESTS: &str = "tests";
 pub const NATIVE_PACKAGES: [&str; 3] = ["--workspace", "--exclude", BROWSER_TESTS];
 
 /// Folders under `crates` that neither the page nor a node is compiled from.
-const NOT_IN_NODES: [&str; 5] = ["cli", "commands", "page", "server", "tools"];
+const NOT_IN_NODES: [&str; 8] = [
+    "cli", "commands", "foreign", "page", "server", "tester", "tools", "viewer",
+];
 
 impl Workspace {
     /// Asks cargo for the workspace that this program belongs to.

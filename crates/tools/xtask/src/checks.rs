@@ -97,6 +97,7 @@ const IN_FIREFOX: &[&str] = &[
     "lifecycle::the_page_before_in_the_same_tab_gives_its_cluster_up",
     "lifecycle::who_goes_away_and_comes_back_has_their_cluster_again",
     "losses::a_cluster_with_two_wiped_disks_of_three_waits_until_a_person_recovers_it",
+    "own_raft::a_student_pastes_a_red_test_marks_a_line_and_sees_our_run_beside_it",
     "promises::when_the_recorder_stops_who_asked_it_and_who_asks_is_told",
     "policy::nothing_that_the_page_does_is_against_its_policy",
     "site::a_sub_path_and_then_no_network",
@@ -166,7 +167,10 @@ pub fn run_groups(workspace: &Workspace, groups: &[Group]) -> Stages {
     let wasm_tools = LazyLock::new(|| provided(tools::ensure_wasm_tools(workspace)));
     let firefox = LazyLock::new(engine(Engine::Firefox));
     let webkit = LazyLock::new(engine(Engine::WebKit));
-    let python = LazyLock::new(|| tools::python_packages(workspace));
+    let python = LazyLock::new(|| {
+        packages::add_etcd_and_go();
+        tools::python_packages(workspace)
+    });
     std::thread::scope(|scope| {
         // Missing tools are installed while the first stages compile, in the order in which they are needed.
         scope.spawn(|| {

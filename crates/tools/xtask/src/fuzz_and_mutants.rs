@@ -8,7 +8,7 @@ use crate::tools;
 use site::workspace::{NATIVE_PACKAGES, Workspace, run};
 
 /// The fuzz targets. Each is a program of the package `fuzz`.
-pub const FUZZ_TARGETS: [&str; 11] = [
+pub const FUZZ_TARGETS: [&str; 14] = [
     "frame",
     "kept",
     "wal",
@@ -20,6 +20,9 @@ pub const FUZZ_TARGETS: [&str; 11] = [
     "lesson",
     "logs",
     "question",
+    "foreign",
+    "patterns",
+    "maelstrom",
 ];
 /// The crates that `cargo xtask mutants` changes.
 const MUTATED: [&str; 2] = ["raft-core", "ftqueue"];

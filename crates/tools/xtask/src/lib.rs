@@ -8,6 +8,7 @@ pub mod checks;
 pub mod endurance;
 pub mod engines;
 pub mod fixtures;
+pub mod foreign;
 pub mod fuzz_and_mutants;
 pub mod image;
 pub mod machine;

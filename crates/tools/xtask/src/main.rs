@@ -12,7 +12,7 @@ use std::time::Instant;
 
 use anyhow::{Result, bail};
 use clap::{Args, Parser, Subcommand, ValueEnum};
-use site::compile::{GlueProgram, Profile, RECORDER_FILES, release_tool};
+use site::compile::{GlueProgram, LATER_FILES, Profile, release_tool};
 use site::layout::{self, Audience};
 use site::workspace::Workspace;
 use xtask::bench::{self, Endurance};
@@ -99,6 +99,16 @@ enum Task {
     /// TLC needs Java. Without --tlc, pip installs a copy of 2020 that is pinned by its hash.
     #[command(verbatim_doc_comment)]
     Spec(Spec),
+    /// Checks the readers against a folder of real logs and histories of other Rafts
+    ///
+    /// Each file must be recognised. The runs that crates/foreign/tests/all/folder.rs lists must also
+    /// have their known leaders and verdicts.
+    #[command(verbatim_doc_comment)]
+    Foreign {
+        /// The folder
+        #[arg(value_name = "DIR")]
+        folder: PathBuf,
+    },
     /// Writes the kept runs again, after a change to the core, the simulator or a format
     ///
     /// Tests open the saved runs in tests/kept, and the fuzzer starts from the inputs in fuzz/corpus.
@@ -322,6 +332,7 @@ fn run_task(task: Task) -> Result<ExitCode> {
         Task::Test(task) => test(&task),
         Task::Fuzz(task) => fuzz(&task),
         Task::Spec(task) => check_spec(&task),
+        Task::Foreign { folder } => xtask::foreign::check(&Workspace::find()?, &folder).map(|()| ExitCode::SUCCESS),
         Task::KeptRuns => kept_runs(),
         Task::Mutants(task) => {
             fuzz_and_mutants::mutants(&Workspace::find()?, &task.options).map(|()| ExitCode::SUCCESS)
@@ -370,7 +381,7 @@ fn serve(task: &Serve) -> Result<ExitCode> {
                 seconds()
             );
             show(Hosted {
-                unfinished: &RECORDER_FILES,
+                unfinished: &LATER_FILES,
                 ..Hosted::at_root(site.to_owned())
             });
         })?;

@@ -45,6 +45,21 @@ pub(crate) fn ensure(program: &str) -> Result<()> {
     install(&[program])
 }
 
+/// Installs etcd, whose logs a test reads, and Go, in which a test runs an emitter. Without them, these tests say that they skip.
+pub(crate) fn add_etcd_and_go() {
+    let programs = [("etcd", "etcd-server"), ("go", "golang-go")].into_iter();
+    let missing: Vec<&str> = programs
+        .filter(|(program, _)| find(program).is_none())
+        .map(|(_, package)| package)
+        .collect();
+    if !missing.is_empty()
+        && can_install()
+        && let Err(error) = install(&missing)
+    {
+        eprintln!("{error:#}");
+    }
+}
+
 /// Reports whether this system uses Debian packages.
 pub(crate) fn is_debian() -> bool {
     Path::new("/etc/debian_version").exists()

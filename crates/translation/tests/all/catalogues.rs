@@ -5,12 +5,12 @@ use std::fs;
 
 use translation::{Catalogue, Template, Translator};
 
-use crate::literals::{self, root};
+use crate::literals::{self, Literal, root};
 
 const NOT_SHOWN: &str = "crates/translation/tests/not_shown.txt";
 
 /// Returns the path and the catalogue of each language that the page offers besides English.
-fn catalogues() -> Vec<(String, Catalogue)> {
+fn catalogues(name: &str) -> Vec<(String, Catalogue)> {
     let html = fs::read_to_string(root().join("www/index.html")).unwrap();
     let list = html
         .split_once("data-languages=\"en=English,")
@@ -20,7 +20,7 @@ fn catalogues() -> Vec<(String, Catalogue)> {
         .unwrap()
         .0;
     let read = |language: &str| {
-        let path = format!("www/texts/{}/page.txt", language.split_once('=').unwrap().0);
+        let path = format!("www/texts/{}/{name}.txt", language.split_once('=').unwrap().0);
         let file = fs::read_to_string(root().join(&path)).unwrap();
         let catalogue = Catalogue::parse(&file).unwrap_or_else(|error| panic!("{path}, {error}"));
         (path, catalogue)
@@ -48,12 +48,14 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 
 #[test]
 fn each_entry_belongs_to_a_text_of_the_code() {
-    let patterns: BTreeSet<String> = literals::all()
-        .iter()
-        .map(|literal| literal.template.pattern())
-        .collect();
+    check_entries("page", &literals::all());
+    check_entries("viewer", &literals::of_viewer());
+}
+
+fn check_entries(name: &str, literals: &[Literal]) {
+    let patterns: BTreeSet<String> = literals.iter().map(|literal| literal.template.pattern()).collect();
     let known: BTreeSet<&str> = patterns.iter().flat_map(|pattern| words(pattern)).collect();
-    for (path, catalogue) in catalogues() {
+    for (path, catalogue) in catalogues(name) {
         let (mut seen, mut stale) = (BTreeSet::new(), Vec::new());
         for entry in catalogue.entries() {
             let pattern = entry.english.pattern();
@@ -73,9 +75,13 @@ fn each_entry_belongs_to_a_text_of_the_code() {
 
 #[test]
 fn each_text_of_the_code_has_a_translation() {
+    check_texts("page", &literals::all());
+    check_texts("viewer", &literals::of_viewer());
+}
+
+fn check_texts(name: &str, literals: &[Literal]) {
     let not_shown = fs::read_to_string(root().join(NOT_SHOWN)).unwrap();
-    let literals = literals::all();
-    for (path, catalogue) in catalogues() {
+    for (path, catalogue) in catalogues(name) {
         let mut settled: BTreeSet<String> = not_shown
             .lines()
             .filter_map(Template::parse)
@@ -107,7 +113,7 @@ fn each_text_of_the_code_has_a_translation() {
 #[test]
 fn the_title_of_each_rule_is_translated_between_quotation_marks() {
     let rules = fs::read_to_string(root().join("www/texts/en/rules.txt")).unwrap();
-    for (path, catalogue) in catalogues() {
+    for (path, catalogue) in catalogues("page") {
         let translator = Translator::new(catalogue);
         let lines = rules.lines().filter(|line| !line.starts_with('#'));
         for title in lines.filter_map(|line| line.split(" | ").nth(1)) {

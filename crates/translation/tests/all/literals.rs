@@ -27,9 +27,14 @@ const SHOWN: [&str; 19] = [
     "sim/src/world",
     "sim/src/disk.rs",
 ];
+/// The same for the viewer, which has a catalogue of its own.
+const SHOWN_IN_VIEWER: [&str; 3] = ["viewer/src", "observed/src", "foreign/src/problem.rs"];
 /// Endings of the names of files and folders among them whose texts are for programs, scripts or the command line.
-const FOR_OTHERS: [&str; 15] = [
+const FOR_OTHERS: [&str; 18] = [
     "tests.rs",
+    "observed/src/published.rs",
+    "recorder/src/files/raft_events.rs",
+    "recorder/src/any_run.rs",
     "page/src/state/questions.rs",
     "recorder/src/why/topic.rs",
     "script_api.rs",
@@ -46,8 +51,20 @@ const FOR_OTHERS: [&str; 15] = [
     "lessons/src/draft.rs",
 ];
 /// A literal after one of these is for programmers or for the browser.
-const CODE_BEFORE: [&str; 17] = [
+const CODE_BEFORE: [&str; 29] = [
     "expect(",
+    " el(",
+    "[el(",
+    "(el(",
+    "svg(",
+    "part(",
+    "within(",
+    ".attr(",
+    ".label(",
+    ".on(",
+    ".set(",
+    ".get(",
+    "alias =",
     "panic!(",
     "unreachable!(",
     "find(",
@@ -88,7 +105,16 @@ pub(crate) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-/// Returns the literals of the Rust sources, and the texts of the document.
+/// Returns the literals of the viewer's sources.
+pub(crate) fn of_viewer() -> Vec<Literal> {
+    let mut found = Vec::new();
+    for path in SHOWN_IN_VIEWER {
+        read(&format!("crates/{path}"), &mut found);
+    }
+    found
+}
+
+/// Returns the literals of the page's Rust sources, and the texts of the document.
 pub(crate) fn all() -> Vec<Literal> {
     let mut found = Vec::new();
     for path in SHOWN {

@@ -98,7 +98,7 @@ fn third_party(workspace: &Workspace) -> Result<String> {
     Ok(notices.into_text())
 }
 
-/// Checks the licences of `ftq` and of both WebAssembly modules. Returns the name and version of each of their crates.
+/// Checks the licences of `ftq` and of all WebAssembly modules. Returns the name and version of each of their crates.
 fn used_crates(workspace: &Workspace, packages: &[Value]) -> Result<BTreeSet<String>> {
     let program = tools::ensure_cargo_deny(workspace)?;
     let mut used = BTreeSet::new();
@@ -106,6 +106,7 @@ fn used_crates(workspace: &Workspace, packages: &[Value]) -> Result<BTreeSet<Str
         ("ftq", &*static_program::target(), &["--features", "evaluate"][..]),
         ("page", WASM_TARGET, &["--features", "split"]),
         ("recorder", WASM_TARGET, &[]),
+        ("viewer", WASM_TARGET, &[]),
     ] {
         let is_wanted = |package: &&Value| package["name"] == name && package["source"].is_null();
         let package = packages

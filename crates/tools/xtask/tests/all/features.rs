@@ -48,9 +48,9 @@ fn the_tests_of_the_page_enable_all_features_of_the_native_tests() {
     }
 }
 
-/// `cargo xtask serve` compiles the page, and then the page with the recorder. The second step must not compile the page again.
+/// `cargo xtask serve` compiles the page, and then the page with the recorder and the viewer. The second step must not compile the page again.
 #[test]
-fn the_page_enables_all_features_that_the_recorder_needs_of_their_shared_crates() {
+fn the_page_enables_all_features_that_later_modules_need_of_their_shared_crates() {
     let page = [
         "--target",
         "wasm32-unknown-unknown",
@@ -59,12 +59,12 @@ fn the_page_enables_all_features_that_the_recorder_needs_of_their_shared_crates(
         "--package",
         "page",
     ];
-    let both = features(&[&page[..], &["--package", "recorder"]].concat());
+    let both = features(&[&page[..], &["--package", "recorder", "--package", "viewer"]].concat());
     for (package, enabled) in features(&page) {
         let missing: Vec<_> = both[&package].difference(&enabled).collect();
         assert!(
             missing.is_empty(),
-            "the recorder enables {missing:?} of {package}, but the page does not: add them to crates/page/Cargo.toml"
+            "the recorder or the viewer enables {missing:?} of {package}, but the page does not: add them to crates/page/Cargo.toml"
         );
     }
 }
