@@ -33,7 +33,7 @@ pub const IDENTITY: Identity = Identity {
 pub type Target = (&'static str, fn(&[u8]));
 
 /// All fuzz targets. Each has a program in `targets/` and a corpus file in `corpus/`, both with its name.
-pub const TARGETS: [Target; 11] = [
+pub const TARGETS: [Target; 14] = [
     ("frame", frame),
     ("kept", kept),
     ("wal", wal_file),
@@ -45,6 +45,9 @@ pub const TARGETS: [Target; 11] = [
     ("lesson", lesson),
     ("logs", logs),
     ("question", question),
+    ("foreign", foreign_file),
+    ("patterns", patterns),
+    ("maelstrom", maelstrom),
 ];
 
 /// Decodes a frame from a peer, a page or a Worker. An accepted frame must be written again with the same meaning.
@@ -235,4 +238,46 @@ pub fn question(bytes: &[u8]) {
         Ok(topic) => assert_eq!(topic.to_string().parse(), Ok(topic)),
         Err(why) => assert!(!why.is_empty()),
     }
+}
+
+/// Reads a file of another Raft, in whatever format. Its runs must be judged and drawn, and their lines must exist.
+pub fn foreign_file(bytes: &[u8]) {
+    show_foreign(bytes, None);
+}
+
+/// Reads patterns, and with them the log that follows a line "and".
+pub fn patterns(bytes: &[u8]) {
+    let text = String::from_utf8_lossy(bytes);
+    let (patterns, log) = text.split_once("\nand\n").unwrap_or((&text, ""));
+    show_foreign(log.as_bytes(), Some(patterns));
+}
+
+fn show_foreign(bytes: &[u8], patterns: Option<&str>) {
+    let mut files = foreign::Files::default();
+    let opened = files
+        .add("file", bytes.to_vec())
+        .and_then(|()| viewer::Session::open(files.clone(), patterns, |_| ()));
+    let responses = match opened {
+        Ok(mut session) => session.take_responses(),
+        Err(problem) => return assert!(problem.to_string().len() > 20),
+    };
+    let viewer::protocol::Response::Report(report) = &responses[0] else {
+        panic!("the report comes first");
+    };
+    let proofs = report.guarantees.iter().flat_map(|judged| &judged.lines);
+    assert!(
+        !report.headline.is_empty()
+            && proofs
+                .into_iter()
+                .all(|(source, _)| files.line(source.place.line).is_some())
+    );
+}
+
+/// Reads messages between the nodes of a program. What is concluded from them must be a valid run.
+pub fn maelstrom(bytes: &[u8]) {
+    let mut reader = observed::published::Reader::default();
+    for record in tester::of_lines(&String::from_utf8_lossy(bytes), &tester::Fields::default()) {
+        assert_eq!(reader.add(&record, observed::Line::default(), None), Ok(()));
+    }
+    observed::judge(&reader.finish().expect("five nodes are within the limits"));
 }

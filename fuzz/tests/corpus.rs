@@ -64,7 +64,7 @@ fn plant_seeds() {
 }
 
 /// Returns valid bytes of each kind, from scenarios and their seeds.
-fn seeds() -> [(&'static str, Vec<Vec<u8>>); 11] {
+fn seeds() -> [(&'static str, Vec<Vec<u8>>); 14] {
     let lines = [
         "create_queue 7",
         "get_qid 7",
@@ -127,6 +127,9 @@ fn seeds() -> [(&'static str, Vec<Vec<u8>>); 11] {
             recorder::why::EXAMPLES.map(|text| text.as_bytes().to_vec()).to_vec(),
         ),
         ("logs", logs.map(|text| text.as_bytes().to_vec()).to_vec()),
+        ("foreign", foreign_files()),
+        ("patterns", patterns_with_logs()),
+        ("maelstrom", messages_of_programs()),
     ]
 }
 
@@ -393,4 +396,82 @@ fn bytes_of(part: FilePart) -> Vec<u8> {
         FilePart::Bytes(bytes) => bytes,
         FilePart::End { .. } | FilePart::Nothing => Vec::new(),
     }
+}
+
+fn sample(name: &str) -> String {
+    std::fs::read_to_string(format!(
+        "{}/../crates/foreign/tests/samples/{name}",
+        env!("CARGO_MANIFEST_DIR")
+    ))
+    .unwrap()
+}
+
+fn foreign_files() -> Vec<Vec<u8>> {
+    let logs = [
+        "etcd-3.4-plain/n2.log",
+        "hashicorp/alpha.log",
+        "hashicorp/beta.log",
+        "tikv/store.log",
+        "course/two-tests.log",
+    ];
+    let others = [
+        "{:type :invoke, :f :cas, :value [0 [1 2]], :process 1, :time 5}\n{:type :ok, :f :cas, :process 1, :time 9}\n",
+        "INFO  jepsen.util - 3\t:invoke\t:read\tnil\nINFO  jepsen.util - 3\t:ok\t:read\t2\n",
+        r#"const data = {"Partitions":[{"History":[{"Start":0,"End":1,"Description":"put('k', 'v')"}]}],"Annotations":[{"Tag":"$ Failure","Description":"crash = [1]"}]}"#,
+        r#"{"ts":1.5,"event":{"name":"InitState","nid":"1","state":{"term":2,"commit":5},"role":"StateLeader","log":5}}"#,
+    ];
+    let kinds = [
+        r#""role","role":"leader","term":1,"time":1"#,
+        r#""append","index":1,"previous_term":0,"entries":[{"term":1,"command":"x"}]"#,
+        r#""all_messages","voters":3"#,
+        r#""send","to":"b","id":1,"index":1,"previous_term":0,"entry_terms":[1]"#,
+        r#""commit","index":1"#,
+        r#""snapshot","index":1,"entry_term":1"#,
+        r#""call","f":"write","value":1"#,
+        r#""return","outcome":"ok""#,
+    ];
+    let events = kinds
+        .map(|kind| format!("{{\"version\":1,\"node\":\"a\",\"kind\":{kind}}}\n"))
+        .concat();
+    let mut files = foreign::Files::default();
+    files.add("a", others[0].into()).unwrap();
+    let gzip = b"\x1f\x8b\x08\x08\0\0\0\0\0\x03n\0\x01\x02\0\xfd\xffa\n\0\0\0\0\0\0\0\0".to_vec();
+    let texts = logs
+        .map(sample)
+        .into_iter()
+        .chain(others.map(str::to_owned))
+        .chain([events]);
+    texts
+        .map(String::into_bytes)
+        .chain([files.bundle(None), gzip])
+        .collect()
+}
+
+fn patterns_with_logs() -> Vec<Vec<u8>> {
+    let log = sample("course/two-tests.log");
+    let patterns = [
+        &sample("course/two-tests.patterns"),
+        "role: became a {role}",
+        "time: {start}{time}\nunit: 1 ms\nwarning: {*}vote",
+        "node: S{node}\nappend: applies {index} = {command}\ncommit: applies {index}",
+        "length: T{last}\nsend: to {to}\nignore: TIMR\nstart: starts\nguessed: yes",
+    ];
+    patterns
+        .map(|patterns| format!("{patterns}\nand\n{log}").into_bytes())
+        .into()
+}
+
+fn messages_of_programs() -> Vec<Vec<u8>> {
+    let requests = [
+        r#""last_log_index":-1,"last_log_term":0"#,
+        r#""type":"pre_vote","lastLogIndex":2,"lastLogTerm":1"#,
+        r#""prev_log_index":1,"prev_log_term":1,"entries":[["a",1]],"leader_commit":2"#,
+        r#""prevLogIndex":0,"entries":[{"term":1,"index":1,"op":{"type":"write","key":1}}]"#,
+        r#""last_included_index":4,"data":[1]"#,
+    ];
+    let answer = r#"{"src":"n1","dest":"n0","body":{"term":1,"success":true,"in_reply_to":1}}"#;
+    let pair = |fields| {
+        format!("{{\"src\":\"n0\",\"dest\":\"n1\",\"body\":{{\"msg_id\":1,\"term\":1,{fields}}}}}\n{answer}\n")
+    };
+    requests.map(|fields| pair(fields).into_bytes()).into()
 }
