@@ -144,8 +144,16 @@ impl Files {
         Files::check_size(self.all.len() + 1, (self.bytes + text.len()) as u64)?;
         if name.ends_with(PATTERNS_ENDING) {
             self.patterns = Some(text);
-        } else if !text.is_empty() && self.all.iter().any(|file| file.text == text) {
-            self.notices.push(Notice::Twice(name).text());
+        } else if let Some(twin) = self.all.iter_mut().find(|file| !text.is_empty() && file.text == text) {
+            // The copy has the longer name, as in `n1 (1).log`.
+            let mut copy = name.to_owned();
+            if twin
+                .name
+                .starts_with(name.rsplit_once('.').map_or(name, |(stem, _)| stem))
+            {
+                std::mem::swap(&mut copy, &mut twin.name);
+            }
+            self.notices.push(Notice::Twice(&copy).text());
         } else {
             self.bytes += text.len();
             self.all.push(File::new(name, text));

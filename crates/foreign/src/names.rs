@@ -1,5 +1,7 @@
 //! Gives files the short names by which people know their nodes.
 
+use std::collections::{BTreeMap, HashMap};
+
 use crate::files::Files;
 
 /// The endings that say nothing about a node.
@@ -26,4 +28,22 @@ pub(crate) fn short_names(files: &Files, which: &[u32]) -> Vec<String> {
         paths.iter_mut().for_each(|path| path.truncate(path.len() - 1));
     }
     paths.iter().map(|path| path.join("/")).collect()
+}
+
+/// Returns the parts of each log, oldest first: `n1.log.2.gz`, `n1.log.1`, `n1.log`. Without `n1.log`, the numbers may be those of nodes.
+pub(crate) fn rotations(files: &Files, which: &[u32]) -> Vec<Vec<u32>> {
+    let name = |file: u32| files.all[file as usize].name.as_str();
+    let by_name: HashMap<&str, u32> = which.iter().map(|file| (name(*file), *file)).collect();
+    let mut logs: BTreeMap<u32, Vec<(u64, u32)>> = BTreeMap::new();
+    for file in which {
+        let numbered = name(*file).trim_end_matches(".gz").rsplit_once('.');
+        let older = numbered.and_then(|(base, age)| Some((*by_name.get(base)?, age.parse().ok()?)));
+        let (newest, age) = older.unwrap_or((*file, 0));
+        logs.entry(newest).or_default().push((age, *file));
+    }
+    let in_order = |mut parts: Vec<(u64, u32)>| {
+        parts.sort_unstable();
+        parts.into_iter().rev().map(|(_, file)| file).collect()
+    };
+    logs.into_values().map(in_order).collect()
 }

@@ -66,7 +66,7 @@ pub fn read(
         bytes_done: 0,
     };
     let mut runs = servers::read(scan, &of(Format::Server))?;
-    runs.push(published::read(scan, &of(Format::Published))?);
+    runs.extend(published::read(scan, &of(Format::Published), &titles)?);
     runs.push(etcd_trace::read(scan, &of(Format::EtcdTrace))?);
     for file in of(Format::Jepsen) {
         runs.push(jepsen::read(scan, file, &titles[file as usize])?);

@@ -4,6 +4,7 @@ use observed::{Builder, Clock, Kind, Line};
 
 use crate::files::{File, Files};
 use crate::problem::{Notice, Problem};
+use crate::timestamp;
 
 /// The number of lines between two reports of progress.
 const LINES_A_REPORT: u32 = 8_192;
@@ -33,9 +34,36 @@ impl<'a> Scan<'a> {
     pub(crate) fn each_line(
         &mut self,
         file: u32,
+        read: impl FnMut(Line, &'a str) -> Result<(), Problem>,
+    ) -> Result<(), Problem> {
+        self.each_line_of(file, 1..=self.file(file).lines(), read)
+    }
+
+    /// Calls `read` with each line of a log, oldest first. `journalctl -r` and many web consoles write the newest line first.
+    pub(crate) fn each_line_by_age(
+        &mut self,
+        file: u32,
+        read: impl FnMut(Line, &'a str) -> Result<(), Problem>,
+    ) -> Result<(), Problem> {
+        let (log, last) = (self.file(file), self.file(file).lines());
+        let some = (1..=last).step_by(last as usize / 50 + 1);
+        let times: Vec<i64> = some
+            .filter_map(|number| Some(timestamp::first(log.line(number)?)?.1.at_us))
+            .collect();
+        match times.windows(2).map(|pair| (pair[1] - pair[0]).signum()).sum::<i64>() {
+            ..0 => self.each_line_of(file, (1..=last).rev(), read),
+            _ => self.each_line(file, read),
+        }
+    }
+
+    fn each_line_of(
+        &mut self,
+        file: u32,
+        numbers: impl Iterator<Item = u32>,
         mut read: impl FnMut(Line, &'a str) -> Result<(), Problem>,
     ) -> Result<(), Problem> {
-        for (number, text) in (1..).zip(self.file(file).text().split_terminator('\n')) {
+        for number in numbers {
+            let text = self.file(file).line(number).unwrap_or_default();
             self.advance(text.len() + 1, number)?;
             read(Line { file, number }, text)?;
         }

@@ -15,7 +15,7 @@ use aho_corasick::{AhoCorasick, MatchKind};
 use observed::{Line, Run};
 
 use crate::files::File;
-use crate::names::short_names;
+use crate::names::{rotations, short_names};
 use crate::problem::Problem;
 use crate::scan::{Scan, after, drop_if_cut, step_us, word};
 use crate::timestamp::{self, Timestamp};
@@ -80,11 +80,15 @@ pub(crate) fn recognises(text: &str) -> bool {
 pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Problem> {
     let mut clusters: BTreeMap<(Library, Option<u64>), Cluster> = BTreeMap::new();
     let mut events = 0;
-    for number in files {
-        let file = scan.file(*number);
-        let (has_pre_vote, has_starts) = (file.text().contains("pre-vot"), file.text().contains("newRaft"));
+    let mut parts = Vec::new();
+    for log in rotations(scan.files, files) {
+        let has = ["pre-vot", "newRaft"].map(|word| log.iter().any(|part| scan.file(*part).text().contains(word)));
+        parts.extend(log.iter().map(|part| (*part, log[log.len() - 1], has)));
+    }
+    for (number, newest, [has_pre_vote, has_starts]) in parts {
+        let file = scan.file(number);
         let mut previous: Option<Timestamp> = None;
-        scan.each_line(*number, |line, text| {
+        scan.each_line_by_age(number, |line, text| {
             let Some(found) = PHRASES.0.find(text) else {
                 return Ok(());
             };
@@ -108,7 +112,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
                 before: &text[..found.start()],
                 after: &text[found.end()..],
             };
-            let first = cluster.begin_line(line.file, tag_of(text), time);
+            let first = cluster.begin_line(newest, tag_of(text), time);
             match library {
                 Library::Etcd => etcd::read(&sentence, has_starts, cluster),
                 Library::Hashicorp => hashicorp::read(&sentence, has_pre_vote, cluster),

@@ -106,9 +106,12 @@ fn check_history(run: &Run, first: usize, events: &[Event], findings: &mut Findi
 impl Life {
     /// Notes an event of this node, and checks that its term and its commit index do not fall.
     fn follow(&mut self, position: usize, event: &Event, findings: &mut Findings<'_>) {
-        if let Kind::Start { .. } | Kind::Wipe = event.kind {
+        if let Kind::Start { .. } | Kind::Wipe | Kind::Stop = event.kind {
             (self.term, self.commit) = (None, None);
-            if self.started.replace(position).is_some() && event.kind != (Kind::Start { may_be_empty: false }) {
+            if event.kind != Kind::Stop
+                && self.started.replace(position).is_some()
+                && event.kind != (Kind::Start { may_be_empty: false })
+            {
                 self.maybe_emptied = Some(position);
             }
         }

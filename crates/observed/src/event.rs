@@ -97,6 +97,8 @@ pub enum Kind {
     Term,
     /// A node gives its vote. The voter or the candidate reports this.
     Vote(Box<Vote>),
+    /// The node forgets its vote, and stays in its term.
+    ForgetsVote,
     /// The line proves that a node has led a term.
     Led(Node, u64),
     /// The reporting node believes that a node leads a term. It may be wrong.
@@ -115,6 +117,8 @@ pub enum Kind {
     Commit(u64),
     /// The node applies an entry.
     Apply(u64, Box<Entry>),
+    /// The state of the node's machine after this index, or a hash of it.
+    State(u64, Text),
     /// The node sends a message.
     Send(Box<Message>),
     /// The node receives a message.

@@ -78,7 +78,7 @@ record! {
     f: String,
     /// The register of a call.
     key: Value,
-    /// The argument or the result of a call.
+    /// The argument or the result of a call, or a state.
     value: Value,
     /// How a call ended.
     outcome: Outcome,
@@ -164,6 +164,11 @@ impl Reader {
             "reset" => Ok(Kind::Reset),
             "role" => record.role.map(Kind::Role).ok_or("role"),
             "vote" => vote(record, builder),
+            "forget_vote" => Ok(Kind::ForgetsVote),
+            "state" => index.and_then(|index| {
+                let state = text_of(record.value.as_ref(), builder).ok_or("value")?;
+                Ok(Kind::State(index, state))
+            }),
             "append" => append(record, builder),
             "truncate" => index.map(Kind::Truncate),
             "snapshot" => index.and_then(|index| {
@@ -302,6 +307,12 @@ fn text_of(value: Option<&Value>, builder: &mut Builder) -> Option<Text> {
     let mut value = value.filter(|value| !value.is_null())?.clone();
     // Two nodes can write the keys of one command in different orders.
     value.sort_all_objects();
+    if let Some(whole) = value
+        .as_f64()
+        .filter(|number| value.is_f64() && number.fract() == 0.0 && number.abs() < 1e15)
+    {
+        value = (whole as i64).into();
+    }
     Some(builder.text(&plain(&value)))
 }
 

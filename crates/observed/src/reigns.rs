@@ -190,7 +190,9 @@ fn explain(run: &Run, old: &mut Reign, ended: Option<usize>, own: &[usize], new:
     let has_stepped_down = ended.is_some_and(|ended| ended <= new.event && !is_start(ended));
     let is_silent = !has_stepped_down && after.first().is_none_or(|next| is_start(*next));
     let last = before.last().copied().unwrap_or(0).max(old.event);
-    let from_us = if has_stepped_down {
+    // A message shows only that the leader has stepped down before.
+    let is_exact = has_stepped_down && ended.is_some_and(|ended| !run.events[ended].is_inferred);
+    let from_us = if is_exact {
         old.until_us
     } else {
         let between = &run.events[if is_silent { last } else { old.event }..new.event];
@@ -201,7 +203,7 @@ fn explain(run: &Run, old: &mut Reign, ended: Option<usize>, own: &[usize], new:
     }
     let leaderless = Leaderless {
         us: new.from_us - from_us,
-        is_exact: has_stepped_down,
+        is_exact,
     };
     new.leaderless = Some(leaderless).filter(|it| run.clock != Clock::Order && it.us > 0);
     let end = ended.filter(|_| has_stepped_down);
@@ -210,6 +212,10 @@ fn explain(run: &Run, old: &mut Reign, ended: Option<usize>, own: &[usize], new:
         None if end.is_some_and(|end| run.events[end].kind == Kind::Stop) => {
             (format!("{name} has stopped as the leader."), end)
         }
+        None if let Some(term) = end.and_then(|end| learned_term(&run.events[end], old)) => (
+            format!("{name} stepped down, because it learned of the higher term {term}."),
+            end,
+        ),
         None if has_stepped_down => (format!("{name} stepped down, and its lines do not say why."), end),
         None if own.is_empty() => (format!("The log of the previous leader, {name}, is missing."), None),
         None if is_silent => {
@@ -218,12 +224,12 @@ fn explain(run: &Run, old: &mut Reign, ended: Option<usize>, own: &[usize], new:
                 Some(start) => {
                     let again = run.clock.text(run.events[*start].at_us);
                     let text = format!(
-                        "{name} has probably crashed: its last line about Raft is at {since}, and it starts again at {again}."
+                        "{name} has probably crashed: its last recognised line is at {since}, and it starts again at {again}."
                     );
                     (text, Some(*start))
                 }
                 None => (
-                    format!("{name} may have crashed or lost its connection: its last line about Raft is at {since}."),
+                    format!("{name} may have crashed or lost its connection: its last recognised line is at {since}."),
                     Some(last),
                 ),
             }
@@ -234,6 +240,12 @@ fn explain(run: &Run, old: &mut Reign, ended: Option<usize>, own: &[usize], new:
         ),
     };
     (new.reason, new.reason_event) = (reason, event);
+}
+
+/// Returns the term in which a leader has become a follower, if that is a later one.
+fn learned_term(end: &Event, old: &Reign) -> Option<u64> {
+    let term = end.term.filter(|_| end.kind == Kind::Role(Role::Follower))?;
+    (term > old.term?).then_some(term)
 }
 
 /// Returns when the others first missed a leader, in the last stretch of such signs before the election.

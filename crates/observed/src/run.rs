@@ -88,6 +88,7 @@ impl Run {
                 let (voter, candidate, term) = (self.name(vote.voter), self.name(vote.candidate), vote.term);
                 format!("{voter} gives its vote in term {term} to {candidate}")
             }
+            Kind::ForgetsVote => "forgets its vote".to_owned(),
             Kind::Led(leader, term) => format!("{} is the leader of term {term}", self.name(*leader)),
             Kind::Names(leader, term) => format!("believes that {} leads term {term}", self.name(*leader)),
             Kind::Cause(Cause::HandsOverTo(to)) => format!("hands the leadership over to {}", self.name(*to)),
@@ -104,7 +105,7 @@ impl Run {
             Kind::Snapshot(last) => format!("has a snapshot up to entry {}", last.index),
             Kind::Length(last) => format!("has entries up to {last}"),
             Kind::Commit(index) => format!("commit index {index}"),
-            Kind::Apply(index, _) => format!("applies entry {index}"),
+            Kind::Apply(index, _) | Kind::State(index, _) => format!("applies entry {index}"),
             Kind::Send(message) => format!("{} → {}", message_name(message), self.name(message.peer)),
             Kind::Receive(message) => format!("{} ← {}", message_name(message), self.name(message.peer)),
             Kind::Heal(_) => "a fault ends".to_owned(),

@@ -73,6 +73,7 @@ impl NodeState {
             Kind::Vote(vote) if Some(vote.voter) == event.node && Some(vote.term) == self.term => {
                 self.vote = Some(vote.candidate)
             }
+            Kind::ForgetsVote => self.vote = None,
             _ => {}
         }
     }

@@ -115,20 +115,14 @@ impl Node<'_> {
         let body = &line["body"];
         let input = if let Some(peer) = self.names.iter().position(|name| *name == line["src"]) {
             let Some(message) = message_of(body) else { return };
-            Input::Receive {
-                from: NodeId(peer as u8 + 1),
-                message,
-            }
+            Input::Receive { from: NodeId(peer as u8 + 1), message }
         } else {
             self.numbered += 1;
             let ticket = Ticket(self.numbered);
             self.calls.insert(ticket, line.clone());
             match body["type"].as_str() {
                 Some("read") => Input::Read { ticket },
-                _ => Input::Propose {
-                    ticket,
-                    command: body.clone(),
-                },
+                _ => Input::Propose { ticket, command: body.clone() },
             }
         };
         self.step(now, input, line);
@@ -188,13 +182,7 @@ pub(crate) fn serve(
     )
     .ok()?;
     raft.set_rules(rules);
-    let mut node = Node {
-        raft,
-        names,
-        calls: BTreeMap::new(),
-        numbered: 0,
-        send,
-    };
+    let mut node = Node { raft, names, calls: BTreeMap::new(), numbered: 0, send };
     node.send(init["src"].clone(), json!({ "type": "init_ok" }), &init);
     loop {
         match lines.recv_timeout(Duration::from_micros(node.raft.deadline().0.saturating_sub(now().0))) {

@@ -1,6 +1,7 @@
 //! One node as a child process, with threads for its three pipes.
 
 use std::ffi::OsString;
+use std::hash::{BuildHasher, RandomState};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::process::CommandExt;
 use std::process::{self, Command, ExitStatus, Stdio};
@@ -15,8 +16,19 @@ const LINE_BYTES_MAX: u64 = 16 << 20;
 /// The most lines that wait for a node. A node that does not read loses further ones, as in a network.
 const WAITING_MAX: usize = 4_096;
 
-/// Kills a process group when its own standard input ends. The system closes that even if this program is killed.
-const WATCHDOG: &str = r#"read -r _; kill -s KILL -- "-$1""#;
+/// The variable that marks all processes of a node. Some leave its process group, as `timeout` and `setsid` do.
+const MARK: &str = "FTQUEUE_TEST_NODE";
+
+/// Kills a process group and all processes with a mark, when its own standard input ends. The system closes that even if this program is
+/// killed. A process can start another one during the search, so that is repeated.
+const WATCHDOG: &str = r#"
+read -r _
+kill -s KILL -- "-$1"
+for _ in 1 2 3 4 5 6 7 8; do
+    marked=$(grep -lsF -- "$2" /proc/[0-9]*/environ | cut -d/ -f3)
+    [ -n "$marked" ] || break
+    kill -s KILL $marked
+done"#;
 
 /// What a child has written.
 pub(crate) enum Output {
@@ -45,7 +57,8 @@ impl Child {
     ) -> io::Result<Child> {
         let (program, arguments) = command.split_first().ok_or(io::ErrorKind::NotFound)?;
         let mut process = Command::new(program);
-        process.args(arguments).process_group(0);
+        let mark = format!("{:016x}", RandomState::new().hash_one(process::id()));
+        process.args(arguments).env(MARK, &mark).process_group(0);
         let mut process = process
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -53,7 +66,7 @@ impl Child {
             .spawn()?;
         let mut watchdog = Command::new("/bin/sh");
         watchdog
-            .args(["-c", WATCHDOG, "ftq-watchdog", &process.id().to_string()])
+            .args(["-c", WATCHDOG, "ftq-watchdog", &process.id().to_string(), &mark])
             .process_group(0);
         let watchdog = watchdog
             .stdin(Stdio::piped())
@@ -113,9 +126,9 @@ impl Child {
 impl Drop for Child {
     fn drop(&mut self) {
         self.signal(Signal::SIGKILL);
-        for process in [&mut self.watchdog, &mut self.process] {
-            let _ = process.kill().and_then(|()| process.wait());
-        }
+        // Waiting closes its standard input.
+        let _ = self.watchdog.wait();
+        let _ = self.process.kill().and_then(|()| self.process.wait());
     }
 }
 

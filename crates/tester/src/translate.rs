@@ -5,7 +5,7 @@
 
 mod numbering;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use observed::published::{Record, RecordedEntry};
 use observed::{MessageKind, Position, Role};
@@ -36,6 +36,8 @@ struct Translation<'a> {
     nodes: Vec<Known>,
     /// The positions of the delivered requests without an answer, by their sender and their receiver.
     unanswered: HashMap<(usize, usize), Vec<usize>>,
+    /// The positions of the appends whose receiver had shown a later term before they arrived.
+    outdated: HashSet<usize>,
     /// Whether requests for votes were seen to count entries as appends do.
     counts_alike: bool,
     records: Vec<Record>,
@@ -54,6 +56,7 @@ pub(crate) fn translate(transcript: &Transcript, nodes: usize) -> Vec<Record> {
         numbering: Numbering::of(transcript),
         nodes: (0..nodes).map(|_| Known::default()).collect(),
         unanswered: HashMap::new(),
+        outdated: HashSet::new(),
         counts_alike: false,
         records: vec![head],
         now_us: 0,
@@ -260,6 +263,8 @@ impl<'a> Translation<'a> {
         match &sent.rpc {
             Rpc::Append(append) => {
                 kind = Some(self.kind_of(append));
+                self.outdated
+                    .extend((append.term < self.nodes[sent.to].term).then_some(position));
                 // Another leader's append can remove entries, also if the node refuses it.
                 self.nodes[sent.to].has = has.filter(|(_, since)| *since >= append.term);
             }
@@ -276,8 +281,8 @@ impl<'a> Translation<'a> {
         });
     }
 
-    /// Returns the request that an answer belongs to, if that is certain.
-    fn request_of(&mut self, answer: &Sent) -> Option<&'a Rpc> {
+    /// Returns the request that an answer belongs to, if that is certain, and whether it was outdated when it arrived.
+    fn request_of(&mut self, answer: &Sent) -> Option<(&'a Rpc, bool)> {
         let Rpc::Answer {
             term,
             is_vote,
@@ -313,7 +318,7 @@ impl<'a> Translation<'a> {
         fitting
             .iter()
             .all(|position| self.sent_at(*position).rpc == *first)
-            .then_some(first)
+            .then(|| (first, fitting.iter().all(|position| self.outdated.contains(position))))
     }
 
     fn answer(&mut self, sent: &Sent) -> MessageKind {
@@ -326,7 +331,8 @@ impl<'a> Translation<'a> {
         else {
             return MessageKind::Other;
         };
-        match self.request_of(sent) {
+        let (request, is_outdated) = self.request_of(sent).unzip();
+        match request {
             Some(Rpc::RequestVote { is_pre_vote: true, .. }) => MessageKind::PreVote,
             Some(Rpc::RequestVote {
                 term,
@@ -346,6 +352,10 @@ impl<'a> Translation<'a> {
                     );
                 }
                 MessageKind::Vote
+            }
+            Some(Rpc::Append(append)) if is_ok && is_outdated == Some(true) => {
+                self.accept_outdated(sent, append);
+                MessageKind::AppendAnswer
             }
             Some(Rpc::Append(append)) => {
                 // Some programs accept each heartbeat, so only accepted entries tell what a log has.
@@ -367,6 +377,17 @@ impl<'a> Translation<'a> {
             _ if is_vote => MessageKind::Vote,
             _ => MessageKind::AppendAnswer,
         }
+    }
+
+    fn accept_outdated(&mut self, answer: &Sent, append: &'a Append) {
+        let Some((previous, entries @ [_, ..])) = self.contents(append) else {
+            return;
+        };
+        let (old, leader, term) = (append.term, name(answer.to), self.nodes[answer.from].term);
+        let text =
+            format!("accepts entries from {leader}, the leader of term {old}, although it has reached term {term}");
+        self.conclude(answer.from, "failure", |record| record.text = Some(text));
+        self.show(answer.from, old, previous, entries);
     }
 
     fn vote(&mut self, sent: &Sent, term: u64, candidate: Position) {

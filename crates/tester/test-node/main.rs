@@ -3,6 +3,8 @@
 //! Flags: `--camel` (fields in camel case), `--pairs` (entries as `[command, term]`), `--short` (fields that need a mapping file),
 //! `--no-ids` (answers between nodes lack `in_reply_to`), `--paper` (no extensions), and the example's `--without RULE`.
 
+// Its own crate formats it.
+#[rustfmt::skip]
 #[path = "../../raft-core/examples/maelstrom.rs"]
 #[allow(dead_code, reason = "this program has a `main` of its own")]
 mod example;

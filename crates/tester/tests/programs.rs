@@ -220,3 +220,34 @@ fn the_habits_of_correct_programs_break_nothing() {
     assert_eq!(kinds("n0"), ["role", "vote", "role", "append"]);
     assert_eq!(kinds("n1"), ["role", "vote", "append"]);
 }
+
+#[test]
+fn a_leader_that_accepts_entries_of_an_earlier_term_is_named() {
+    let append = |term| {
+        format!(
+            r#""term":{term},"prev_log_index":0,"prev_log_term":0,"entries":[{{"term":{term}}}],"leader_commit":0,"msg_id":1"#
+        )
+    };
+    let accepts = r#""term":2,"success":true,"in_reply_to":1"#;
+    let (old, new) = (append(1), append(2));
+    let records = tester::of_lines(
+        &lines(&[(1, 2, &new), (0, 1, &old), (1, 0, accepts)]),
+        &Fields::default(),
+    );
+    assert_eq!(with(&judge(&records), Verdict::Broken), [Guarantee::LeaderAppendOnly]);
+    let failure = records.iter().find(|it| it.kind == "failure").unwrap();
+    assert!(
+        failure.node == "n1"
+            && failure
+                .text
+                .as_ref()
+                .unwrap()
+                .contains("although it has reached term 2")
+    );
+    // The answer of a correct node can be printed late.
+    let records = tester::of_lines(
+        &lines(&[(0, 1, &old), (1, 2, &new), (1, 0, accepts)]),
+        &Fields::default(),
+    );
+    assert_eq!(with(&judge(&records), Verdict::Broken), []);
+}

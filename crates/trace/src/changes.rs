@@ -22,6 +22,10 @@ pub struct NodeChange {
     pub appended: Option<(LogIndex, Vec<(Term, String)>)>,
     /// Its commit index.
     pub commit: Option<LogIndex>,
+    /// The last entry that it has applied, and a hash of its queues.
+    pub applied: Option<(LogIndex, u64)>,
+    /// Whether it has forgotten its vote without a new term or a restart.
+    pub forgets_vote: bool,
 }
 
 /// Remembers all nodes. Call [`NodeWatch::changes`] after each step of a node.
@@ -38,6 +42,9 @@ struct Known {
     /// The terms of the entries after the snapshot.
     terms: Vec<Term>,
     commit: Option<LogIndex>,
+    applied: LogIndex,
+    /// The boot and the term, if it has a vote.
+    voted_in: Option<(u32, Term)>,
 }
 
 impl NodeWatch {
@@ -71,7 +78,13 @@ impl NodeWatch {
             snapshot: Some(snapshot).filter(|snapshot| known.snapshot != *snapshot),
             appended: (!new.is_empty()).then(|| (first_new, new.iter().map(described).collect())),
             commit: Some(view.commit_index).filter(|commit| known.commit != Some(*commit)),
+            applied: (known.applied != view.last_applied).then(|| (view.last_applied, node.queues().digest())),
+            forgets_vote: view.voted_for.is_none() && known.voted_in == Some((node.boot_number(), view.term)),
         };
+        (known.applied, known.voted_in) = (
+            view.last_applied,
+            view.voted_for.map(|_| (node.boot_number(), view.term)),
+        );
         known.terms.truncate(kept);
         known.terms.extend(new.iter().map(|entry| entry.term));
         (known.role, known.snapshot, known.commit) = (Some((view.role, view.term)), snapshot, Some(view.commit_index));

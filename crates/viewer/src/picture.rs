@@ -77,7 +77,7 @@ fn mark_of(kind: &Kind) -> Option<usize> {
         Kind::Trouble(_) | Kind::Warning(_) | Kind::Cause(_) | Kind::Wipe => 0,
         Kind::Start { .. } => 1,
         Kind::Stop => 2,
-        Kind::Vote(_) => 3,
+        Kind::Vote(_) | Kind::ForgetsVote => 3,
         Kind::Commit(_) | Kind::Apply(..) => 4,
         Kind::Note(_) | Kind::Append(_) | Kind::Truncate(_) | Kind::Names(..) | Kind::Led(..) => 5,
         _ => return None,

@@ -163,10 +163,14 @@ fn first_answer(run: &Run, reigns: &[Reign], judgements: &[&Judgement]) -> (Stri
         true => "No guarantee is broken in what these files show.".to_owned(),
         false => "These files are not enough to judge any guarantee.".to_owned(),
     };
+    if first.finding.is_some() && run.evidence.is_guessed {
+        return (verdict, first.text.clone());
+    }
     let calls = judgements
         .iter()
         .find(|it| it.guarantee == observed::Guarantee::Linearizable);
     match reigns {
+        [] if let Some(named) = observed::named_leaders(run, reigns).last() => (named.sentence(run), verdict),
         [] if run.calls.is_empty() => ("These files show no leader.".to_owned(), verdict),
         [] => (verdict, calls.map(|it| it.text.clone()).unwrap_or_default()),
         [only] => {

@@ -24,6 +24,7 @@ mod homework;
 mod input;
 mod installed;
 mod keys;
+mod large_logs;
 mod latency;
 mod lazy_loading;
 mod learning;

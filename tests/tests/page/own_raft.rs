@@ -10,7 +10,7 @@ use thirtyfour::Key;
 use crate::learning::says;
 use crate::opening::gives;
 
-const HEADLINE: &str = "#own-raft .first-answer";
+pub(crate) const HEADLINE: &str = "#own-raft .first-answer";
 const CHOSEN_LINE: &str = "#own-raft .file-lines .chosen";
 
 fn sample(name: &str) -> PathBuf {
@@ -21,7 +21,7 @@ fn sample(name: &str) -> PathBuf {
         .unwrap()
 }
 
-fn wait_for_ways_in(page: &Page) {
+pub(crate) fn wait_for_ways_in(page: &Page) {
     eventually(30.0, "the first screen", || {
         (page.eval("return document.documentElement.dataset.viewer ?? ''") == "ready").then_some(())
     });
@@ -68,7 +68,7 @@ fn an_operator_drops_a_folder_reads_why_the_leader_changed_and_sends_a_link() {
             "#own-raft .theirs .picture",
             format!("1{}{}", char::from(Key::Home), char::from(Key::Right)),
         );
-        says(page, CHOSEN_LINE, "became follower at term 0");
+        says(page, CHOSEN_LINE, "newRaft");
         assert_eq!(page.status().up().count(), 3, "the typed digit has crashed no node");
 
         page.click_text("#own-raft .tools button", "Make a link…");
@@ -108,7 +108,7 @@ fn a_student_pastes_a_red_test_marks_a_line_and_sees_our_run_beside_it() {
         says(page, HEADLINE, "These files show no leader");
         says(page, "#own-raft .findings", "--- FAIL: TestMine");
         page.click("#own-raft .show-patterns");
-        page.click("#own-raft .sample");
+        page.click("#own-raft .samples > :last-child .sample");
         page.eval("document.querySelector('#own-raft .marked-line').setSelectionRange(30, 35)");
         page.click_text("#own-raft .marks button", "becomes leader");
         says(page, HEADLINE, "may be broken");

@@ -75,7 +75,7 @@ fn check_has_three_exit_codes_and_its_keys() {
 
     let (log, patterns) = (sample("course/two-tests.log"), sample("course/two-tests.patterns"));
     let (code, result) = json(&["check", &log, "--patterns", &patterns, "--json"]);
-    assert_eq!((code, named(&result, "broken").len()), (1, 3), "{result}");
+    assert_eq!((code, named(&result, "broken").len()), (1, 4), "{result}");
     let text = String::from_utf8(ftq(&["check", &log, "--patterns", &patterns]).stdout).unwrap();
     assert!(
         text.contains("Leader Append-Only, at 3.800 s by S1") && text.contains("two-tests.log:17: 038000"),
@@ -174,7 +174,9 @@ fn our_own_run_has_the_same_verdict_in_both_forms() {
     let [(own_code, own), (code, read_back)] = [&run, &events].map(|path| json(&["check", text_of(path), "--json"]));
     assert_eq!((own_code, code, leaders(&own)), (1, 1, leaders(&read_back)));
     assert_eq!(named(&own, "broken"), ["Log Matching"]);
-    assert_eq!(named(&read_back, "broken"), ["Log Matching"]);
+    // The simulator's checkers stop at the first violation. The same step has also committed the wrong entry.
+    assert!(named(&own, "unknown").contains(&"State Machine Safety".to_owned()));
+    assert_eq!(named(&read_back, "broken"), ["Log Matching", "State Machine Safety"]);
 }
 
 #[test]
@@ -326,7 +328,7 @@ fn a_raft_in_python_passes_and_its_stale_reads_do_not() {
 fn no_child_outlives_a_test() {
     for signal in ["-INT", "-KILL"] {
         let folder = tempfile::tempdir().unwrap();
-        let script = r#"trap '' HUP INT TERM; read -r _; sleep 600 & echo $$ $! >> pids
+        let script = r#"trap '' HUP INT TERM; read -r _; sleep 600 & near=$!; setsid sleep 600 & echo $$ $near $! >> pids
             echo '{"dest":"c0","body":{"type":"init_ok"}}'; wait"#;
         let mut test = Command::new(FTQ);
         test.args(["test", "--nodes", "2", "--patience", "600", "--", "sh", "-c", script])

@@ -59,6 +59,11 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
                 sections.push(Section::new(&title, true));
             }
             let section = sections.last_mut().expect("there is a section");
+            if let Some(TesterLine::Ends) = said {
+                section.is_test = true;
+                sections.push(Section::new(&format!("{name}:{}", line.number + 1), false));
+                return Ok(());
+            }
             let first = section.builder.run.events.len();
             if let Some(TesterLine::Fails(text, guarantee)) = said {
                 let kind = Kind::Failure(section.builder.text(text), guarantee);

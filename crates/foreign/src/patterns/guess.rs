@@ -43,7 +43,17 @@ const NODES: [&str; 16] = [
     "{number} {word} {#node}",
 ];
 
-const HAPPENINGS: [(&str, &[&str]); 7] = [
+const HAPPENINGS: [(&str, &[&str]); 9] = [
+    (
+        "ignore",
+        &[
+            "failed to become",
+            "cannot become",
+            "not become",
+            "not voting for",
+            "not vote for",
+        ],
+    ),
     (
         "role",
         &[
@@ -74,6 +84,7 @@ const HAPPENINGS: [(&str, &[&str]); 7] = [
             "I am {role}",
             "I am the {role}",
             "-> {role}",
+            "to={role}",
         ],
     ),
     (
@@ -108,11 +119,29 @@ const HAPPENINGS: [(&str, &[&str]); 7] = [
             "voted for S{for}",
             "granting vote to S{for}",
             "votes for {#for}",
-            "granting vote to {#for}",
+            "voted for {#for}",
+            "voting for {#for}",
+            "grant{word} vote to {#for}",
+            "grant{word} vote to {word} {#for}",
         ],
     ),
     ("commit", &["commit={index}", "commitIndex={index}"]),
+    (
+        "apply",
+        &[
+            "appl{word} {*}{index} (cmd: {command})",
+            "appl{word} index {index} command {command}",
+            "appl{word} {*}index={index}{*}command={command}",
+            "appl{word} {*}index={index}{*}cmd={command}",
+        ],
+    ),
     ("send", &["S{number} -> S{to}"]),
+];
+
+/// How Go prints a log that begins with an empty entry, and each of its entries.
+const LOGS: [(&str, &str); 2] = [
+    ("[{0 <nil>}{log}]", "{{term} {command}}"),
+    ("[{<nil> 0}{log}]", "{{command} {term}}"),
 ];
 
 /// Returns patterns for these files, marked as guessed.
@@ -176,6 +205,9 @@ pub(crate) fn guess(files: &Files, which: &[u32]) -> Patterns {
                 .filter(|it| count(it) > 0)
                 .map(|it| format!("{name}: {it}")),
         );
+    }
+    if let Some((log, entry)) = LOGS.into_iter().find(|(log, _)| count(log) > 0) {
+        later.extend([format!("log: {log}"), format!("entry: {entry}")]);
     }
     let node = if has_s {
         Some("{number} {word} S{node}")

@@ -20,6 +20,8 @@ const FAILURES: [&str; 9] = [
 pub(super) enum TesterLine<'a> {
     /// A test begins, with new nodes.
     Begins(&'a str),
+    /// The program of the tests ends. A loop may start it again.
+    Ends,
     Fails(&'a str, Option<Guarantee>),
 }
 
@@ -32,6 +34,9 @@ pub(super) fn recognise(line: &str) -> Option<TesterLine<'_>> {
     if let Some(at) = starts.find(|at| !line[..*at].ends_with(char::is_alphabetic)) {
         let name = line[at..].split("...").next().unwrap_or_default();
         return Some(TesterLine::Begins(shortened(name)));
+    }
+    if ["PASS", "FAIL"].contains(&text) || line.starts_with("ok  \t") {
+        return Some(TesterLine::Ends);
     }
     let guarantee = if line.contains("(>1) leaders") {
         Some(Guarantee::ElectionSafety)

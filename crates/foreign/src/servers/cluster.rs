@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use observed::{Builder, Clock, Event, Kind, Line, Node, Run};
+use observed::{Builder, Clock, Kind, Line, Node, Run};
 
 use super::clocks;
 use crate::problem::{Notice, Problem};
@@ -22,7 +22,8 @@ pub(super) struct Sentence<'a> {
 /// The lines of one file that have the same tag. Many lines do not name their node; they belong to the node that was named last.
 #[derive(Default)]
 pub(super) struct Stream {
-    file: u32,
+    /// Of a rotated log, this is the newest part.
+    pub(super) file: u32,
     tag: String,
     pub(super) node: Option<Node>,
     nodes: BTreeSet<Node>,
@@ -175,7 +176,6 @@ impl Cluster {
 
     /// Returns a run for each cluster among the nodes.
     pub(super) fn finish(mut self) -> Result<Vec<Run>, Problem> {
-        put_in_order(&mut self.builder.run.events);
         let groups = self.groups();
         let mut runs = Vec::new();
         for (number, group) in (1..).zip(&groups) {
@@ -222,16 +222,5 @@ impl Cluster {
         groups.resize_with(groups.len().max(1), BTreeSet::new);
         groups[0].extend(unlisted);
         groups
-    }
-}
-
-/// Reverses the files that have their newest line first, as `journalctl -r` and many web consoles write them.
-fn put_in_order(events: &mut [Event]) {
-    for file in events.chunk_by_mut(|a, b| a.line.file == b.line.file) {
-        let steps = file.windows(2).map(|pair| (pair[1].at_us - pair[0].at_us).signum());
-        if steps.sum::<i64>() < 0 {
-            file.reverse();
-            file.chunk_by_mut(|a, b| a.line == b.line).for_each(<[Event]>::reverse);
-        }
     }
 }

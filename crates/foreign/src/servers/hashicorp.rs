@@ -71,7 +71,7 @@ fn speaker(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<Node> {
     // All nodes of a cluster can listen at the same such address.
     let is_shared = ["0.0.0.0:", "[::]:", ":"].iter().any(|any| own.starts_with(any));
     let own = if is_shared {
-        format!("{own} #{}", it.line.file + 1)
+        format!("{own} #{}", cluster.stream().file + 1)
     } else {
         own
     };

@@ -135,3 +135,40 @@ fn a_wrong_pattern_is_named_with_its_line() {
         assert!(problem.starts_with("Line 2 ") && problem.contains(said), "{problem}");
     }
 }
+
+#[test]
+fn each_turn_of_a_loop_of_tests_is_a_run() {
+    let turn = |node| format!("10:00:0{node}.1 S{node} T1 became leader\nPASS\nok  \t6.5840/raft\t3.0s\n");
+    let patterns = "node: S{node}\nterm: T{term}\nleader: became leader\n";
+    let runs = try_read(&[("loop.log", turn(0) + &turn(1))], Some(patterns))
+        .unwrap()
+        .runs;
+    assert_eq!(Vec::from_iter(runs.iter().map(leaders)), ["1 S0", "1 S1"]);
+}
+
+#[test]
+fn the_guess_knows_negations_votes_and_the_logs_of_go() {
+    let lines = [
+        "10:00:00.1 S0 T2 from=Candidate to=Leader",
+        "10:00:00.2 S1 T2 failed to become leader",
+        "10:00:00.3 S2 T2 voted for 0",
+        "10:00:00.4 S2 T2 voted for 1",
+        "10:00:00.5 S0 T2 has [{0 <nil>} {1 7} {2 8}]",
+        "10:00:00.6 S0 T2 has [{0 <nil>} {1 7} {1 9}]",
+        "10:00:00.7 S0 T2 applies index 2 command 9",
+        "10:00:00.8 S2 T2 applies index 2 command 8",
+    ];
+    let run = run_of(&[("mine.log", lines.join("\n") + "\n")]);
+    assert_eq!(leaders(&run), "2 S0");
+    for guarantee in [
+        Guarantee::OneVoteATerm,
+        Guarantee::LeaderAppendOnly,
+        Guarantee::StateMachineSafety,
+    ] {
+        let judgement = judgement(&run, guarantee);
+        assert!(
+            judgement.verdict == Verdict::Unknown && judgement.finding.is_some(),
+            "{judgement:?}"
+        );
+    }
+}

@@ -85,3 +85,54 @@ fn each_guarantee_of_logs_can_break() {
     assert_eq!(judgement(&run, Guarantee::LeaderCompleteness).verdict, Verdict::Unknown);
     assert!(run.notices[0].contains("The first is line 5"), "{:?}", run.notices);
 }
+
+#[test]
+fn files_with_the_same_nodes_are_separate_runs() {
+    let (leads, follows) = (r#","role":"leader","term":1"#, r#","role":"follower","term":1"#);
+    let text = |rows: &[(&str, &str, &str)]| file(rows)[0].1.clone();
+    let each = |files: &[(&str, String)]| Vec::from_iter(try_read(files, None).unwrap().runs.iter().map(leaders));
+    let whole = |one, other| text(&[(one, "role", leads), (other, "role", follows)]);
+    assert_eq!(each(&[("x", whole("a", "b")), ("y", whole("b", "a"))]), ["1 a", "1 b"]);
+    let own = |node, role| text(&[(node, "role", role)]);
+    let folders = [
+        ("x/a", own("a", leads)),
+        ("x/b", own("b", follows)),
+        ("y/a", own("a", follows)),
+        ("y/b", own("b", leads)),
+    ];
+    assert_eq!(each(&folders), ["1 a", "1 b"]);
+    let starts = [
+        ("a-1", own("a", follows)),
+        ("a-2", own("a", leads)),
+        ("b-1", own("b", leads)),
+    ];
+    assert_eq!(each(&starts), ["1 a, 1 b"]);
+}
+
+#[test]
+fn a_stop_without_a_start_and_a_whole_fraction_break_nothing() {
+    assert_sound(&run_of(&file(&[
+        ("a", "start", ""),
+        ("a", "commit", r#","index":3"#),
+        ("a", "stop", ""),
+        ("a", "commit", r#","index":1"#),
+        ("a", "apply", r#","index":1,"command":1"#),
+        ("b", "apply", r#","index":1,"command":1.0"#),
+    ])));
+}
+
+#[test]
+fn a_leader_that_learns_of_a_higher_term_has_this_reason() {
+    let run = run_of(&file(&[
+        ("a", "role", r#","role":"leader","term":1,"time":0"#),
+        ("b", "role", r#","role":"candidate","term":2,"time":1"#),
+        ("a", "role", r#","role":"follower","term":2,"time":2,"inferred":true"#),
+        ("b", "role", r#","role":"leader","term":2,"time":3"#),
+    ]));
+    let reign = observed::reigns(&run).remove(1);
+    assert_eq!(reign.reason, "a stepped down, because it learned of the higher term 2.");
+    assert_eq!(
+        reign.leaderless.map(|it| (it.us, it.is_exact)),
+        Some((2_000_000, false))
+    );
+}

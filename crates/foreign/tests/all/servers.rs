@@ -305,3 +305,37 @@ fn a_state_trace_has_roles_and_commits() {
     let run = run_of(&[("trace.ndjson", text + &line(3, "Commit", "Leader", 6))]);
     assert_eq!(proof(&run, Guarantee::Monotonic).1, [5, 4]);
 }
+
+#[test]
+fn rotated_reversed_and_copied_logs_of_hashicorp_give_the_same_leaders() {
+    let files = texts(&sample("hashicorp"));
+    let summary = |files: &[Named]| {
+        let run = run_of(files);
+        (leaders(&run), run.nodes.len())
+    };
+    let changed = |change: &dyn Fn(&str, Vec<&str>) -> Vec<Named>| {
+        let each = files
+            .iter()
+            .flat_map(|(name, text)| change(name, text.split_inclusive('\n').collect()));
+        summary(&each.collect::<Vec<_>>())
+    };
+    let one_line_each = |name: &str, lines: Vec<&str>| {
+        let part = |(age, line): (usize, &&str)| {
+            (
+                format!("{name}.{age}").trim_end_matches(".0").to_owned(),
+                (*line).to_owned(),
+            )
+        };
+        lines.iter().rev().enumerate().map(part).collect()
+    };
+    let reversed = |name: &str, lines: Vec<&str>| vec![(name.to_owned(), lines.into_iter().rev().collect())];
+    let copied = |name: &str, lines: Vec<&str>| {
+        [name.replace(".log", " (1).log"), name.to_owned()]
+            .map(|name| (name, lines.concat()))
+            .into()
+    };
+    assert_eq!(
+        [changed(&one_line_each), changed(&reversed), changed(&copied)].to_vec(),
+        vec![summary(&files); 3]
+    );
+}

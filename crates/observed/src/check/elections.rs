@@ -24,6 +24,7 @@ impl Elections {
                 self.check_leader(step.position, step.node, term, step.lives, findings)
             }
             (Kind::Vote(vote), _) => self.check_vote(step, vote, findings),
+            (Kind::ForgetsVote, _) => self.check_forgetting(step, findings),
             _ => self.check_witness(step.position, step.lives, findings),
         }
     }
@@ -83,6 +84,19 @@ impl Elections {
             if let Some(finding) = found.and_then(|found| found.finding.as_mut()) {
                 finding.node = Some(voter.to_owned());
             }
+        }
+    }
+
+    fn check_forgetting(&self, step: &Step<'_>, findings: &mut Findings<'_>) {
+        let (Some(term), voter) = (step.state().term, findings.run.name(step.node)) else {
+            return;
+        };
+        let started = step.lives[step.node.index()].started;
+        let vote = self.votes.get(&(step.node, term));
+        if let Some((.., before)) = vote.filter(|(.., before)| started < Some(*before)) {
+            findings.accuse(Guarantee::OneVoteATerm, None, &[step.position, *before], || {
+                format!("{voter} forgets its vote in term {term}, so it can give a second one.")
+            });
         }
     }
 

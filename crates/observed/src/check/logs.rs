@@ -14,6 +14,8 @@ pub(super) struct Logs {
     entries: HashMap<(u64, u64), Origin>,
     /// The entry that was first committed or applied at each index.
     decided: HashMap<u64, Decision>,
+    /// The first state of a machine after each index, with its node and the position of its event.
+    states: HashMap<u64, (Text, Node, usize)>,
     /// The highest index that was decided in each term, unless an earlier line had a higher one.
     highest: BTreeMap<u64, u64>,
     /// The index up to which each node's committed entries are checked.
@@ -53,6 +55,7 @@ impl Logs {
             Kind::Append(append) => self.check_append(step, append, findings),
             Kind::Commit(index) => self.check_commit(step, *index, findings),
             Kind::Apply(index, entry) => self.decide(step, *index, entry, findings),
+            Kind::State(index, state) => self.check_state(step, *index, state, findings),
             Kind::Wipe => drop(self.checked.remove(&step.node)),
             _ => {}
         }
@@ -61,6 +64,22 @@ impl Logs {
             if let Some((_, index)) = earlier {
                 self.check_complete(step, step.node, *index, findings);
             }
+        }
+    }
+
+    fn check_state(&mut self, step: &Step<'_>, index: u64, state: &Text, findings: &mut Findings<'_>) {
+        findings.add_check(Guarantee::StateMachineSafety);
+        let this = || (state.clone(), step.node, step.position);
+        let (first, other, before) = self.states.entry(index).or_insert_with(this);
+        if first != state {
+            let (name, other) = (findings.run.name(step.node), findings.run.name(*other));
+            let emptied = findings.loss_in(None);
+            findings.accuse(
+                Guarantee::StateMachineSafety,
+                emptied,
+                &[step.position, *before],
+                || format!("After entry {index}, the state of {name} differs from that of {other}."),
+            );
         }
     }
 

@@ -128,6 +128,11 @@ fn of_change(change: &NodeChange, record: impl Fn(&'static str) -> Record) -> Ve
             ..at_index("append", *index)
         }),
         change.commit.map(|index| at_index("commit", index)),
+        change.applied.map(|(index, hash)| Record {
+            value: Some(format!("{hash:016x}").into()),
+            ..at_index("state", index)
+        }),
+        change.forgets_vote.then(|| record("forget_vote")),
     ];
     records.into_iter().flatten().collect()
 }

@@ -100,7 +100,7 @@ fn ablated_runs_get_the_same_verdicts() {
     let known = include_str!("../../../../docs/reference/ablations.md")
         .lines()
         .filter_map(KnownRun::read);
-    let mut count = 0;
+    let (mut count, mut missed) = (0, Vec::new());
     for run in known.filter(|run| SHOWN.iter().any(|guarantee| guarantee.name() == run.guarantee)) {
         let runs = both(sim::file::write(&run.scenario()).unwrap());
         compare_nodes(&runs, run.rule.name());
@@ -108,13 +108,13 @@ fn ablated_runs_get_the_same_verdicts() {
         let theirs = verdicts.iter().find(|it| [it.guarantee] == ours[..]).unwrap();
         // The simulator knows which losses of data Raft survives. The format does not, so it only suspects the violation then.
         let is_excused = theirs.text.contains("may have lost its data") && theirs.finding.is_some();
-        assert!(
-            theirs.verdict == Verdict::Broken || is_excused,
-            "{}: {verdicts:#?}",
-            run.rule.name()
-        );
+        if theirs.verdict != Verdict::Broken && !is_excused {
+            let violations = runs[0].tape().unwrap().violations();
+            missed.push(format!("{}: {violations:?}, but {theirs:?}", run.rule.name()));
+        }
         count += usize::from(!is_excused);
         println!("{}: {:?} {}", run.rule.name(), broken(&runs[1]), theirs.text);
     }
+    assert!(missed.is_empty(), "{missed:#?}");
     assert!(count >= 10, "{count}");
 }

@@ -38,7 +38,7 @@ pub fn bench(workspace: &Workspace) -> Result<()> {
         FTQ_VARIABLE,
         speed::compile_this_commit(workspace)?.display().to_string(),
     )];
-    for tests in ["latency::", "bench::", "sizes::"] {
+    for tests in ["latency::", "bench::", "sizes::", "large_logs::"] {
         measure(workspace, engine, &site, tests, &ftq)?;
     }
     Ok(())

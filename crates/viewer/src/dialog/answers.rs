@@ -30,10 +30,10 @@ pub(super) fn show(report: &Report) {
     if report.is_broken || report.guarantees.first().is_some_and(|first| !first.lines.is_empty()) {
         sections.reverse();
     }
-    let answers = part(".findings")
-        .cleared()
-        .with((!report.notices.is_empty()).then_some(notices));
-    answers.with(sections.into_iter().flatten()).0.set_scroll_top(0);
+    let mut sections = sections.into_iter().flatten();
+    let answers = part(".findings").cleared().with(sections.next());
+    let answers = answers.with((!report.notices.is_empty()).then_some(notices));
+    answers.with(sections).0.set_scroll_top(0);
 }
 
 fn section<const N: usize>(title: &str, children: [El; N]) -> El {
