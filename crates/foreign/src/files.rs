@@ -260,19 +260,20 @@ pub fn text_of(bytes: Vec<u8>) -> Option<String> {
     if sample.iter().filter(is_control).count() * 20 > sample.len() {
         return None;
     }
-    if NOISE.is_match(&bytes) {
+    // The search for single bytes is much faster.
+    if b"\x1b\0\xef\r".iter().any(|first| bytes.contains(first)) {
         let (mut clean, mut end) = (Vec::with_capacity(bytes.len()), 0);
         for noise in NOISE.find_iter(&bytes) {
             clean.extend_from_slice(&bytes[end..noise.start()]);
             end = noise.end() - usize::from(noise.as_bytes().ends_with(b"\n"));
         }
         clean.extend_from_slice(&bytes[end..]);
+        clean
+            .iter_mut()
+            .filter(|byte| **byte == b'\r')
+            .for_each(|byte| *byte = b'\n');
         bytes = clean;
     }
-    bytes
-        .iter_mut()
-        .filter(|byte| **byte == b'\r')
-        .for_each(|byte| *byte = b'\n');
     Some(String::from_utf8(bytes).unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned()))
 }
 

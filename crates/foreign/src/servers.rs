@@ -11,7 +11,7 @@ mod tikv;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use aho_corasick::{AhoCorasick, MatchKind};
+use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 use observed::{Line, Run};
 
 use crate::files::File;
@@ -54,6 +54,7 @@ static PHRASES: LazyLock<(AhoCorasick, Vec<(Library, &str)>)> = LazyLock::new(||
         .collect();
     let mut builder = AhoCorasick::builder();
     builder
+        .kind(Some(AhoCorasickKind::DFA))
         .match_kind(MatchKind::LeftmostLongest)
         .ascii_case_insensitive(true);
     let searcher = builder.build(phrases.iter().map(|(_, phrase)| phrase));

@@ -69,6 +69,9 @@ pub(crate) fn first(line: &str) -> Option<(Range<usize>, Timestamp)> {
 /// front.
 pub(crate) fn before(line: &str, position: usize) -> Option<Timestamp> {
     let head = &line[..position];
+    if let Some((_, time)) = crate::scan::after(head, "\"ts\":\"").and_then(first) {
+        return Some(time);
+    }
     let seconds = crate::scan::field(head, "ts").and_then(|seconds| seconds.parse().ok());
     let own = || parse(TIMESTAMP.find_iter(head).last()?.as_str());
     let later = || first(&line[position..]).map(|(_, time)| time);

@@ -71,7 +71,8 @@ fn large_logs_open() {
             eventually(120.0, "the picture", || (page.eval(is_drawn) == true).then_some(()));
             let (seconds, megabytes) = (began.elapsed().as_secs_f64(), text.len() / 1_000_000);
             assert!(
-                page.text(HEADLINE).contains(&format!("term {}", lines / 20)),
+                page.text(HEADLINE)
+                    .contains(&format!("changed {} times", lines / 20 - 1)),
                 "{}",
                 page.text(HEADLINE)
             );

@@ -7,12 +7,15 @@ use observed::{Append, Builder, Clock, Entry, Event, Kind, Line, Message, Messag
 use super::rules::Patterns;
 use super::template::Match;
 use super::tester::{self, TesterLine};
+use crate::files::File;
 use crate::names::short_names;
 use crate::problem::{Notice, Problem};
 use crate::scan::{Scan, drop_if_cut, shortened, step_us};
 
 /// The name of the format of such runs.
 pub(crate) const FORMAT: &str = "log";
+/// How many lines before one without a time are searched for it.
+const LINES_BACK: u32 = 200;
 
 /// The lines of one test, or of a whole file.
 struct Section {
@@ -20,6 +23,8 @@ struct Section {
     is_test: bool,
     /// The latest time so far. The tester's lines have none of their own.
     latest_us: Option<i64>,
+    /// The number of the first line whose time may not count in that yet.
+    unread: u32,
     /// The latest term of each node.
     terms: HashMap<Node, u64>,
     /// The events and the term of each node's latest line. Many programs print the same state again and again.
@@ -27,14 +32,41 @@ struct Section {
 }
 
 impl Section {
-    fn new(title: &str, is_test: bool) -> Section {
+    fn new(title: &str, is_test: bool, unread: u32) -> Section {
         Section {
             builder: Builder::new(FORMAT, title),
             is_test,
             latest_us: None,
+            unread,
             terms: HashMap::new(),
             previous: HashMap::new(),
         }
+    }
+
+    /// Returns the time of a line, or else the latest one before it.
+    fn time_of(&mut self, patterns: &Patterns, file: &File, line: Line) -> i64 {
+        let own = self.read_time(patterns, file, line.number);
+        own.unwrap_or_else(|| self.latest_before(patterns, file, line))
+    }
+
+    /// Returns the latest time before a line. Reading a time is slow, so that of a line without events is read only now.
+    fn latest_before(&mut self, patterns: &Patterns, file: &File, line: Line) -> i64 {
+        for number in self.unread.max(line.number.saturating_sub(LINES_BACK))..line.number {
+            self.read_time(patterns, file, number);
+        }
+        self.unread = line.number + 1;
+        self.latest_us.unwrap_or(step_us(line))
+    }
+
+    fn read_time(&mut self, patterns: &Patterns, file: &File, number: u32) -> Option<i64> {
+        let (_, time) = patterns.time(file.line(number)?)?;
+        let run = &mut self.builder.run;
+        if run.clock == Clock::Order {
+            run.clock = time.clock;
+            run.events.iter_mut().for_each(|event| event.at_us = time.at_us);
+        }
+        self.latest_us = self.latest_us.max(Some(time.at_us));
+        Some(time.at_us)
     }
 
     fn speakers(&self) -> BTreeSet<Node> {
@@ -47,7 +79,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
     let (mut whole, mut shared, mut count) = (Vec::new(), Builder::new(FORMAT, ""), 0);
     for (number, name) in files.iter().zip(short_names(scan.files, files)) {
         let file = scan.file(*number);
-        let mut sections = vec![Section::new(if files.len() > 1 { &name } else { "" }, false)];
+        let mut sections = vec![Section::new(if files.len() > 1 { &name } else { "" }, false, 1)];
         scan.each_line(*number, |line, text| {
             let said = tester::recognise(text);
             if let Some(TesterLine::Begins(test)) = said {
@@ -56,22 +88,21 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
                 } else {
                     test.to_owned()
                 };
-                sections.push(Section::new(&title, true));
+                sections.push(Section::new(&title, true, line.number));
             }
             let section = sections.last_mut().expect("there is a section");
             if let Some(TesterLine::Ends) = said {
                 section.is_test = true;
-                sections.push(Section::new(&format!("{name}:{}", line.number + 1), false));
+                sections.push(Section::new(&format!("{name}:{}", line.number + 1), false, line.number));
                 return Ok(());
             }
             let first = section.builder.run.events.len();
             if let Some(TesterLine::Fails(text, guarantee)) = said {
                 let kind = Kind::Failure(section.builder.text(text), guarantee);
-                section
-                    .builder
-                    .push(section.latest_us.unwrap_or(step_us(line)), line, None, None, kind);
+                let at_us = section.latest_before(patterns, file, line);
+                section.builder.push(at_us, line, None, None, kind);
             } else {
-                read_line(patterns, line, text, &name, section);
+                read_line(patterns, file, line, &name, section);
                 if file.may_be_cut(line.number) {
                     drop_if_cut(&mut section.builder, first);
                 }
@@ -139,20 +170,9 @@ fn finish(mut builder: Builder, patterns: &Patterns) -> Result<Run, Problem> {
 }
 
 /// `file_name` names the node if no pattern does.
-fn read_line(patterns: &Patterns, line: Line, text: &str, file_name: &str, section: &mut Section) -> Option<()> {
+fn read_line(patterns: &Patterns, file: &File, line: Line, file_name: &str, section: &mut Section) -> Option<()> {
+    let text = file.line(line.number)?;
     let builder = &mut section.builder;
-    let time = patterns.time(text).map(|(_, time)| time);
-    if let Some(time) = time {
-        if builder.run.clock == Clock::Order {
-            builder.run.clock = time.clock;
-            builder.run.events.iter_mut().for_each(|event| event.at_us = time.at_us);
-        }
-        section.latest_us = section.latest_us.max(Some(time.at_us));
-    }
-    let at_us = time
-        .map(|time| time.at_us)
-        .or(section.latest_us)
-        .unwrap_or(step_us(line));
     let happenings = patterns.happenings(text);
     let in_happenings = |field| happenings.iter().find_map(|(_, found)| found.get(field));
     let anywhere = |field| in_happenings(field).or_else(|| patterns.find(field, text)?.get(field));
@@ -190,10 +210,11 @@ fn read_line(patterns: &Patterns, line: Line, text: &str, file_name: &str, secti
     if section.previous.get(&node) == Some(&said) && said.0.iter().all(is_state) {
         return None;
     }
+    let at_us = section.time_of(patterns, file, line);
     for kind in said.0.clone() {
         let is_inferred = term.is_none() && kind == Kind::Role(Role::Leader);
         let term = if is_inferred { known_term } else { term };
-        builder.push(at_us, line, Some(node), term, kind).is_inferred = is_inferred;
+        section.builder.push(at_us, line, Some(node), term, kind).is_inferred = is_inferred;
     }
     section.previous.insert(node, said);
     Some(())

@@ -155,8 +155,7 @@ pub(crate) fn guess(files: &Files, which: &[u32]) -> Patterns {
     };
     let per_file: Vec<Vec<&str>> = which.iter().map(lines_of).collect();
     let lines = per_file.concat();
-    let count =
-        |text: &str| Template::parse(text).map_or(0, |it| lines.iter().filter(|line| it.find(line).is_some()).count());
+    let count = |text: &str| Template::parse(text).map_or(0, |it| lines.iter().filter(|line| it.is_in(line)).count());
     let mut rules = vec!["version: 1".to_owned(), GUESSED.to_owned()];
 
     let has_course_time = |line: &&&str| {

@@ -132,7 +132,7 @@ impl Patterns {
             .iter()
             .filter(|(name, _)| !["time", "node", "term", "entry"].contains(name))
         {
-            if !found.iter().any(|(other, _)| group(other) == group(name)) {
+            if !found.iter().any(|(other, _)| group(other) == group(name)) && template.is_in(line) {
                 found.extend(template.find(line).map(|it| (*name, it)));
             }
         }

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use regex::{Regex, RegexBuilder};
+use regex::{Captures, Regex, RegexBuilder};
 
 use crate::problem::Mistake;
 use crate::timestamp;
@@ -101,21 +101,29 @@ impl Template {
     }
 
     pub(super) fn find<'a>(&self, line: &'a str) -> Option<Match<'a>> {
-        // This is much faster than the search for the fields, and most lines do not match.
-        self.regex.is_match(line).then(|| self.find_all(line).next())?
+        self.regex.captures(line).map(|captures| self.match_of(line, &captures))
     }
 
     pub(super) fn find_all<'a>(&self, line: &'a str) -> impl Iterator<Item = Match<'a>> {
-        self.regex.captures_iter(line).map(move |captures| {
-            let groups = self.fields.iter().zip(captures.iter().skip(1));
-            Match {
-                line,
-                range: captures.get_match().range(),
-                fields: groups
-                    .filter_map(|(name, group)| Some((*name, group?.range())))
-                    .collect(),
-            }
-        })
+        self.regex
+            .captures_iter(line)
+            .map(move |captures| self.match_of(line, &captures))
+    }
+
+    /// Reports whether it matches. For a line that does not, this is faster than [`Template::find`].
+    pub(super) fn is_in(&self, line: &str) -> bool {
+        self.regex.is_match(line)
+    }
+
+    fn match_of<'a>(&self, line: &'a str, captures: &Captures<'_>) -> Match<'a> {
+        let groups = self.fields.iter().zip(captures.iter().skip(1));
+        Match {
+            line,
+            range: captures.get_match().range(),
+            fields: groups
+                .filter_map(|(name, group)| Some((*name, group?.range())))
+                .collect(),
+        }
     }
 }
 

@@ -1,5 +1,8 @@
 //! Recognises the lines that the tests of MIT 6.5840 and `go test` print themselves.
 
+use std::sync::LazyLock;
+
+use aho_corasick::{AhoCorasick, AhoCorasickKind};
 use observed::Guarantee;
 
 use crate::scan::shortened;
@@ -17,6 +20,26 @@ const FAILURES: [&str; 9] = [
     "history is not linearizable",
 ];
 
+const STARTS: [&str; 3] = ["Test (", "Test: ", "=== RUN"];
+const TWO_LEADERS: &str = "(>1) leaders";
+const TWO_COMMANDS: &str = "committed values do not match";
+
+/// Finds a part of each line of the tester. One such search is much faster than one for each part, and most lines have none.
+static ANY_PART: LazyLock<AhoCorasick> = LazyLock::new(|| {
+    let others = [
+        TWO_LEADERS,
+        TWO_COMMANDS,
+        "PASS",
+        "FAIL",
+        "ok  \t",
+        "config.go:",
+        "_test.go:",
+    ];
+    let parts = FAILURES.into_iter().chain(STARTS).chain(others);
+    let searcher = AhoCorasick::builder().kind(Some(AhoCorasickKind::DFA)).build(parts);
+    searcher.expect("the parts are short")
+});
+
 pub(super) enum TesterLine<'a> {
     /// A test begins, with new nodes.
     Begins(&'a str),
@@ -26,11 +49,10 @@ pub(super) enum TesterLine<'a> {
 }
 
 pub(super) fn recognise(line: &str) -> Option<TesterLine<'_>> {
+    ANY_PART.find(line)?;
     let text = shortened(line);
     // The line can be glued to a debug line, or have the prefix of a CI.
-    let mut starts = ["Test (", "Test: ", "=== RUN"]
-        .into_iter()
-        .filter_map(|start| line.find(start));
+    let mut starts = STARTS.into_iter().filter_map(|start| line.find(start));
     if let Some(at) = starts.find(|at| !line[..*at].ends_with(char::is_alphabetic)) {
         let name = line[at..].split("...").next().unwrap_or_default();
         return Some(TesterLine::Begins(shortened(name)));
@@ -38,9 +60,9 @@ pub(super) fn recognise(line: &str) -> Option<TesterLine<'_>> {
     if ["PASS", "FAIL"].contains(&text) || line.starts_with("ok  \t") {
         return Some(TesterLine::Ends);
     }
-    let guarantee = if line.contains("(>1) leaders") {
+    let guarantee = if line.contains(TWO_LEADERS) {
         Some(Guarantee::ElectionSafety)
-    } else if line.contains("apply error") && line.contains("!=") || line.contains("committed values do not match") {
+    } else if line.contains("apply error") && line.contains("!=") || line.contains(TWO_COMMANDS) {
         Some(Guarantee::StateMachineSafety)
     } else {
         None
