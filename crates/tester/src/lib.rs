@@ -1,6 +1,6 @@
 //! Runs a program that speaks the protocol of [Maelstrom](https://github.com/jepsen-io/maelstrom) as a cluster, under faults.
 //!
-//! [`test`] starts the nodes as child processes, carries their messages, and acts as their clients, with the workload `lin-kv`. It
+//! [`test()`] starts the nodes as child processes, carries their messages, and acts as their clients, with the workload `lin-kv`. It
 //! recognises the messages of Raft by their fields, aims its faults at the leader, and writes the run in the format *raft-events*.
 //!
 //! The programs have clocks of their own, so a run cannot be repeated from its seed.
