@@ -7,7 +7,8 @@ use clojure_reader::edn::{self, Edn};
 use observed::{Builder, Call, Clock, Kind, Line, Moment, Operation, Outcome, Run, Text};
 
 use crate::problem::Problem;
-use crate::scan::{BadLines, Scan, shortened, step_us};
+use crate::scan::{BadLines, Scan, step_us};
+use crate::values::shortened;
 
 /// How deep values are written out. Deeper ones cannot be registers.
 const DEPTH_MAX: usize = 16;

@@ -19,6 +19,7 @@ mod reading;
 mod scan;
 mod servers;
 mod timestamp;
+mod values;
 
 pub use files::{BYTES_MAX, FILES_MAX, File, Files, PATTERNS_ENDING, text_of};
 pub use patterns::{Mark, Patterns, Sample, Span};

@@ -4,7 +4,8 @@ use observed::{Builder, Call, Clock, Guarantee, Kind, Line, Moment, Operation, O
 use serde::Deserialize;
 
 use crate::problem::Problem;
-use crate::scan::{Scan, after, number_after, shortened, word};
+use crate::scan::Scan;
+use crate::values::{after, number_after, shortened, word};
 
 const MARKER: &str = "const data = ";
 /// The background of a check that has failed.

@@ -17,8 +17,9 @@ use observed::{Line, Run};
 use crate::files::File;
 use crate::names::{rotations, short_names};
 use crate::problem::Problem;
-use crate::scan::{Scan, after, drop_if_cut, step_us, word};
+use crate::scan::{Scan, drop_if_cut, step_us};
 use crate::timestamp::{self, Timestamp};
+use crate::values::{after, word};
 use cluster::{Cluster, Sentence};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -7,6 +7,8 @@ use observed::Clock;
 use regex::{Regex, RegexBuilder};
 use time::{Date, Month};
 
+use crate::values::{after, field};
+
 /// A time of day, with any of the usual dates before it: of ISO 8601 and Go, of glog, or of syslog.
 pub(crate) const EXPRESSION: &str = concat!(
     r"(?:\d{4}[-/]\d\d[-/]\d\d[T _]|\b[IWEF]\d{4}(?:\d\d)? |(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) +\d\d? |\b)",
@@ -69,10 +71,10 @@ pub(crate) fn first(line: &str) -> Option<(Range<usize>, Timestamp)> {
 /// front.
 pub(crate) fn before(line: &str, position: usize) -> Option<Timestamp> {
     let head = &line[..position];
-    if let Some((_, time)) = crate::scan::after(head, "\"ts\":\"").and_then(first) {
+    if let Some((_, time)) = after(head, "\"ts\":\"").and_then(first) {
         return Some(time);
     }
-    let seconds = crate::scan::field(head, "ts").and_then(|seconds| seconds.parse().ok());
+    let seconds = field(head, "ts").and_then(|seconds| seconds.parse().ok());
     let own = || parse(TIMESTAMP.find_iter(head).last()?.as_str());
     let later = || first(&line[position..]).map(|(_, time)| time);
     seconds.map(Timestamp::of_seconds).or_else(own).or_else(later)

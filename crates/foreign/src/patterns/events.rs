@@ -10,7 +10,8 @@ use super::tester::{self, TesterLine};
 use crate::files::File;
 use crate::names::short_names;
 use crate::problem::{Notice, Problem};
-use crate::scan::{Scan, drop_if_cut, shortened, step_us};
+use crate::scan::{Scan, drop_if_cut, step_us};
+use crate::values::shortened;
 
 /// The name of the format of such runs.
 pub(crate) const FORMAT: &str = "log";

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use aho_corasick::{AhoCorasick, AhoCorasickKind};
 use observed::Guarantee;
 
-use crate::scan::shortened;
+use crate::values::shortened;
 
 /// The words with which the message of a failed test begins.
 const FAILURES: [&str; 9] = [

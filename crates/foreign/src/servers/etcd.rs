@@ -3,7 +3,7 @@
 use observed::{Cause, Kind, Message, MessageKind, Node, Position, Role, Trouble, Vote};
 
 use super::cluster::{Cluster, Sentence};
-use crate::scan::{after, field, number_after, word};
+use crate::values::{after, field, number_after, word};
 
 pub(super) const PHRASES: &[&str] = &[
     "newRaft ",

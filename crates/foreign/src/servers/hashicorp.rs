@@ -5,7 +5,7 @@
 use observed::{Cause, Kind, Node, Role, Trouble, Vote};
 
 use super::cluster::{Cluster, Sentence};
-use crate::scan::{after, field, number_after, word};
+use crate::values::{after, field, number_after, word};
 
 /// The search ignores the case of letters.
 pub(super) const PHRASES: &[&str] = &[

@@ -4,7 +4,7 @@ use observed::{Cause, Kind, Message, MessageKind, Position, Role};
 
 use super::cluster::{Cluster, Sentence};
 use super::etcd::{answer_request, higher_term, receive_answer, start};
-use crate::scan::{after, field, number_after, shortened, word};
+use crate::values::{after, field, number_after, shortened, word};
 
 pub(super) const PHRASES: &[&str] = &[
     "newRaft",

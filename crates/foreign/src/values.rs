@@ -1,0 +1,46 @@
+//! Takes values out of a line.
+
+/// Returns the text after the first `marker`.
+pub(crate) fn after<'a>(text: &'a str, marker: &str) -> Option<&'a str> {
+    text.split_once(marker).map(|(_, rest)| rest)
+}
+
+/// Returns the letters and digits at the start of a text.
+pub(crate) fn word(text: &str) -> &str {
+    &text[..text
+        .find(|letter: char| !letter.is_ascii_alphanumeric())
+        .unwrap_or(text.len())]
+}
+
+/// Returns the number that follows `marker`.
+pub(crate) fn number_after(text: &str, marker: &str) -> Option<u64> {
+    word(after(text, marker)?).parse().ok()
+}
+
+/// Returns the value of a field without spaces: in `key=value`, `["key"=value]` or JSON, also inside a JSON text.
+pub(crate) fn field<'a>(text: &'a str, key: &str) -> Option<&'a str> {
+    const QUOTES: [char; 2] = ['"', '\\'];
+    text.match_indices(key).find_map(|(at, _)| {
+        let is_whole = !text[..at].ends_with(|letter: char| letter.is_alphanumeric() || "_-".contains(letter));
+        let rest = &text[at + key.len()..];
+        let unquoted = rest.trim_start_matches(QUOTES);
+        let in_json = || {
+            unquoted
+                .strip_prefix(':')
+                .filter(|_| unquoted.len() < rest.len())
+                .map(str::trim_start)
+        };
+        let value = unquoted
+            .strip_prefix('=')
+            .or_else(in_json)
+            .filter(|_| is_whole)?
+            .trim_start_matches(QUOTES);
+        Some(&value[..value.find([' ', '"', '\\', ',', ']', '}']).unwrap_or(value.len())])
+    })
+}
+
+/// Returns the first 200 letters of a text.
+pub(crate) fn shortened(text: &str) -> &str {
+    let text = text.trim();
+    &text[..text.char_indices().nth(200).map_or(text.len(), |(at, _)| at)]
+}
