@@ -147,7 +147,7 @@ fn message_of(message: &TraceMessage<'_>, peer: Node) -> Message {
     let (term, index) = (message.log_term, message.index);
     Message {
         is_ok: is_answer.then_some(!message.reject),
-        // With it, a sent message is told from others on the same link.
+        // This distinguishes a sent message from others on the same link.
         previous: Some(Position { term, index }),
         ..Message::new(peer, kind, Some(message.term))
     }

@@ -137,7 +137,7 @@ pub struct Leader {
     pub at: String,
     /// Its term.
     pub term: Option<u64>,
-    /// Who leads, and for how long.
+    /// The leader's name, its term and how long it led.
     pub title: Item,
     /// Why the leader changed, and how long nobody led.
     pub reason: Item,

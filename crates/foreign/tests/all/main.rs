@@ -85,7 +85,7 @@ fn judgement(run: &Run, guarantee: Guarantee) -> Judgement {
         .unwrap()
 }
 
-/// Returns who has broken a guarantee, and the numbers of the lines that prove it.
+/// Returns the node that has broken a guarantee, and the numbers of the lines that prove it.
 fn proof(run: &Run, guarantee: Guarantee) -> (String, Vec<u32>) {
     let judgement = judgement(run, guarantee);
     assert_eq!(judgement.verdict, Verdict::Broken, "{judgement:?}");
