@@ -5,9 +5,11 @@ use std::collections::HashMap;
 use observed::{Builder, Kind, Line, Message, MessageKind, Node, Position, Role, Run, Vote};
 use serde::Deserialize;
 
+use crate::groups::read_groups;
 use crate::problem::Problem;
 use crate::scan::{BadLines, Scan, step_us};
 use crate::timestamp::Timestamp;
+use crate::values::field;
 
 #[derive(Deserialize)]
 struct TraceLine<'a> {
@@ -55,8 +57,18 @@ pub(crate) fn recognises(text: &str) -> bool {
     text.contains("\"nid\"") && text.contains("\"event\"")
 }
 
-/// Reads these files as one run.
-pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Run, Problem> {
+/// Reads these files. Returns a run for each group of them.
+pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], titles: &[String]) -> Result<Vec<Run>, Problem> {
+    read_groups(
+        scan,
+        files,
+        titles,
+        |line| field(line, "nid").map(str::to_owned),
+        read_run,
+    )
+}
+
+fn read_run(scan: &mut Scan<'_>, files: &[u32]) -> Result<Run, Problem> {
     let mut builder = Builder::new("etcd state trace", "");
     let mut known = HashMap::new();
     for number in files {

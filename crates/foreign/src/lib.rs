@@ -9,6 +9,7 @@
 
 mod etcd_trace;
 mod files;
+mod groups;
 mod jepsen;
 mod names;
 mod patterns;

@@ -1,18 +1,15 @@
 //! Reads files in the published format *raft-events*.
 
-use std::collections::{BTreeSet, HashMap};
-
 use observed::Run;
 use observed::published::{Reader, Record, VERSION};
 use serde::Deserialize;
 
+use crate::groups::read_groups;
 use crate::problem::Problem;
 use crate::scan::{BadLines, Scan};
 use crate::timestamp::Timestamp;
 
 const REQUIRED: [&str; 3] = ["\"version\"", "\"kind\"", "\"node\""];
-/// How many records at the start of a file tell which nodes write it.
-const RECORDS_TRIED: usize = 1_000;
 
 pub(crate) fn recognises(text: &str) -> bool {
     let is_record = |line: &str| line.contains(REQUIRED[1]) && line.contains(REQUIRED[2]) && version_of(line).is_some();
@@ -35,42 +32,13 @@ fn version_of(line: &str) -> Option<u64> {
 
 /// Reads these files. Returns a run for each group of them.
 pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], titles: &[String]) -> Result<Vec<Run>, Problem> {
-    let (groups, mut runs, mut events) = (groups(scan, files), Vec::new(), 0);
-    for group in &groups {
-        let mut run = read_run(scan, group)?;
-        if groups.len() > 1 {
-            run.title.clone_from(&titles[group[0] as usize]);
-        }
-        events += run.events.len();
-        if events > observed::EVENTS_MAX {
-            return Err(observed::TooLarge::Events.into());
-        }
-        runs.push(run);
-    }
-    Ok(runs)
+    read_groups(scan, files, titles, node_of, read_run)
 }
 
-/// Returns the files of each run. A node that appears again begins another run, unless the file has only this node and is in the same
-/// folder: a node can begin a new file at each start.
-fn groups(scan: &Scan<'_>, files: &[u32]) -> Vec<Vec<u32>> {
-    let (mut groups, mut folders) = (vec![Vec::new()], HashMap::new());
-    for number in files {
-        let file = scan.file(*number);
-        let folder = file.name.rsplit_once(['/', '\\']).map(|(folder, _)| folder);
-        let records = file.text().lines().filter_map(|line| parse::<Record>(line).ok());
-        let of_nodes = records
-            .take(RECORDS_TRIED)
-            .filter(|it| it.node != "" && !["call", "return"].contains(&&*it.kind));
-        let nodes: BTreeSet<String> = of_nodes.map(|it| it.node.to_string()).collect();
-        let mut known = nodes.iter().filter_map(|node| folders.get(node));
-        if known.any(|earlier| nodes.len() > 1 || *earlier != folder) {
-            groups.push(Vec::new());
-            folders.clear();
-        }
-        folders.extend(nodes.into_iter().map(|node| (node, folder)));
-        groups.last_mut().expect("there is a group").push(*number);
-    }
-    groups
+/// Returns the node of a line. A client is none.
+fn node_of(line: &str) -> Option<String> {
+    let record: Record = parse(line).ok()?;
+    (record.node != "" && !["call", "return"].contains(&&*record.kind)).then(|| record.node.to_string())
 }
 
 fn read_run(scan: &mut Scan<'_>, files: &[u32]) -> Result<Run, Problem> {

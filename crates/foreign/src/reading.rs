@@ -67,7 +67,7 @@ pub fn read(
     };
     let mut runs = servers::read(scan, &of(Format::Server))?;
     runs.extend(published::read(scan, &of(Format::Published), &titles)?);
-    runs.push(etcd_trace::read(scan, &of(Format::EtcdTrace))?);
+    runs.extend(etcd_trace::read(scan, &of(Format::EtcdTrace), &titles)?);
     for file in of(Format::Jepsen) {
         runs.push(jepsen::read(scan, file, &titles[file as usize])?);
     }

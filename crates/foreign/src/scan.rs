@@ -1,6 +1,6 @@
 //! Goes through the lines of files.
 
-use observed::{Builder, Clock, Kind, Line};
+use observed::{Builder, Clock, EVENTS_MAX, Kind, Line, TooLarge};
 
 use crate::files::{File, Files};
 use crate::problem::{Notice, Problem};
@@ -115,4 +115,9 @@ pub(crate) fn drop_if_cut(builder: &mut Builder, first: usize) {
     if is_doubtful {
         builder.run.events.truncate(first);
     }
+}
+
+/// Refuses too many events in all runs of a format together.
+pub(crate) fn check_events(count: usize) -> Result<(), TooLarge> {
+    (count <= EVENTS_MAX).then_some(()).ok_or(TooLarge::Events)
 }

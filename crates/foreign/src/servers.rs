@@ -17,7 +17,7 @@ use observed::{Line, Run};
 use crate::files::File;
 use crate::names::{rotations, short_names};
 use crate::problem::Problem;
-use crate::scan::{Scan, drop_if_cut, step_us};
+use crate::scan::{Scan, check_events, drop_if_cut, step_us};
 use crate::timestamp::{self, Timestamp};
 use crate::values::{after, word};
 use cluster::{Cluster, Sentence};
@@ -124,9 +124,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
                 drop_if_cut(&mut cluster.builder, first);
             }
             events += cluster.builder.run.events.len() - first;
-            if events > observed::EVENTS_MAX {
-                return Err(observed::TooLarge::Events.into());
-            }
+            check_events(events)?;
             Ok(cluster.builder.check_size()?)
         })?;
     }

@@ -10,7 +10,7 @@ use super::tester::{self, TesterLine};
 use crate::files::File;
 use crate::names::short_names;
 use crate::problem::{Notice, Problem};
-use crate::scan::{Scan, drop_if_cut, step_us};
+use crate::scan::{Scan, check_events, drop_if_cut, step_us};
 use crate::values::shortened;
 
 /// The name of the format of such runs.
@@ -109,9 +109,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
                 }
             }
             count += section.builder.run.events.len() - first;
-            if count > observed::EVENTS_MAX {
-                return Err(observed::TooLarge::Events.into());
-            }
+            check_events(count)?;
             Ok(section.builder.check_size()?)
         })?;
         for section in sections.into_iter().filter(|section| !section.builder.is_empty()) {

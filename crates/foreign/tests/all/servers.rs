@@ -339,3 +339,15 @@ fn rotated_reversed_and_copied_logs_of_hashicorp_give_the_same_leaders() {
         vec![summary(&files); 3]
     );
 }
+
+#[test]
+fn state_traces_with_the_same_nodes_are_separate_runs() {
+    let line = |node: u32, role: &str| {
+        let state = format!(r#""state":{{"term":2,"commit":0}},"role":"State{role}","log":0"#);
+        format!("{{\"event\":{{\"name\":\"Become{role}\",\"nid\":\"{node}\",{state}}}}}\n")
+    };
+    let trace = |leader, follower| line(leader, "Leader") + &line(follower, "Follower");
+    let runs = try_read(&[("x", trace(1, 2)), ("y", trace(2, 1))], None).unwrap().runs;
+    assert_eq!(Vec::from_iter(runs.iter().map(leaders)), ["2 1", "2 2"]);
+    runs.iter().for_each(assert_sound);
+}
