@@ -209,8 +209,11 @@ impl Scene<'_> {
                     right - left - 6.0,
                 );
             }
+            // The others can miss a leader that has not stepped down.
+            let old = self.reigns[..number].last();
             let gap = reign
                 .leaderless
+                .filter(|gap| old.is_some_and(|old| old.until_us <= reign.from_us - gap.us))
                 .and_then(|gap| Some((gap, self.ends(reign.from_us - gap.us, reign.from_us)?)));
             if let Some((gap, (left, right))) = gap {
                 let long = format!("no leader: {}", duration(gap.us));

@@ -165,3 +165,33 @@ fn no_gesture_loses_the_picture() {
         }
     }
 }
+
+#[test]
+fn no_gap_is_named_while_the_old_leader_still_leads() {
+    let names_a_gap = |steps_down_at: u32| {
+        let rows = [
+            (0, "a", "leader", 1),
+            (steps_down_at, "a", "follower", 1),
+            (2, "b", "candidate", 2),
+            (8, "b", "leader", 2),
+        ];
+        let line = |(time, node, role, term)| {
+            format!(
+                "{{\"version\":1,\"kind\":\"role\",\"time\":{time},\"node\":\"{node}\",\"role\":\"{role}\",\"term\":{term}}}\n"
+            )
+        };
+        let mut files = Files::default();
+        files.add("run.jsonl", rows.map(line).concat().into_bytes()).unwrap();
+        let shown = Shown::after(
+            &mut Session::open(files, None, |_| ()).unwrap(),
+            Gesture::Resize(1_200.0),
+        );
+        shown
+            .frame
+            .picture
+            .labels
+            .iter()
+            .any(|label| label.text.starts_with("no leader"))
+    };
+    assert_eq!((names_a_gap(1), names_a_gap(9)), (true, false));
+}
