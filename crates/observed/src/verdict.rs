@@ -76,18 +76,21 @@ impl Guarantee {
         }
     }
 
-    /// Returns the name of a rule of `raft-core` without which a run goes wrong in this way. No switch makes a leader drop its own entries.
-    pub fn rule(self) -> &'static str {
+    /// Returns the name and the title of a rule of `raft-core` without which a run goes wrong in this way. No switch makes a leader drop its
+    /// own entries.
+    pub fn rule(self) -> (&'static str, &'static str) {
         match self {
-            Guarantee::ElectionSafety => "newer_term_steps_down",
-            Guarantee::OneVoteATerm => "vote_once",
-            Guarantee::NoVoteForAWorseLog | Guarantee::LeaderCompleteness => "compare_logs_before_voting",
-            Guarantee::LeaderAppendOnly => "refuse_stale_append",
-            Guarantee::LogMatching => "check_previous_entry",
-            Guarantee::CommitByMajority => "full_majority",
-            Guarantee::StateMachineSafety => "commit_bounded_by_match",
-            Guarantee::Monotonic => "ignore_old_snapshot",
-            Guarantee::Linearizable => "confirm_leadership_before_read",
+            Guarantee::ElectionSafety => ("newer_term_steps_down", "step down for a newer term"),
+            Guarantee::OneVoteATerm => ("vote_once", "vote once in a term"),
+            Guarantee::NoVoteForAWorseLog | Guarantee::LeaderCompleteness => {
+                ("compare_logs_before_voting", "compare logs before voting")
+            }
+            Guarantee::LeaderAppendOnly => ("refuse_stale_append", "refuse a leader of an old term"),
+            Guarantee::LogMatching => ("check_previous_entry", "check the previous entry"),
+            Guarantee::CommitByMajority => ("full_majority", "require more than half"),
+            Guarantee::StateMachineSafety => ("commit_bounded_by_match", "commit only what matched"),
+            Guarantee::Monotonic => ("ignore_old_snapshot", "ignore an old snapshot"),
+            Guarantee::Linearizable => ("confirm_leadership_before_read", "ask a majority before a read"),
         }
     }
 }

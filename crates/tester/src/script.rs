@@ -68,6 +68,9 @@ fn recover(session: &mut Session<'_>, after: Option<&'static str>) -> Result<(),
     if session.wait(waited, |session| since.has_written(session))? {
         return Ok(());
     }
+    if let Some(node) = session.flooding_node() {
+        return Err(Problem::Floods(node));
+    }
     let error = session.clients.last_error.take();
     Err(Problem::NoProgress { waited, after, error })
 }

@@ -21,6 +21,8 @@ const INIT_WITHIN: Duration = Duration::from_secs(10);
 /// A node floods if it has written this many lines, and more than so many a second.
 const FLOOD_LINES: u64 = 50_000;
 const FLOOD_LINES_A_SECOND: u64 = 5_000;
+/// The nodes also flood if they write so many lines without a pause, and no write succeeds. The test may read too slowly to see their rate.
+const FLOOD_LINES_IN_A_ROW: u64 = 5_000;
 /// The most items, and the most bytes of messages, in a run.
 const ITEMS_MAX: usize = 1_000_000;
 const BYTES_MAX: usize = 200_000_000;
@@ -57,6 +59,9 @@ pub(crate) struct Session<'a> {
     pub(crate) clients: Clients,
     pub(crate) transcript: Transcript,
     bytes: usize,
+    /// The lines that the nodes have written since the test last had to wait for one, and the highest such number in the latest wait.
+    lines_in_a_row: u64,
+    most_lines_in_a_row: u64,
     /// The highest term in an append, and its sender.
     pub(crate) leader: Option<(u64, usize)>,
     /// What the test does now.
@@ -83,6 +88,8 @@ impl<'a> Session<'a> {
             clients: Clients::new(options.nodes, options.rate, options.seed),
             transcript: Vec::new(),
             bytes: 0,
+            lines_in_a_row: 0,
+            most_lines_in_a_row: 0,
             leader: None,
             phase: "the nodes start".to_owned(),
             mistakes: BTreeMap::new(),
@@ -154,11 +161,12 @@ impl<'a> Session<'a> {
         mut holds: impl FnMut(&Session<'_>) -> bool,
     ) -> Result<bool, Problem> {
         let (deadline, mut next_look) = (Instant::now() + most, Instant::now());
+        self.most_lines_in_a_row = 0;
         loop {
-            if let Ok((node, starts, output)) = self.outputs.recv_timeout(Duration::from_millis(1))
-                && starts == self.processes[node].starts
-            {
-                self.take(node, output)?;
+            match self.outputs.recv_timeout(Duration::from_millis(1)) {
+                Ok((node, starts, output)) if starts == self.processes[node].starts => self.take(node, output)?,
+                Ok(_) => {}
+                Err(_) => self.lines_in_a_row = 0,
             }
             while let Some(Flight { position, to, line }) = self.network.take_arrived(self.now_us()) {
                 if self.write(to, line) {
@@ -185,6 +193,12 @@ impl<'a> Session<'a> {
                 return Ok(false);
             }
         }
+    }
+
+    /// Returns the node that has written the most, if the latest wait has met a flood.
+    pub(crate) fn flooding_node(&self) -> Option<String> {
+        let node = (0..self.processes.len()).max_by_key(|node| self.processes[*node].lines)?;
+        (self.most_lines_in_a_row > FLOOD_LINES_IN_A_ROW).then(|| name(node))
     }
 
     /// Writes a line to a node, unless it is down or has not answered `init`. Reports whether it did.
@@ -244,6 +258,8 @@ impl<'a> Session<'a> {
             }
             Output::Line(line) => {
                 process.lines += 1;
+                self.lines_in_a_row += 1;
+                self.most_lines_in_a_row = self.most_lines_in_a_row.max(self.lines_in_a_row);
                 self.bytes += line.len();
                 let floods_bytes = self.bytes > BYTES_MAX && seconds < 20;
                 if process.lines > FLOOD_LINES.max(FLOOD_LINES_A_SECOND * seconds) || floods_bytes {

@@ -156,6 +156,9 @@ const INIT_OK: &str = r#"read -r _; echo '{"src":"n0","dest":"c0","body":{"type"
 #[test]
 fn a_program_that_misbehaves_gets_a_sentence() {
     let flood = r#"yes '{"src":"n0","dest":"c99","body":{}}'"#;
+    // These lines are too few for the limit of one node.
+    let burst = r#"yes '{"src":"n0","dest":"n1","body":{}}' | head -n 45000"#;
+    let answer = r#"echo '{"src":"n0","dest":"c99","body":{}}'"#;
     for (script, patience_s, said) in [
         (
             "echo 'no such module' >&2; exit 3".to_owned(),
@@ -166,6 +169,11 @@ fn a_program_that_misbehaves_gets_a_sentence() {
         (format!("{INIT_OK} read -r _; kill -s SEGV $$"), 20, "SIGSEGV"),
         (format!("{INIT_OK} sleep 600"), 1, "hang"),
         (format!("{INIT_OK} {flood}"), 60, "floods"),
+        (
+            format!("{INIT_OK} {burst}; while read -r _; do {answer}; done"),
+            10,
+            "floods",
+        ),
         ("cat /dev/zero".to_owned(), 60, "floods"),
         (
             "echo Starting up; sleep 600".to_owned(),

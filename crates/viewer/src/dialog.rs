@@ -15,7 +15,7 @@ use translation::{Catalogue, Translator};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, Element, Event, HtmlDialogElement, HtmlElement, HtmlInputElement, MessageEvent, Url, Worker};
 
-use crate::protocol::{Gesture, Report, Request, Response, Side};
+use crate::protocol::{Gesture, Report, Request, Response, Rule, Side};
 use action::Action;
 use dom::{El, ROOT, document, el, part, window};
 
@@ -276,11 +276,12 @@ fn receive(number: u32, response: Response) {
         }
         _ if !is_shown => {}
         Response::Report(report) => show_report(&report, false),
+        Response::Ours(violation) => drop(part(".ours-violation").cleared().say(&violation)),
         Response::Frame(side, frame) => timeline::show(side, &frame),
         Response::Lines(lines) => timeline::show_lines(&lines),
         Response::Patterns(Some(text)) => change_patterns(Some(text)),
         Response::Patterns(None) => frame::say(
-            "The selected part does not suit. A term needs its number, a vote its candidate, and a role some words.",
+            "The selected part does not suit. A term needs its number, a vote its candidate, a log its square brackets, and a role some words.",
             false,
         ),
         Response::Link(letters) => show_link(letters),
@@ -347,19 +348,20 @@ fn change_patterns(text: Option<String>) {
     read(opened);
 }
 
-fn compare(rule: Option<String>) {
+fn compare(rule: Option<Rule>) {
     STATE
         .with_borrow_mut(|state| state.comparing.take())
         .iter()
         .for_each(Worker::terminate);
     let section = part(".ours").shown(rule.is_some());
-    let Some(rule) = rule else { return };
+    let Some(Rule { name, title }) = rule else { return };
+    part(".ours-violation").cleared();
     part(".ours > div:last-child").shown(false);
     part(".ours h4")
         .cleared()
         .say("Searching for a short run of our Raft without this rule…");
     section.0.scroll_into_view_with_bool(false);
-    let title = format!("Our Raft without the rule “{rule}”");
+    let title = format!("Our Raft without the rule “{title}”");
     let failure = "Our own run cannot be made: part of the page did not load. Check the connection and try again.";
     let worker = start_worker("recorder-search.js", "raft-events", failure, move |bytes| {
         part(".ours > div:last-child").shown(true);
@@ -373,7 +375,7 @@ fn compare(rule: Option<String>) {
     });
     worker
         .iter()
-        .for_each(|worker| drop(worker.post_message(&Array::of1(&rule.as_str().into()))));
+        .for_each(|worker| drop(worker.post_message(&Array::of1(&name.as_str().into()))));
     STATE.with_borrow_mut(|state| state.comparing = worker);
 }
 
@@ -482,6 +484,10 @@ fn act(action: Action) {
         }
         Action::CloseLink => drop(part(".link-line").shown(false)),
         Action::Compare(rule) => compare(rule),
+        Action::CheckPatterns => {
+            show_patterns(true);
+            part(".guess button").focus();
+        }
         Action::TogglePatterns => show_patterns(!part(".patterns").is_shown()),
         Action::Sample(text) => part(".marked-line").set("value", text).focus(),
         Action::Mark(name) => match patterns::marked(name) {

@@ -71,6 +71,8 @@ pub enum Response {
     Failed(String),
     /// The answers about a run.
     Report(Box<Report>),
+    /// What goes wrong in our own run.
+    Ours(String),
     /// A timeline with its selected instant.
     Frame(Side, Box<Frame>),
     /// Lines of a file.
@@ -159,7 +161,16 @@ pub struct Judged {
     /// The lines that prove it, each with its text.
     pub lines: Vec<(Source, String)>,
     /// The rule without which our own Raft goes wrong in this way.
-    pub rule: String,
+    pub rule: Rule,
+}
+
+/// A rule that our own Raft can do without.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Rule {
+    /// The name of its switch.
+    pub name: String,
+    /// What it tells a node to do.
+    pub title: String,
 }
 
 /// The patterns that have read the files.

@@ -1,9 +1,9 @@
 //! Puts the answers about a run into words.
 
 use foreign::Files;
-use observed::{Clock, Judgement, Kind, Line, Reign, Run, Verdict, duration};
+use observed::{Clock, Guarantee, Judgement, Kind, Line, Reign, Run, Verdict, duration};
 
-use crate::protocol::{Item, Judged, Leader, Place, Report, Source};
+use crate::protocol::{Item, Judged, Leader, Place, Report, Rule, Source};
 
 /// The most leaders, warnings before one election, and other items that are listed.
 const LEADERS_MAX: usize = 200;
@@ -93,11 +93,39 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
             verdict: judgement.verdict,
             text: judgement.text.clone(),
             lines: lines.map(|(at_us, line)| (source(at_us, line), quoted(line))).collect(),
-            rule: judgement.guarantee.rule().to_owned(),
+            rule: rule(judgement.guarantee),
         });
     }
     report.is_broken = judgements[0].verdict == Verdict::Broken;
     (report.headline, report.summary) = first_answer(run, reigns, &judgements);
+}
+
+fn rule(guarantee: Guarantee) -> Rule {
+    let (name, title) = guarantee.rule();
+    Rule {
+        name: name.to_owned(),
+        title: title.to_owned(),
+    }
+}
+
+/// Returns the sentence about the first violation in a run, if it has one.
+pub(crate) fn first_violation(run: &Run, judgements: &[Judgement]) -> Option<String> {
+    let broken = judgements.iter().filter(|it| it.verdict == Verdict::Broken);
+    let first = broken.min_by_key(|it| it.finding.as_ref().map_or(i64::MAX, |it| it.at_us))?;
+    Some(format!("{} {}", violation(run, first), first.text))
+}
+
+fn violation(run: &Run, judgement: &Judgement) -> String {
+    let name = judgement.guarantee.name();
+    let at = judgement
+        .finding
+        .as_ref()
+        .map(|finding| (run.clock.text(finding.at_us), &finding.node));
+    match at {
+        Some((at, Some(node))) => format!("{node} breaks the guarantee “{name}” at {at}."),
+        Some((at, None)) => format!("The guarantee “{name}” is broken at {at}."),
+        None => format!("The guarantee “{name}” is broken."),
+    }
 }
 
 /// Returns a line as `n1.log:17`. Files of the same name keep their folder.
@@ -147,16 +175,7 @@ fn first_answer(run: &Run, reigns: &[Reign], judgements: &[&Judgement]) -> (Stri
     let first = judgements[0];
     let name = first.guarantee.name();
     if first.verdict == Verdict::Broken {
-        let at = first
-            .finding
-            .as_ref()
-            .map(|finding| (run.clock.text(finding.at_us), &finding.node));
-        let headline = match at {
-            Some((at, Some(node))) => format!("{node} breaks the guarantee “{name}” at {at}."),
-            Some((at, None)) => format!("The guarantee “{name}” is broken at {at}."),
-            None => format!("The guarantee “{name}” is broken."),
-        };
-        return (headline, first.text.clone());
+        return (violation(run, first), first.text.clone());
     }
     let verdict = match judgements.iter().any(|it| it.verdict == Verdict::Held) {
         _ if first.finding.is_some() => format!("The guarantee “{name}” may be broken: see below."),
@@ -166,9 +185,7 @@ fn first_answer(run: &Run, reigns: &[Reign], judgements: &[&Judgement]) -> (Stri
     if first.finding.is_some() && run.evidence.is_guessed {
         return (verdict, first.text.clone());
     }
-    let calls = judgements
-        .iter()
-        .find(|it| it.guarantee == observed::Guarantee::Linearizable);
+    let calls = judgements.iter().find(|it| it.guarantee == Guarantee::Linearizable);
     match reigns {
         [] if let Some(named) = observed::named_leaders(run, reigns).last() => (named.sentence(run), verdict),
         [] if run.calls.is_empty() => ("These files show no leader.".to_owned(), verdict),

@@ -154,6 +154,8 @@ impl Session {
             .and_then(|reading| reading.runs.into_iter().next())
             .map(|run| {
                 let judgements = observed::judge(&run);
+                self.responses
+                    .extend(report::first_violation(&run, &judgements).map(Response::Ours));
                 Panel::new(run, &judgements, self.width)
             });
         self.is_stale[1] = true;

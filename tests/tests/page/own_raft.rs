@@ -117,6 +117,8 @@ fn a_student_pastes_a_red_test_marks_a_line_and_sees_our_run_beside_it() {
         says(page, HEADLINE, "S1 breaks the guarantee “Election Safety” at 0.020 s.");
         page.click("#own-raft .undo");
         says(page, HEADLINE, "may be broken");
+        page.click("#own-raft .show-patterns");
+        page.click("#own-raft .first-answer button");
         page.click("#own-raft .guess button");
         says(page, "#own-raft .is-broken", "<img src=x> rules");
         assert_eq!(page.eval("return document.querySelectorAll('#own-raft img').length"), 0);
@@ -125,7 +127,12 @@ fn a_student_pastes_a_red_test_marks_a_line_and_sees_our_run_beside_it() {
         eventually(120.0, "our own run", || {
             page.text("#own-raft .ours").contains("leader, term").then_some(())
         });
-        says(page, "#own-raft .ours h4", "newer_term_steps_down");
+        says(page, "#own-raft .ours h4", "“step down for a newer term”");
+        says(
+            page,
+            "#own-raft .ours-violation",
+            "breaks the guarantee “Election Safety”",
+        );
     });
 }
 

@@ -120,12 +120,14 @@ impl Patterns {
             "vote" => generalised(marked, &["#for"])?,
             "commit" => generalised(marked, &["index"])?,
             "apply" => generalised(marked, &["index", "command"])?,
+            "log" => whole_log(&before, marked)?,
+            "entry" => entry(marked)?,
             _ if !marked.contains(char::is_alphabetic) => return None,
             _ => generalised(marked, &[])?,
         };
-        // A line has one time and one node. Other patterns stay, but the new one comes first.
+        // A line has one time and one node, and all entries have one form. Other patterns stay, but the new one comes first.
         let prefix = format!("{}:", mark.name);
-        let is_replaced = |line: &&str| ["time:", "node:"].contains(&&*prefix) && line.starts_with(&prefix);
+        let is_replaced = |line: &&str| ["time:", "node:", "entry:"].contains(&&*prefix) && line.starts_with(&prefix);
         let mut lines: Vec<&str> = self.text().lines().filter(|line| !is_replaced(line)).collect();
         let is_head = |line: &&&str| {
             ["#", "version", "guessed", "unit"]
@@ -150,6 +152,25 @@ fn context(before: &str) -> String {
             format!("{} {glued}", generalised(last, &[]).unwrap_or_default())
         }
         _ => format!("{{start}}{}{glued}", "{word} ".repeat(words.len())),
+    }
+}
+
+/// Returns the template of a log in brackets. The words before them tell it from other lists, such as the entries of a message.
+fn whole_log(before: &str, marked: &str) -> Option<String> {
+    let (open, close) = (marked.find('[')?, marked.rfind(']')?);
+    let before = before.to_owned() + &marked[..open];
+    let words: Vec<&str> = before.split_inclusive(' ').collect();
+    let label = generalised(&words[words.len().saturating_sub(2)..].concat(), &[])?;
+    (open < close).then(|| label + "[{log}]")
+}
+
+/// Returns the template of an entry: its first number is the term, and the last word or number after that is the command.
+fn entry(marked: &str) -> Option<String> {
+    let end = marked.trim_end_matches(|letter: char| !letter.is_alphanumeric());
+    let start = end.trim_end_matches(char::is_alphanumeric);
+    match generalised(start, &["term"]) {
+        Some(start) => Some(format!("{start}{{command}}{}", &marked[end.len()..])),
+        None => generalised(marked, &["term"]),
     }
 }
 

@@ -172,3 +172,25 @@ fn the_guess_knows_negations_votes_and_the_logs_of_go() {
         );
     }
 }
+
+#[test]
+fn a_marked_log_and_one_of_its_entries_show_a_replaced_entry() {
+    for (first, a, b, x) in [
+        ("", "1:a", "1:b", "1:x"),
+        ("log=", "{1 7}", "{1 8}", "{1 9}"),
+        ("", "{Term:1 Command:10}", "{Term:1 Command:20}", "{Term:1 Command:30}"),
+        ("", "1", "1", "2"),
+    ] {
+        let text = format!(
+            "S1 T2 became leader\nS1 T2 now has {first}[{a} {b}]\nS1 T2 sends [{b}]\nS1 T2 now has {first}[{a} {x}]\nS1 T2 became leader\n"
+        );
+        let mut patterns = "node: S{node}\nterm: T{term}\nleader: became leader\n".to_owned();
+        for (name, marked) in [("log", format!("{first}[{a} {b}]")), ("entry", a.to_owned())] {
+            let (name, before) = (name.to_owned(), "S1 T2 now has ".to_owned());
+            let mark = Mark { name, before, marked };
+            patterns = Patterns::parse(&patterns).unwrap().with_mark(&mark).unwrap();
+        }
+        let runs = try_read(&[("out.log", text)], Some(&patterns)).unwrap().runs;
+        assert_eq!(proof(&runs[0], Guarantee::LeaderAppendOnly).1, [4, 2], "{patterns}");
+    }
+}

@@ -24,9 +24,10 @@ fn etcd(name: &str, lines: &[&str]) -> Named {
 
 #[test]
 fn a_killed_leader_is_found_in_both_forms_of_etcd() {
-    for (folder, expected, old) in [
-        ("etcd-3.4-plain", "2 n2, 3 n1", "n2"),
-        ("etcd-json", "2 n3, 3 n2", "n3"),
+    // The time without a leader runs from the first lost connection to the new leader's line.
+    for (folder, expected, old, leaderless_us) in [
+        ("etcd-3.4-plain", "2 n2, 3 n1", "n2", 281_498),
+        ("etcd-json", "2 n3, 3 n2", "n3", 1_166_000),
     ] {
         let run = run_of(&texts(&sample(folder)));
         assert_eq!(leaders(&run), expected);
@@ -44,10 +45,7 @@ fn a_killed_leader_is_found_in_both_forms_of_etcd() {
             "{}",
             second.reason
         );
-        assert!(
-            (500_000..3_000_000).contains(&second.leaderless.unwrap().us),
-            "{second:?}"
-        );
+        assert_eq!(second.leaderless.unwrap().us, leaderless_us);
         let first_warning = run.describe(&run.events[second.warnings[0].event]);
         assert_eq!(first_warning, format!("no connection to {old}"));
         assert_eq!(run.notices, [""; 0]);

@@ -118,3 +118,11 @@ fn ablated_runs_get_the_same_verdicts() {
     assert!(missed.is_empty(), "{missed:#?}");
     assert!(count >= 10, "{count}");
 }
+
+#[test]
+fn each_guarantee_offers_one_of_our_rules_by_its_title() {
+    for (name, title) in Guarantee::ALL.map(Guarantee::rule) {
+        let rule = raft_core::Rule::ALL.iter().find(|rule| rule.name() == name);
+        assert_eq!(rule.map(|rule| trace::rules::title(*rule)), Some(title), "{name}");
+    }
+}

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::protocol::Request;
+use crate::protocol::{Request, Rule};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Action {
@@ -17,8 +17,10 @@ pub(super) enum Action {
     /// Asks whether a link may contain the lines.
     AskLink,
     CloseLink,
-    /// Shows our own run without the rule of this name, or hides that run.
-    Compare(Option<String>),
+    /// Shows our own run without this rule, or hides that run.
+    Compare(Option<Rule>),
+    /// Shows the patterns, with the focus on the button that confirms them.
+    CheckPatterns,
     TogglePatterns,
     /// Puts a sample into the field in which a person marks its parts.
     Sample(String),

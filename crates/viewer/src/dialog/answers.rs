@@ -16,7 +16,11 @@ pub(super) fn show(report: &Report) {
         el(class).attr("tabindex", "-1").say(&report.headline),
         el("p.summary").say(&report.summary),
     ];
-    part(".first-answer").cleared().with(first);
+    let has_finding = report.guarantees.first().is_some_and(|first| !first.lines.is_empty());
+    let is_guessed = report.patterns.as_ref().is_some_and(|patterns| patterns.is_guessed);
+    let check = (is_guessed && has_finding && !report.is_broken)
+        .then(|| button("Check the guessed patterns…", &Action::CheckPatterns));
+    part(".first-answer").cleared().with(first).with(check);
     let notices = el("ul.reading").with(report.notices.iter().map(|notice| el("li").say(notice)));
     let leaders = el("ol.leaders").with(report.leaders.iter().map(leader));
     let remarks = el("ul.remarks").with(report.remarks.iter().map(|it| item("li.dim", it)));
@@ -27,7 +31,7 @@ pub(super) fn show(report: &Report) {
         (!report.failures.is_empty()).then(|| section("The tester reports", [failures])),
         (!report.guarantees.is_empty()).then(|| section("Guarantees, in what these files show", [guarantees])),
     ];
-    if report.is_broken || report.guarantees.first().is_some_and(|first| !first.lines.is_empty()) {
+    if report.is_broken || has_finding {
         sections.reverse();
     }
     let mut sections = sections.into_iter().flatten();

@@ -80,7 +80,9 @@ pub(super) fn create(send: fn(Request)) -> El {
         ),
     ]);
     let ours = el("div.ours-head").with([
-        el("h4").attr("role", "status"),
+        el("div")
+            .attr("role", "status")
+            .with([el("h4"), el("p.ours-violation")]),
         button("Hide it", &Action::Compare(None)),
     ]);
     let lines = el("div.file-lines")

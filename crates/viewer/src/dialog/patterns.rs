@@ -7,7 +7,7 @@ use super::dom::{El, button, el, part};
 use crate::protocol::{Request, ShownPatterns};
 
 /// The name of each pattern that a mark can make, and the label of its button.
-const MARKS: [(&str, &str); 12] = [
+const MARKS: [(&str, &str); 14] = [
     ("time", "the time"),
     ("node", "the node"),
     ("term", "the term"),
@@ -17,6 +17,8 @@ const MARKS: [(&str, &str); 12] = [
     ("vote", "votes for a node"),
     ("commit", "commits an index"),
     ("apply", "applies an index and a command"),
+    ("log", "its whole log"),
+    ("entry", "one entry of that log"),
     ("start", "starts"),
     ("warning", "a warning"),
     ("ignore", "a line to ignore"),
