@@ -1,5 +1,6 @@
 //! The steps that only a site for visitors needs, for `cargo xtask dist`:
 //! `site-release split MODULE FIRST OUT NAME`, `site-release shrink FOLDER`, `site-release weigh FOLDER`.
+//! `site-release check-budgets FOLDER` weighs only the files that have a budget, which takes a minute less.
 //!
 //! If the variable `FTQUEUE_FIGURES` names a file, `weigh` appends the sizes of the downloads to it.
 
@@ -21,10 +22,12 @@ fn main() -> Result<ExitCode> {
             split::split(Path::new(module), Path::new(first), Path::new(out), name)?;
         }
         ["shrink", folder] => shrink::shrink_all(Path::new(folder))?,
-        ["weigh", folder] => {
-            let weight = Weight::of(Path::new(folder))?;
+        [command @ ("weigh" | "check-budgets"), folder] => {
+            let with_budget = Stage::ALL.into_iter().rfind(|stage| stage.budget_kb().is_some());
+            let last = with_budget.filter(|_| command != "weigh").unwrap_or(Stage::Everything);
+            let weight = Weight::of(Path::new(folder), last)?;
             print!("{weight}");
-            if let Some(file) = env::var_os("FTQUEUE_FIGURES") {
+            if let Some(file) = env::var_os("FTQUEUE_FIGURES").filter(|_| last == Stage::Everything) {
                 let mut file = OpenOptions::new().create(true).append(true).open(file)?;
                 for (key, stage) in ["first_download_kb", "simple_layout_kb", "whole_site_kb"]
                     .iter()
@@ -41,7 +44,7 @@ fn main() -> Result<ExitCode> {
                 }
             }
         }
-        _ => bail!("usage: site-release split|shrink|weigh …; `cargo xtask dist` calls it"),
+        _ => bail!("usage: site-release split|shrink|weigh|check-budgets …; `cargo xtask dist` calls it"),
     }
     Ok(ExitCode::SUCCESS)
 }

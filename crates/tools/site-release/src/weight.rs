@@ -67,6 +67,7 @@ const BUFFER_BYTES: usize = 1 << 16;
 #[derive(Debug)]
 pub struct Weight {
     files: Vec<File>,
+    last: Stage,
 }
 
 #[derive(Debug)]
@@ -77,9 +78,10 @@ struct File {
 }
 
 impl Weight {
-    /// Compresses every file of the site, as a host would.
-    pub fn of(site: &Path) -> Result<Weight> {
-        let names = files::list(site)?;
+    /// Compresses the files that a visitor loads up to the stage `last`, as a host would.
+    pub fn of(site: &Path, last: Stage) -> Result<Weight> {
+        let mut names = files::list(site)?;
+        names.retain(|path| Stage::of(&within_build(path).display().to_string()) <= last);
         let weigh = |path: &Path| -> Result<File> {
             let bytes = fs::read(site.join(path)).with_context(|| format!("{} cannot be read", path.display()))?;
             Ok(File {
@@ -96,7 +98,7 @@ impl Weight {
                 .map(|thread| thread.join().expect("compressing does not panic"))
                 .collect::<Result<_>>()
         })?;
-        Ok(Weight { files })
+        Ok(Weight { files, last })
     }
 
     /// Returns the compressed bytes that a visitor loads up to a stage.
@@ -125,7 +127,7 @@ impl fmt::Display for Weight {
                 kb(file.brotli_bytes)
             )?;
         }
-        for stage in Stage::ALL {
+        for stage in Stage::ALL.into_iter().filter(|stage| *stage <= self.last) {
             let budget = stage.budget_kb().map(|kb| format!("  of {kb} kB")).unwrap_or_default();
             writeln!(
                 f,

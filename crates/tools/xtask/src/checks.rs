@@ -399,7 +399,10 @@ fn installed_tests(workspace: &Workspace, installed: &Path, folders: &[PathBuf],
 
 fn weigh_site(workspace: &Workspace) -> Result<()> {
     let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
-    run(release_tool(workspace)?.arg("weigh").arg(site), "weighing the site")
+    run(
+        release_tool(workspace)?.arg("check-budgets").arg(site),
+        "weighing the site",
+    )
 }
 
 fn worker_tests(workspace: &Workspace, tools: &[PathBuf], tally: &mut Tally) -> Result<()> {

@@ -20,7 +20,7 @@ pub enum Program {
 }
 
 /// The workspace optimizes these crates even for tests, because native tests simulate hours. Tests of the static program do not need that.
-const NOT_OPTIMIZED: [&str; 9] = [
+const NOT_OPTIMIZED: [&str; 15] = [
     "raft-core",
     "ftqueue",
     "netem",
@@ -30,6 +30,12 @@ const NOT_OPTIMIZED: [&str; 9] = [
     "sim",
     "timeline",
     "recorder",
+    "explore",
+    "given-logs",
+    "lessons",
+    "translation",
+    "observed",
+    "foreign",
 ];
 
 /// Returns what a person has to install before the program can be compiled. Returns `None` if nothing is missing, or if [`compile`] can install it.
@@ -60,7 +66,7 @@ pub fn compile(workspace: &Workspace, program: Program, site: &Path) -> Result<P
             "release"
         }
         Program::Tests => {
-            build.arg("page");
+            build.args(["page", "--config", "profile.dev.debug=false"]);
             for package in NOT_OPTIMIZED {
                 build.arg("--config");
                 build.arg(format!("profile.dev.package.{package}.opt-level=0"));
