@@ -134,7 +134,9 @@ pub(crate) fn check(args: &Check, page: &[u8]) -> Result<Exit, String> {
     if let Some(region) = args.region {
         let titles: Vec<String> = reading.runs.iter().take(20).map(|run| run.title.clone()).collect();
         reading.runs.retain(|run| run.title == format!("region {region}"));
-        if reading.runs.is_empty() {
+        if !titles.iter().any(|title| title.starts_with("region ")) && reading.runs.is_empty() {
+            return Err("the files have no regions. Leave --region out".to_owned());
+        } else if reading.runs.is_empty() {
             return Err(format!(
                 "the files have no region {region}. They have: {}",
                 printable(&titles.join(", "))

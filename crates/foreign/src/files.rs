@@ -1,11 +1,14 @@
 //! Turns files, however people have saved them, into lines of text.
 
+use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use miniz_oxide::inflate::stream::{InflateState, inflate};
 use miniz_oxide::{DataFormat, MZFlush, MZStatus};
 use observed::Line;
 use regex::bytes::Regex;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use crate::problem::{Notice, Problem};
 
@@ -84,6 +87,38 @@ impl File {
         next.map_or(self.text.len(), |next| *next as usize - 1)
     }
 
+    /// Returns the numbers of about 50 lines from all parts of the file.
+    pub(crate) fn some_lines(&self) -> impl Iterator<Item = u32> {
+        (1..=self.lines()).step_by(self.lines() as usize / 50 + 1)
+    }
+
+    /// Returns the width of a window that has cut the lines: many are equally long, none is longer, and they end in many ways.
+    pub(crate) fn cut_width(&self) -> Option<usize> {
+        const ENDINGS_MIN: usize = 6;
+        let lines = || (1..=self.lines()).filter_map(|number| self.line(number));
+        let width = lines().map(str::len).max()?;
+        let longest = || lines().filter(|line| line.len() == width);
+        let ending = |line: &str| -> String {
+            line.chars()
+                .rev()
+                .take(8)
+                .filter(|it| !it.is_ascii_hexdigit())
+                .collect()
+        };
+        let endings: BTreeSet<String> = longest().take(1_000).map(ending).collect();
+        (endings.len() >= ENDINGS_MIN && longest().count() * 5 > self.starts.len()).then_some(width)
+    }
+
+    /// Reports whether the lines are in the order that `sort` gives, by their bytes or by their letters and digits.
+    pub(crate) fn is_sorted(&self) -> bool {
+        let letters = |line| {
+            str::bytes(line)
+                .filter(u8::is_ascii_alphanumeric)
+                .map(|it| it.to_ascii_lowercase())
+        };
+        self.text.lines().is_sorted() || self.text.lines().is_sorted_by(|a, b| letters(a).le(letters(b)))
+    }
+
     /// Reports whether this line may have lost its end in the middle of a word or a number.
     pub(crate) fn may_be_cut(&self, number: u32) -> bool {
         number == self.lines() && self.text.ends_with(char::is_alphanumeric)
@@ -133,7 +168,7 @@ impl Files {
         if is_tar || ARCHIVES.iter().any(|magic| bytes.starts_with(magic)) {
             self.notices.push(Problem::Packed(name.to_owned()).to_string());
         } else if let Some(text) = text_of(bytes) {
-            self.add_text(name, text)?;
+            self.add_text(name, output_of_go_test(&text).unwrap_or(text))?;
         } else {
             self.notices.push(Problem::Binary(name.to_owned()).to_string());
         }
@@ -199,6 +234,25 @@ impl Files {
         self.patterns = postcard::from_bytes(rest).map_err(|_| damaged())?;
         Ok(())
     }
+}
+
+/// Returns what the tests have printed, if the text is from `go test -json`. Each line keeps its number.
+fn output_of_go_test(text: &str) -> Option<String> {
+    #[derive(Deserialize)]
+    #[serde(rename_all = "PascalCase")]
+    struct TestEvent {
+        #[serde(rename = "Action")]
+        _action: IgnoredAny,
+        #[serde(default)]
+        output: String,
+    }
+    let output = |line: &str| Some(serde_json::from_str::<TestEvent>(line).ok()?.output);
+    text.lines()
+        .take(20)
+        .filter(|line| line.starts_with("{\"Time\":"))
+        .find_map(output)?;
+    let line = |line: &str| output(line).map_or_else(|| line.to_owned(), |it| it.trim_end().replace('\n', " ")) + "\n";
+    text_of(text.lines().map(line).collect::<String>().into_bytes())
 }
 
 /// Unpacks all members of a gzip file (RFC 1952). Returns as much as is there, and whether that is all.

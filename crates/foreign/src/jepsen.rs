@@ -34,6 +34,10 @@ struct History {
     open: HashMap<String, usize>,
     /// Whether values are pairs of a key and a value. The first read or cas tells.
     has_keys: bool,
+    /// Jepsen writes the steps of each key into the folder `independent`, with their indexes in the whole history.
+    is_of_one_key: bool,
+    /// The index of the latest step.
+    index: Option<i64>,
     steps: u32,
     previous_us: i64,
     /// The operation whose first line the nemesis has written, and the text of the fault in force.
@@ -46,6 +50,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, file: u32, title: &str) -> Result<Run, P
     let (source, mut bad) = (scan.file(file), BadLines::default());
     let mut history = History {
         builder: Builder::new("Jepsen history", title),
+        is_of_one_key: source.name.split('/').any(|folder| folder == "independent"),
         ..History::default()
     };
     let mut has_keys = None;
@@ -196,7 +201,12 @@ impl History {
         let run = &mut self.builder.run;
         if self.steps == 0 {
             run.clock = step.time_ns.map_or(Clock::Order, |_| Clock::Seconds);
-            run.evidence.lacks_calls = step.index.is_some_and(|index| index > 1);
+        }
+        if let Some(index) = step.index.filter(|_| !self.is_of_one_key) {
+            run.evidence.lacks_calls |= self
+                .index
+                .replace(index)
+                .map_or(index > 1, |before| index.checked_sub(before) != Some(1));
         }
         self.steps += 1;
         let at_us = match (run.clock, step.time_ns) {

@@ -59,7 +59,10 @@ fn read_run(scan: &mut Scan<'_>, files: &[u32]) -> Result<Run, Problem> {
                 Ok(record) => return Err(Problem::Version(file.name.clone(), record.version)),
                 Err(error) => match version_of(text) {
                     Some(version) if version > VERSION => return Err(Problem::Version(file.name.clone(), version)),
-                    _ => bad.add(line, error.to_string().split(" at line ").next().unwrap_or_default()),
+                    version => {
+                        reader.builder.run.evidence.has_unread_records |= version.is_some();
+                        bad.add(line, error.to_string().split(" at line ").next().unwrap_or_default());
+                    }
                 },
             }
             Ok(reader.builder.check_size()?)

@@ -4,7 +4,6 @@ use observed::{Builder, Clock, EVENTS_MAX, Kind, Line, TooLarge};
 
 use crate::files::{File, Files};
 use crate::problem::{Notice, Problem};
-use crate::timestamp;
 
 /// The number of lines between two reports of progress.
 const LINES_A_REPORT: u32 = 8_192;
@@ -39,20 +38,16 @@ impl<'a> Scan<'a> {
         self.each_line_of(file, 1..=self.file(file).lines(), read)
     }
 
-    /// Calls `read` with each line of a log, oldest first. `journalctl -r` and many web consoles write the newest line first.
+    /// Calls `read` with each line of a log, oldest first.
     pub(crate) fn each_line_by_age(
         &mut self,
         file: u32,
+        is_newest_first: bool,
         read: impl FnMut(Line, &'a str) -> Result<(), Problem>,
     ) -> Result<(), Problem> {
-        let (log, last) = (self.file(file), self.file(file).lines());
-        let some = (1..=last).step_by(last as usize / 50 + 1);
-        let times: Vec<i64> = some
-            .filter_map(|number| Some(timestamp::first(log.line(number)?)?.1.at_us))
-            .collect();
-        match times.windows(2).map(|pair| (pair[1] - pair[0]).signum()).sum::<i64>() {
-            ..0 => self.each_line_of(file, (1..=last).rev(), read),
-            _ => self.each_line(file, read),
+        match is_newest_first {
+            true => self.each_line_of(file, (1..=self.file(file).lines()).rev(), read),
+            false => self.each_line(file, read),
         }
     }
 

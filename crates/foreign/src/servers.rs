@@ -8,11 +8,11 @@ mod etcd;
 mod hashicorp;
 mod tikv;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
-use observed::{Line, Run};
+use observed::{Kind, Line, Run, Trouble};
 
 use crate::files::File;
 use crate::names::{rotations, short_names};
@@ -81,6 +81,8 @@ pub(crate) fn recognises(text: &str) -> bool {
 /// Reads these files. Returns a run for each cluster and each region.
 pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Problem> {
     let mut clusters: BTreeMap<(Library, Option<u64>), Cluster> = BTreeMap::new();
+    // The regions that each store of TiKV has written about since it was last shut down.
+    let mut regions: BTreeMap<(u32, &str), BTreeSet<Option<u64>>> = BTreeMap::new();
     let mut events = 0;
     let mut parts = Vec::new();
     for log in rotations(scan.files, files) {
@@ -90,7 +92,13 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
     for (number, newest, [has_pre_vote, has_starts]) in parts {
         let file = scan.file(number);
         let mut previous: Option<Timestamp> = None;
-        scan.each_line_by_age(number, |line, text| {
+        let width = file.cut_width();
+        scan.each_line_by_age(number, is_newest_first(file), |line, text| {
+            // `term 12` must not become `term 1`.
+            let text = match Some(text.len()) == width {
+                true => text.trim_end_matches(char::is_alphanumeric),
+                false => text,
+            };
             let Some(found) = PHRASES.0.find(text) else {
                 return Ok(());
             };
@@ -98,14 +106,11 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
             let (library, region) = match library {
                 _ if tikv::is_its(text) => (Library::Tikv, tikv::region(text)),
                 Library::Etcd => (library, etcd::range(&text[..found.start()])),
-                Library::Hashicorp => (library, None),
-                Library::Tikv => return Ok(()),
+                Library::Tikv if phrase != tikv::SHUTDOWN => return Ok(()),
+                Library::Hashicorp | Library::Tikv => (library, None),
             };
             let time = time_of(file, line, text, found.start(), previous);
             previous = time.or(previous);
-            let cluster = clusters
-                .entry((library, region))
-                .or_insert_with(|| Cluster::new(library.name(), region));
             let sentence = Sentence {
                 line,
                 at_us: previous.map_or(step_us(line), |time| time.at_us),
@@ -114,11 +119,26 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
                 before: &text[..found.start()],
                 after: &text[found.end()..],
             };
-            let first = cluster.begin_line(newest, tag_of(text), time);
+            let tag = tag_of(text);
+            if phrase == tikv::SHUTDOWN {
+                for region in regions.remove(&(newest, tag)).unwrap_or_default() {
+                    let cluster = clusters.entry((library, region)).or_default();
+                    cluster.begin_line(newest, tag, time);
+                    cluster.push(&sentence, None, Kind::Trouble(Trouble::Shutdown));
+                    events += 1;
+                }
+                return Ok(());
+            } else if library == Library::Tikv {
+                regions.entry((newest, tag)).or_default().insert(region);
+            }
+            let cluster = clusters
+                .entry((library, region))
+                .or_insert_with(|| Cluster::new(library.name(), region));
+            let first = cluster.begin_line(newest, tag, time);
             match library {
                 Library::Etcd => etcd::read(&sentence, has_starts, cluster),
                 Library::Hashicorp => hashicorp::read(&sentence, has_pre_vote, cluster),
-                Library::Tikv => tikv::read(&sentence, cluster),
+                Library::Tikv => tikv::read(&sentence, has_starts, cluster),
             };
             if file.may_be_cut(line.number) {
                 drop_if_cut(&mut cluster.builder, first);
@@ -139,6 +159,15 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
         runs.extend(cluster.finish()?);
     }
     Ok(runs)
+}
+
+/// Reports whether the times of a log fall. `journalctl -r` and many web consoles write the newest line first.
+fn is_newest_first(file: &File) -> bool {
+    let times = file
+        .some_lines()
+        .filter_map(|number| Some(timestamp::first(file.line(number)?)?.1.at_us));
+    let times: Vec<i64> = times.collect();
+    times.windows(2).map(|pair| (pair[1] - pair[0]).signum()).sum::<i64>() < 0
 }
 
 /// Returns the time of a line. etcd 3.4 writes only whole seconds in the lines of its Raft, so these take the fraction of the line before.

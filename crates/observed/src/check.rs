@@ -12,7 +12,7 @@ mod messages;
 use crate::event::{Event, Kind, Node};
 use crate::run::Run;
 use crate::state::NodeState;
-use crate::verdict::{Guarantee, Judgement};
+use crate::verdict::{Guarantee, Judgement, Verdict};
 use elections::Elections;
 use findings::Findings;
 use logs::Logs;
@@ -64,14 +64,22 @@ pub fn judge(run: &Run) -> Vec<Judgement> {
         Guarantee::Linearizable => linearizability::judge(run),
         _ => findings.judgement(guarantee),
     };
-    Guarantee::ALL.map(judge).into()
+    let doubt = |judgement: Judgement| match judgement.verdict {
+        Verdict::Held if run.evidence.has_unread_records => Judgement {
+            verdict: Verdict::Unknown,
+            text: "The readable lines agree with it, but others are unreadable.".to_owned(),
+            ..judgement
+        },
+        _ => judgement,
+    };
+    Guarantee::ALL.map(judge).map(doubt).into()
 }
 
 /// Checks the events between two resets. The first has the position `first` in the run.
 fn check_history(run: &Run, first: usize, events: &[Event], findings: &mut Findings<'_>) {
     let mut nodes = vec![NodeState::default(); run.nodes.len()];
     let mut lives = vec![Life::default(); run.nodes.len()];
-    let (mut elections, mut logs, mut deliveries) = (Elections::default(), Logs::default(), Deliveries::default());
+    let (mut elections, mut logs, mut deliveries) = (Elections::default(), Logs::default(), Deliveries::new(events));
     for (position, event) in (first..).zip(events) {
         let Some(node) = event.node else {
             elections.check_witness(position, &lives, findings);

@@ -180,6 +180,8 @@ pub enum Trouble {
     ClockDrift,
     /// The node has not heard from a leader in time.
     NoHeartbeat,
+    /// The program was told to end. It may still hand its leadership over.
+    Shutdown,
 }
 
 /// An entry of a log, as far as it is known.

@@ -191,9 +191,17 @@ fn explain(run: &Run, old: &mut Reign, ended: Option<usize>, own: &[usize], new:
     let is_silent = !has_stepped_down && after.first().is_none_or(|next| is_start(*next));
     let last = before.last().copied().unwrap_or(0).max(old.event);
     // A message shows only that the leader has stepped down before.
-    let is_exact = has_stepped_down && ended.is_some_and(|ended| !run.events[ended].is_inferred);
-    let from_us = if is_exact {
+    let has_own_end = has_stepped_down && ended.is_some_and(|ended| !run.events[ended].is_inferred);
+    let mut as_leader = before[before.partition_point(|position| *position < old.event)..]
+        .iter()
+        .copied();
+    let shutdown =
+        as_leader.find(|position| is_silent && run.events[*position].kind == Kind::Trouble(Trouble::Shutdown));
+    let is_exact = has_own_end || shutdown.is_some();
+    let from_us = if has_own_end {
         old.until_us
+    } else if let Some(shutdown) = shutdown {
+        run.events[shutdown].at_us
     } else {
         let between = &run.events[if is_silent { last } else { old.event }..new.event];
         first_sign(between, old.node, is_silent).unwrap_or(new.from_us)
@@ -217,6 +225,10 @@ fn explain(run: &Run, old: &mut Reign, ended: Option<usize>, own: &[usize], new:
             end,
         ),
         None if has_stepped_down => (format!("{name} stepped down, and its lines do not say why."), end),
+        None if shutdown.is_some() => {
+            let at = run.clock.text(from_us);
+            (format!("{name} was shut down as the leader, at {at}."), shutdown)
+        }
         None if own.is_empty() => (format!("The log of the previous leader, {name}, is missing."), None),
         None if is_silent => {
             let since = run.clock.text(run.events[last].at_us);
@@ -305,7 +317,15 @@ fn stated_cause(run: &Run, old: &Reign, ended: Option<usize>, new: &Reign) -> Op
             {
                 text += &format!(" Before that, {other} had lost its connection to {name}.");
             }
+            let starters = run.events[old.event..position].iter();
+            let starters =
+                starters.filter(|event| event.kind == Kind::Role(Role::Candidate) && event.term == Some(term));
+            let starters: Vec<Node> = starters.filter_map(|event| event.node).collect();
             match tries {
+                _ if let Some(starter) = starters.first().filter(|_| !starters.contains(&from)) => {
+                    let starter = run.name(*starter);
+                    text + &format!(" That term began with an election that {starter} had started.")
+                }
                 0 => text,
                 1 => text + &format!(" {other} had started an election."),
                 _ => text + &format!(" {other} had raised its term in {tries} elections that it did not win."),

@@ -46,6 +46,8 @@ pub struct Evidence {
     pub all_messages_of: Option<usize>,
     /// Patterns that nobody has confirmed have read the lines.
     pub is_guessed: bool,
+    /// A whole record was not understood, and may break any guarantee.
+    pub has_unread_records: bool,
     /// Calls may be missing, or out of order.
     pub lacks_calls: bool,
     /// Whether another checker has found the calls linearizable.
@@ -122,6 +124,7 @@ impl Run {
             Trouble::Unreachable(Some(peer)) => return format!("no connection to {name}", name = self.name(peer)),
             Trouble::Unreachable(None) => "no connection to a peer",
             Trouble::ClockDrift => "clocks differ",
+            Trouble::Shutdown => "is told to shut down",
             Trouble::NoHeartbeat => "heard no leader in time",
         };
         text.to_owned()

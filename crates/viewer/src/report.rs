@@ -175,7 +175,18 @@ fn first_answer(run: &Run, reigns: &[Reign], judgements: &[&Judgement]) -> (Stri
     let first = judgements[0];
     let name = first.guarantee.name();
     if first.verdict == Verdict::Broken {
-        return (violation(run, first), first.text.clone());
+        let at_us = |it: &Judgement| it.finding.as_ref().map(|finding| finding.at_us);
+        let earlier = judgements
+            .iter()
+            .find(|it| it.verdict == Verdict::Unknown && at_us(it).is_some() && at_us(it) < at_us(first));
+        let earlier = earlier.and_then(|it| {
+            let (node, name) = (it.finding.as_ref()?.node.as_ref()?, it.guarantee.name());
+            Some(format!(
+                "Before that, {node} may have broken the guarantee “{name}”: see below."
+            ))
+        });
+        let sentences = [first.text.clone()].into_iter().chain(earlier);
+        return (violation(run, first), Vec::from_iter(sentences).join(" "));
     }
     let verdict = match judgements.iter().any(|it| it.verdict == Verdict::Held) {
         _ if first.finding.is_some() => format!("The guarantee “{name}” may be broken: see below."),
@@ -190,17 +201,22 @@ fn first_answer(run: &Run, reigns: &[Reign], judgements: &[&Judgement]) -> (Stri
         [] if let Some(named) = observed::named_leaders(run, reigns).last() => (named.sentence(run), verdict),
         [] if run.calls.is_empty() => ("These files show no leader.".to_owned(), verdict),
         [] => (verdict, calls.map(|it| it.text.clone()).unwrap_or_default()),
-        [only] => {
-            let (name, at) = (run.name(only.node), run.clock.text(only.from_us));
-            (format!("{name} is the only leader, from {at} on."), verdict)
-        }
-        [.., last] => {
+        [first, ..] => {
+            let changes = reigns.windows(2).filter(|pair| pair[0].node != pair[1].node);
+            let changes: Vec<&Reign> = changes.map(|pair| &pair[1]).collect();
+            let last = changes.last().copied().unwrap_or(first);
             let (name, at) = (run.name(last.node), run.clock.text(last.from_us));
-            let headline = match reigns.len() - 1 {
+            let headline = match changes.len() {
+                0 => format!("{name} is the only leader, from {at} on."),
                 1 => format!("The leader changed once: to {name}, at {at}."),
                 changes => format!("The leader changed {changes} times, last to {name} at {at}."),
             };
-            (headline, format!("{} {verdict}", reason(last)))
+            let again = reigns.last().filter(|it| it.event != last.event).map(|it| {
+                let at = run.clock.text(it.from_us);
+                format!("{name} was elected again at {at}.")
+            });
+            let sentences = changes.last().map(|last| reason(last)).into_iter().chain(again);
+            (headline, Vec::from_iter(sentences.chain([verdict])).join(" "))
         }
     }
 }

@@ -195,3 +195,34 @@ fn no_gap_is_named_while_the_old_leader_still_leads() {
     };
     assert_eq!((names_a_gap(1), names_a_gap(9)), (true, false));
 }
+
+fn report_of(text: &str) -> Report {
+    let mut files = Files::default();
+    files.add("out.log", text.into()).unwrap();
+    Shown::of(&mut Session::open(files, None, |_| ()).unwrap()).report
+}
+
+#[test]
+fn a_leader_that_is_elected_again_is_no_change() {
+    let line = |(node, term)| format!("10:00:0{term}.0 raft: {node} became leader at term {term}\n");
+    let report = report_of(&[(1, 2), (2, 3), (2, 4)].map(line).concat());
+    assert_eq!(report.headline, "The leader changed once: to 2, at 10:00:03.000.");
+    assert!(
+        report.summary.contains("2 was elected again at 10:00:04.000."),
+        "{}",
+        report.summary
+    );
+}
+
+#[test]
+fn a_suspicion_before_the_first_violation_is_in_the_first_answer() {
+    let report = report_of(
+        "000100 LEAD S0 became leader in T1\n000200 LOG1 S0 T1 has [{0 <nil>} {1 7}]\n000300 LOG1 S0 T1 has [{0 <nil>} {1 8}]\n\
+         000400 LEAD S0 became leader in T1\napply error: commit index=1 server=1 8 != server=2 7\n",
+    );
+    assert!(
+        report.is_broken && report.summary.contains("Before that, S0 may have broken"),
+        "{}",
+        report.summary
+    );
+}

@@ -87,6 +87,7 @@ fn check_has_three_exit_codes_and_its_keys() {
         [(6, "31".to_owned())]
     );
     assert!(refused(&["check", &sample("tikv"), "--region", "9"]).contains("region 2, region 3"));
+    assert!(refused(&["check", &sample("etcd-json"), "--region", "9"]).contains("no regions"));
     assert!(refused(&["check", &in_repository("LICENSE-MIT")]).contains("No line is recognised"));
     assert!(refused(&["check", "nowhere.log"]).contains("nowhere.log: "));
     assert!(refused(&["check", &log, "--patterns", &log]).contains("Line 1 of the patterns"));

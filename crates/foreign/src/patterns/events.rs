@@ -30,6 +30,26 @@ struct Section {
     terms: HashMap<Node, u64>,
     /// The events and the term of each node's latest line. Many programs print the same state again and again.
     previous: HashMap<Node, (Vec<Kind>, Option<u64>)>,
+    /// The time of each node's latest event.
+    times_us: HashMap<Node, i64>,
+}
+
+/// A file with its patterns.
+struct Log<'a> {
+    patterns: &'a Patterns,
+    file: &'a File,
+    /// It names the node if no pattern does.
+    name: &'a str,
+    /// Whether `sort` may have mixed up the lines of one instant.
+    is_sorted: bool,
+}
+
+/// What has become of a line with events.
+#[derive(PartialEq)]
+enum Read {
+    Added,
+    /// Its node's clock counts from the start again, so the line belongs to another run.
+    ClockRestarts,
 }
 
 impl Section {
@@ -41,6 +61,7 @@ impl Section {
             unread,
             terms: HashMap::new(),
             previous: HashMap::new(),
+            times_us: HashMap::new(),
         }
     }
 
@@ -81,7 +102,13 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
     for (number, name) in files.iter().zip(short_names(scan.files, files)) {
         let file = scan.file(*number);
         let mut sections = vec![Section::new(if files.len() > 1 { &name } else { "" }, false, 1)];
-        scan.each_line(*number, |line, text| {
+        let log = Log {
+            patterns,
+            file,
+            name: &name,
+            is_sorted: file.is_sorted(),
+        };
+        scan.each_line_by_age(*number, log.is_newest_first(), |line, text| {
             let said = tester::recognise(text);
             if let Some(TesterLine::Begins(test)) = said {
                 let title = if files.len() > 1 {
@@ -91,19 +118,23 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
                 };
                 sections.push(Section::new(&title, true, line.number));
             }
-            let section = sections.last_mut().expect("there is a section");
+            let mut section = sections.last_mut().expect("there is a section");
             if let Some(TesterLine::Ends) = said {
                 section.is_test = true;
                 sections.push(Section::new(&format!("{name}:{}", line.number + 1), false, line.number));
                 return Ok(());
             }
-            let first = section.builder.run.events.len();
+            let mut first = section.builder.run.events.len();
             if let Some(TesterLine::Fails(text, guarantee)) = said {
                 let kind = Kind::Failure(section.builder.text(text), guarantee);
                 let at_us = section.latest_before(patterns, file, line);
                 section.builder.push(at_us, line, None, None, kind);
             } else {
-                read_line(patterns, file, line, &name, section);
+                if log.read_line(line, section) == Some(Read::ClockRestarts) {
+                    let next = Section::new(&format!("{name}:{}", line.number), section.is_test, line.number);
+                    (section, first) = (sections.push_mut(next), 0);
+                    log.read_line(line, section);
+                }
                 if file.may_be_cut(line.number) {
                     drop_if_cut(&mut section.builder, first);
                 }
@@ -168,55 +199,81 @@ fn finish(mut builder: Builder, patterns: &Patterns) -> Result<Run, Problem> {
     Ok(builder.finish()?)
 }
 
-/// `file_name` names the node if no pattern does.
-fn read_line(patterns: &Patterns, file: &File, line: Line, file_name: &str, section: &mut Section) -> Option<()> {
-    let text = file.line(line.number)?;
-    let builder = &mut section.builder;
-    let happenings = patterns.happenings(text);
-    let in_happenings = |field| happenings.iter().find_map(|(_, found)| found.get(field));
-    let anywhere = |field| in_happenings(field).or_else(|| patterns.find(field, text)?.get(field));
-    // In a pattern for an entry, the term is the entry's.
-    let own_terms = happenings
-        .iter()
-        .filter(|(name, _)| !["append", "apply"].contains(name));
-    let term = own_terms.into_iter().find_map(|(_, found)| found.number("term"));
-    let term = term.or_else(|| patterns.find("term", text)?.number("term"));
-    if happenings.is_empty() && term.is_none() || happenings.iter().any(|(name, _)| *name == "ignore") {
-        return None;
+impl Log<'_> {
+    fn time_us(&self, number: u32) -> Option<i64> {
+        Some(self.patterns.time(self.file.line(number)?)?.1.at_us)
     }
-    let node = builder.node(anywhere("node").or((!patterns.has("node")).then_some(file_name))?);
-    let known_term = section.terms.get(&node).copied();
-    let mut kinds = Vec::new();
-    for (name, found) in &happenings {
-        kinds.extend(kind_of(name, found, node, term, text, patterns, builder));
+
+    /// Compares neighbours, because the clock of a loop of tests starts again and again.
+    fn is_newest_first(&self) -> bool {
+        let step = |number: u32| {
+            let own = self.time_us(number)?;
+            let mut next = (number + 1..number + 10).filter_map(|it| self.time_us(it));
+            next.find(|it| *it != own).map(|next| (next - own).signum())
+        };
+        self.file.some_lines().filter_map(step).sum::<i64>() < 0
     }
-    let has_own_term = kinds
-        .iter()
-        .any(|kind| matches!(kind, Kind::Role(_) | Kind::Start { .. }));
-    if let Some(term) = term {
-        section.terms.insert(
-            node,
-            if has_own_term {
-                term
-            } else {
-                term.max(known_term.unwrap_or(0))
-            },
-        );
-        kinds.extend(kinds.is_empty().then_some(Kind::Term));
+
+    fn read_line(&self, line: Line, section: &mut Section) -> Option<Read> {
+        let Log { patterns, file, .. } = *self;
+        let text = file.line(line.number)?;
+        let builder = &mut section.builder;
+        let happenings = patterns.happenings(text);
+        let in_happenings = |field| happenings.iter().find_map(|(_, found)| found.get(field));
+        let anywhere = |field| in_happenings(field).or_else(|| patterns.find(field, text)?.get(field));
+        // In a pattern for an entry, the term is the entry's.
+        let own_terms = happenings
+            .iter()
+            .filter(|(name, _)| !["append", "apply"].contains(name));
+        let term = own_terms.into_iter().find_map(|(_, found)| found.number("term"));
+        let term = term.or_else(|| patterns.find("term", text)?.number("term"));
+        if happenings.is_empty() && term.is_none() || happenings.iter().any(|(name, _)| *name == "ignore") {
+            return None;
+        }
+        let node = builder.node(anywhere("node").or((!patterns.has("node")).then_some(self.name))?);
+        let known_term = section.terms.get(&node).copied();
+        let mut kinds = Vec::new();
+        for (name, found) in &happenings {
+            kinds.extend(kind_of(name, found, node, term, text, patterns, builder));
+        }
+        let has_own_term = kinds
+            .iter()
+            .any(|kind| matches!(kind, Kind::Role(_) | Kind::Start { .. }));
+        if let Some(term) = term {
+            section.terms.insert(
+                node,
+                if has_own_term {
+                    term
+                } else {
+                    term.max(known_term.unwrap_or(0))
+                },
+            );
+            kinds.extend(kinds.is_empty().then_some(Kind::Term));
+        }
+        let said = (kinds, term);
+        let is_state = |kind: &Kind| matches!(kind, Kind::Term | Kind::Role(_) | Kind::Length(_) | Kind::Commit(_));
+        if section.previous.get(&node) == Some(&said) && said.0.iter().all(is_state) {
+            return None;
+        }
+        let at_us = section.time_of(patterns, file, line);
+        let before_us = section.times_us.insert(node, at_us).unwrap_or(at_us);
+        if section.builder.run.clock == Clock::Seconds && at_us < (before_us - 1_000_000).max(before_us / 2 - 100_000) {
+            return Some(Read::ClockRestarts);
+        }
+        let is_tied = || {
+            [line.number - 1, line.number + 1]
+                .map(|it| self.time_us(it))
+                .contains(&Some(at_us))
+        };
+        let is_in_doubt = |kind: &Kind| matches!(kind, Kind::Append(_)) && self.is_sorted && is_tied();
+        for kind in said.0.iter().filter(|kind| !is_in_doubt(kind)).cloned() {
+            let is_inferred = term.is_none() && kind == Kind::Role(Role::Leader);
+            let term = if is_inferred { known_term } else { term };
+            section.builder.push(at_us, line, Some(node), term, kind).is_inferred = is_inferred;
+        }
+        section.previous.insert(node, said);
+        Some(Read::Added)
     }
-    let said = (kinds, term);
-    let is_state = |kind: &Kind| matches!(kind, Kind::Term | Kind::Role(_) | Kind::Length(_) | Kind::Commit(_));
-    if section.previous.get(&node) == Some(&said) && said.0.iter().all(is_state) {
-        return None;
-    }
-    let at_us = section.time_of(patterns, file, line);
-    for kind in said.0.clone() {
-        let is_inferred = term.is_none() && kind == Kind::Role(Role::Leader);
-        let term = if is_inferred { known_term } else { term };
-        section.builder.push(at_us, line, Some(node), term, kind).is_inferred = is_inferred;
-    }
-    section.previous.insert(node, said);
-    Some(())
 }
 
 fn kind_of(

@@ -158,14 +158,16 @@ pub(crate) fn guess(files: &Files, which: &[u32]) -> Patterns {
     let count = |text: &str| Template::parse(text).map_or(0, |it| lines.iter().filter(|line| it.is_in(line)).count());
     let mut rules = vec!["version: 1".to_owned(), GUESSED.to_owned()];
 
-    let has_course_time = |line: &&&str| {
-        line.split(' ')
-            .next()
-            .is_some_and(|it| it.len() >= 6 && it.bytes().all(|byte| byte.is_ascii_digit()) && it.len() < 9)
+    let is_course_time = |word: &str| (6..9).contains(&word.len()) && word.bytes().all(|byte| byte.is_ascii_digit());
+    let has_time_within = |words: usize| {
+        let timed = lines
+            .iter()
+            .filter(|line| line.split(' ').take(words).any(is_course_time));
+        timed.count() * 3 > lines.len()
     };
-    let is_course = lines.iter().filter(has_course_time).count() * 3 > lines.len();
-    let has_s = is_course && count(COURSE_TIME) * 4 > lines.len();
-    if is_course {
+    // A CI service puts its own time first.
+    let has_s = has_time_within(2) && count(COURSE_TIME) * 4 > lines.len();
+    if has_s || has_time_within(1) {
         rules.push("unit: 0.1 ms".to_owned());
         rules.push(format!("time: {}", if has_s { COURSE_TIME } else { "{start}{time}" }));
     } else if lines

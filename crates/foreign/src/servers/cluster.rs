@@ -51,8 +51,8 @@ pub(super) struct Cluster {
     is_coarse: bool,
     /// Pairs of a node and a member that it has listed.
     rosters: BTreeSet<(Node, Node)>,
-    /// The term of each node's latest election or role.
-    pub(super) elections: HashMap<Node, u64>,
+    /// The term of each node's latest election or role, and its time.
+    pub(super) elections: HashMap<Node, (u64, i64)>,
 }
 
 impl Cluster {

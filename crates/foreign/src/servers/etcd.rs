@@ -83,7 +83,9 @@ fn position(text: &str) -> Option<Position> {
 /// `has_starts` says whether the file has any line of a start.
 pub(super) fn read(it: &Sentence<'_>, has_starts: bool, cluster: &mut Cluster) -> Option<()> {
     // A file can begin in the middle of an id.
-    if it.line.number == 1 && id_before(it.before).is_some_and(|id| id.len() < 16 && it.before.starts_with(id)) {
+    if it.line.number == 1
+        && id_before(it.before).is_some_and(|id| id.len() < 16 && it.before.split(' ').next() == Some(id))
+    {
         return None;
     }
     let role = match it.phrase {
@@ -98,17 +100,15 @@ pub(super) fn read(it: &Sentence<'_>, has_starts: bool, cluster: &mut Cluster) -
     };
     let term = word(it.after).parse().ok()?;
     let node = cluster.speaker(id_before(it.before)?);
-    if role == Role::Follower {
-        follow(it, node, term, has_starts, cluster);
-    }
-    cluster.elections.insert(node, term);
+    note_term(it, node, term, has_starts, cluster);
     cluster.push(it, Some(term), Kind::Role(role));
     Some(())
 }
 
-/// Adds the start that only the term of a new follower shows, because the file is filtered.
-fn follow(it: &Sentence<'_>, node: Node, term: u64, has_starts: bool, cluster: &mut Cluster) {
-    if !has_starts && cluster.elections.get(&node).is_some_and(|earlier| term < *earlier) {
+/// Notes the term of a new role. In a file that is filtered, only a falling term shows that the node has started without its data.
+pub(super) fn note_term(it: &Sentence<'_>, node: Node, term: u64, has_starts: bool, cluster: &mut Cluster) {
+    let earlier = cluster.elections.insert(node, (term, it.at_us));
+    if !has_starts && earlier.is_some_and(|(earlier, _)| term < earlier) {
         cluster.push(it, None, Kind::Wipe);
         cluster.push(it, Some(term), Kind::Start { may_be_empty: false });
     }
@@ -303,7 +303,7 @@ fn read_server_line(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
             return Some(());
         }
         "received signal; shutting down" | "signal, shutting down" | "Got signal to exit" => {
-            Kind::Warning(cluster.builder.text("shutting down"))
+            Kind::Trouble(Trouble::Shutdown)
         }
         "slow fdatasync" | "sync duration of" => Kind::Trouble(Trouble::SlowDisk),
         "failed to send out heartbeat on time" => Kind::Trouble(Trouble::LateHeartbeat),

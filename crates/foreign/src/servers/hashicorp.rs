@@ -2,7 +2,7 @@
 //!
 //! Only the lines about roles name their node, by its address. Followers report neither terms nor votes.
 
-use observed::{Cause, Kind, Node, Role, Trouble, Vote};
+use observed::{Cause, Clock, Kind, Node, Role, Trouble, Vote};
 
 use super::cluster::{Cluster, Sentence};
 use crate::values::{after, field, number_after, word};
@@ -26,7 +26,14 @@ pub(super) const PHRASES: &[&str] = &[
     "failed to appendEntries to",
     "failed to make requestVote RPC",
     "clearing log suffix",
+    SHUTDOWN,
 ];
+
+/// What Consul and Nomad write when they are told to end.
+const SHUTDOWN: &str = "agent: requesting shutdown";
+
+/// A candidate begins a new election after each timeout. So a line of a leader after a longer time is from another election.
+const ELECTION_US_MAX: i64 = 60_000_000;
 
 pub(super) fn is_its(line: &str) -> bool {
     line.contains("Node at ") || line.contains("raft: ") && line.contains("] ") || line.contains("[raft] ")
@@ -85,6 +92,8 @@ pub(super) fn read(it: &Sentence<'_>, has_pre_vote: bool, cluster: &mut Cluster)
         .and_then(|term| term.parse().ok())
         .or_else(in_words);
     let (term, kind) = match it.phrase {
+        SHUTDOWN if cluster.stream().node.is_some() => (None, Kind::Trouble(Trouble::Shutdown)),
+        SHUTDOWN => return None,
         _ if !is_its(it.text) && !it.before.contains("raft") => return None,
         "initial configuration" => return read_start(it, cluster),
         "entering follower state" => {
@@ -94,7 +103,7 @@ pub(super) fn read(it: &Sentence<'_>, has_pre_vote: bool, cluster: &mut Cluster)
         }
         "entering candidate state" => {
             let node = speaker(it, cluster)?;
-            cluster.elections.insert(node, term?);
+            cluster.elections.insert(node, (term?, it.at_us));
             match has_pre_vote {
                 true => (None, Kind::Role(Role::PreCandidate)),
                 false => (term, Kind::Role(Role::Candidate)),
@@ -108,7 +117,13 @@ pub(super) fn read(it: &Sentence<'_>, has_pre_vote: bool, cluster: &mut Cluster)
         }
         "entering leader state" => {
             let (node, won) = (speaker(it, cluster)?, cluster.stream().won.take());
-            (cluster.elections.remove(&node).or(won), Kind::Role(Role::Leader))
+            let is_recent =
+                |since_us: i64| cluster.builder.run.clock == Clock::Order || it.at_us - since_us < ELECTION_US_MAX;
+            let election = cluster
+                .elections
+                .remove(&node)
+                .filter(|(_, since_us)| is_recent(*since_us));
+            (election.map(|(term, _)| term).or(won), Kind::Role(Role::Leader))
         }
         "pre-voting for self" | "voting for self" => {
             let (own, node) = (address(field(it.after, "id")?, cluster), cluster.stream().node?);
@@ -121,7 +136,7 @@ pub(super) fn read(it: &Sentence<'_>, has_pre_vote: bool, cluster: &mut Cluster)
             let candidate = cluster
                 .stream()
                 .node
-                .filter(|node| cluster.elections.get(node) == Some(&term))?;
+                .filter(|node| cluster.elections.get(node).is_some_and(|(own, _)| *own == term))?;
             let (is_sent, logs) = (true, None);
             let vote = Vote {
                 voter,

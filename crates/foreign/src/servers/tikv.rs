@@ -3,7 +3,7 @@
 use observed::{Cause, Kind, Message, MessageKind, Position, Role};
 
 use super::cluster::{Cluster, Sentence};
-use super::etcd::{answer_request, higher_term, receive_answer, start};
+use super::etcd::{answer_request, higher_term, note_term, receive_answer, start};
 use crate::values::{after, field, number_after, shortened, word};
 
 pub(super) const PHRASES: &[&str] = &[
@@ -22,7 +22,11 @@ pub(super) const PHRASES: &[&str] = &[
     "received MsgTimeoutNow from ",
     "stepped down to follower since quorum is not active",
     "leader missing longer than",
+    SHUTDOWN,
 ];
+
+/// What a store writes when it is told to end. The line concerns all its regions, and names none.
+pub(super) const SHUTDOWN: &str = ", stopping server...";
 
 pub(super) fn is_its(line: &str) -> bool {
     line.contains("region_id") && (line.contains("raft_id") || line.contains("peer_id"))
@@ -36,7 +40,8 @@ fn number(line: &str, key: &str) -> Option<u64> {
     field(line, key)?.parse().ok()
 }
 
-pub(super) fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
+/// `has_starts` says whether the file has any line of a start.
+pub(super) fn read(it: &Sentence<'_>, has_starts: bool, cluster: &mut Cluster) -> Option<()> {
     let node = cluster.speaker(field(it.after, "raft_id").or_else(|| field(it.after, "peer_id"))?);
     let message = field(it.after, "msg type")
         .or_else(|| field(it.after, "type"))
@@ -104,6 +109,9 @@ pub(super) fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
     // A file that is filtered has no line for a start. Only a new peer is in term 0.
     if kinds == [Kind::Role(Role::Follower)] && at_term == Some(0) {
         cluster.push(it, None, Kind::Wipe);
+        cluster.elections.remove(&node);
+    } else if let ([Kind::Role(_), ..], Some(term)) = (&kinds[..], at_term) {
+        note_term(it, node, term, has_starts, cluster);
     }
     kinds.into_iter().for_each(|kind| cluster.push(it, at_term, kind));
     Some(())

@@ -152,3 +152,13 @@ fn annotations_give_leaders_crashes_and_failures() {
         Kind::Failure("agreement failed".into(), None)
     );
 }
+
+#[test]
+fn a_gap_in_the_indexes_proves_nothing_unless_the_history_is_of_one_key() {
+    let mut steps = maps(str::to_owned);
+    steps.drain(2..4);
+    let text = steps.join("\n").replace("READ", "2");
+    assert_eq!(verdict(&text), Verdict::Unknown);
+    let run = run_of(&[("store/independent/7/history.edn", text)]);
+    assert_eq!(judgement(&run, Guarantee::Linearizable).verdict, Verdict::Broken);
+}

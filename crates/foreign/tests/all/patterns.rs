@@ -194,3 +194,55 @@ fn a_marked_log_and_one_of_its_entries_show_a_replaced_entry() {
         assert_eq!(proof(&runs[0], Guarantee::LeaderAppendOnly).1, [4, 2], "{patterns}");
     }
 }
+
+#[test]
+fn a_correct_log_is_sound_if_it_is_reversed_sorted_or_followed_by_another() {
+    let patterns = &texts(&sample("course/two-tests.patterns"))[0].1;
+    let log = |leader: u32| {
+        [
+            "002000 LEAD S9 T1 became a leader",
+            "003000 LOG2 S9 T1 log is [1:a]",
+            "003000 LOG1 S9 T1 log is [1:a 1:b]",
+            "003500 LOG1 S9 T1 log is [1:a 1:b 1:c]",
+            "050000 LEAD S9 T1 became a leader",
+            "050000 TIMR S2 T1 waits",
+        ]
+        .map(|line| line.replace("S9", &format!("S{leader}")) + "\n")
+    };
+    let (mut reversed, mut sorted) = (log(0), log(0));
+    reversed.reverse();
+    sorted.sort();
+    let second = "001000 TIMR S0 T0 waits\n".to_owned() + &log(1).concat();
+    for (text, expected) in [
+        (reversed.concat(), vec!["1 S0"]),
+        (sorted.concat(), vec!["1 S0"]),
+        (log(0).concat() + &second, vec!["1 S0", "1 S1"]),
+    ] {
+        let runs = try_read(&[("out.log", &text)], Some(patterns)).unwrap().runs;
+        assert_eq!(Vec::from_iter(runs.iter().map(leaders)), expected, "{text}");
+        runs.iter().for_each(assert_sound);
+    }
+}
+
+#[test]
+fn a_red_test_is_the_same_behind_a_ci_and_as_json_of_go() {
+    let lines = [
+        "000100 LEAD S0 became leader in T2",
+        "000200 LEAD S1 became leader in T2",
+        "    config.go:9: term 2 has 2 (>1) leaders",
+    ];
+    let wrappers: [fn(&str) -> String; 2] = [
+        |line| format!("2025-01-01T00:00:01.1234567Z {line}\n"),
+        |line| {
+            let line = line.replace('>', "\\u003e");
+            format!("{{\"Time\":\"2025-01-01T00:00:00Z\",\"Action\":\"output\",\"Output\":\"{line}\\n\"}}\n")
+        },
+    ];
+    for wrap in wrappers {
+        let run = run_of(&[("out.log", lines.map(wrap).concat())]);
+        assert_eq!(
+            (proof(&run, Guarantee::ElectionSafety).1, run.span()),
+            (vec![2, 1, 3], (10_000, 20_000))
+        );
+    }
+}

@@ -136,3 +136,34 @@ fn a_leader_that_learns_of_a_higher_term_has_this_reason() {
         Some((2_000_000, false))
     );
 }
+
+#[test]
+fn a_record_that_is_not_understood_lets_nothing_hold() {
+    let run = run_of(&file(&[
+        ("a", "role", r#","role":"leader","term":2"#),
+        ("b", "role", r#","role":"leader","term":"2""#),
+    ]));
+    assert_eq!(judgement(&run, Guarantee::ElectionSafety).verdict, Verdict::Unknown);
+}
+
+#[test]
+fn a_commit_is_not_judged_without_the_lines_of_all_voters() {
+    let rows = [
+        ("", "all_messages", r#","voters":3"#),
+        ("a", "role", r#","role":"leader","term":1"#),
+        ("a", "append", r#","index":1,"entries":[{"term":1}]"#),
+        (
+            "a",
+            "send",
+            r#","to":"b","id":1,"index":1,"previous_term":0,"entry_terms":[1]"#,
+        ),
+        ("a", "commit", r#","index":1"#),
+        ("c", "start", ""),
+        ("b", "start", ""),
+    ];
+    let verdict = |rows| judgement(&run_of(&file(rows)), Guarantee::CommitByMajority).verdict;
+    assert_eq!(
+        [verdict(&rows), verdict(&rows[..6])],
+        [Verdict::Broken, Verdict::Unknown]
+    );
+}

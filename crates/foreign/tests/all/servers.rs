@@ -349,3 +349,109 @@ fn state_traces_with_the_same_nodes_are_separate_runs() {
     assert_eq!(Vec::from_iter(runs.iter().map(leaders)), ["2 1", "2 2"]);
     runs.iter().for_each(assert_sound);
 }
+
+#[test]
+fn a_leader_that_was_shut_down_has_not_crashed() {
+    let tikv = |seconds: u32, sentence: &str| {
+        format!("[2025/01/05 08:00:{seconds}.000 +08:00] [INFO] [raft.rs:1] {sentence}\n")
+    };
+    let leads = |seconds, id: u32| {
+        tikv(
+            seconds,
+            &format!("[\"became leader at term {id}\"] [raft_id={id}] [region_id=9]"),
+        )
+    };
+    let consul = |seconds: u32, id: u32| {
+        let node = format!("\"Node at 10.0.0.{id}:8300 [Leader]\"");
+        format!("2025-01-05T08:00:{seconds}.000Z [INFO]  agent.server.raft: entering leader state: leader={node}\n")
+    };
+    let pd = [
+        "10 A became leader at term 2",
+        "20 received terminated signal, shutting down...",
+    ];
+    for (old, new) in [
+        (
+            leads(10, 1) + &tikv(20, "[\"receive signal 15, stopping server...\"]"),
+            leads(50, 2),
+        ),
+        (etcd("", &pd).1, etcd("", &["50 B became leader at term 3"]).1),
+        (
+            consul(10, 1) + "2025-01-05T08:00:20.000Z [INFO]  agent: Requesting shutdown\n",
+            consul(50, 2),
+        ),
+    ] {
+        let reigns = observed::reigns(&run_of(&[("a.log", &old), ("b.log", &new)]));
+        assert!(
+            reigns[1].reason.contains(" was shut down as the leader"),
+            "{old}{reigns:?}"
+        );
+        assert_eq!(reigns[1].leaderless.unwrap().sentence(), "Nobody led for 30.0 s.");
+        assert_eq!(reigns[0].until_us - reigns[0].from_us, 10_000_000);
+    }
+}
+
+#[test]
+fn a_leader_does_not_take_the_term_of_an_election_long_ago() {
+    let log = |id: u32, minute: u32| {
+        let node = format!("Node at 10.0.0.{id}:8300");
+        format!(
+            "2025-01-05T08:10:00.000Z [INFO]  raft: entering candidate state: node=\"{node} [Candidate]\" term=2\n\
+             2025-01-05T08:{minute}:01.000Z [INFO]  raft: entering leader state: leader=\"{node} [Leader]\"\n"
+        )
+    };
+    let run = run_of(&[("a.log", log(1, 10)), ("b.log", log(2, 50))]);
+    assert_sound(&run);
+    assert_eq!(
+        Vec::from_iter(observed::reigns(&run).iter().map(|it| it.term)),
+        [Some(2), None]
+    );
+    let run = run_of(&[("a.log", log(1, 10)), ("b.log", log(2, 10))]);
+    assert_eq!(with(&run, Verdict::Broken), [Guarantee::ElectionSafety]);
+}
+
+#[test]
+fn only_the_leaders_of_a_cluster_that_was_made_again_break_nothing() {
+    let a = ["2 A became leader at term 3", "30 A became leader at term 2"];
+    let run = run_of(&[etcd("a", &a), etcd("b", &["1 B became leader at term 2"])]);
+    assert_eq!(with(&run, Verdict::Broken), []);
+}
+
+#[test]
+fn lines_that_a_window_has_cut_break_nothing() {
+    // The terms 2 and 3 become 9 and 10.
+    let files = texts(&sample("etcd-3.4-plain"));
+    for width in 60..100 {
+        let cut = |(name, text): &Named| {
+            let text = text.replace("term 2", "term 9").replace("term 3", "term 10");
+            let lines = text.lines().flat_map(|line| [&line[..width.min(line.len())], "\n"]);
+            (name.clone(), lines.collect::<String>())
+        };
+        for run in try_read(&Vec::from_iter(files.iter().map(cut)), None).unwrap().runs {
+            assert_eq!(with(&run, Verdict::Broken), [], "{width}");
+        }
+    }
+}
+
+#[test]
+fn a_higher_term_is_traced_to_its_candidate() {
+    let higher = format!(
+        "8 A [term: 2] received a MsgAppResp message with higher term from {} [term: 4]",
+        IDS[1]
+    );
+    let run = run_of(&[
+        etcd(
+            "a",
+            &[
+                "1 A became leader at term 2",
+                &higher,
+                "8.1 A became follower at term 4",
+            ],
+        ),
+        etcd("b", &["3 B became candidate at term 3"]),
+        etcd("c", &["5 C became candidate at term 4", "9 C became leader at term 5"]),
+    ]);
+    assert_eq!(
+        observed::reigns(&run)[1].reason,
+        "a stepped down, because b had the higher term 4. That term began with an election that c had started."
+    );
+}

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use super::Step;
 use super::findings::Findings;
-use crate::event::{Kind, MessageKind, Node, Role};
+use crate::event::{Event, Kind, MessageKind, Node, Role};
 use crate::verdict::Guarantee;
 
 /// A set of nodes, with a bit for each.
@@ -18,11 +18,21 @@ pub(super) struct Deliveries {
     leaders: HashMap<u64, Nodes>,
     /// The nodes that have received a snapshot, and so may have any entry.
     unbounded: Nodes,
+    /// The nodes with lines of their own. Any other may have received and sent anything.
+    speakers: Nodes,
     /// The position of each sent append, by its sender and its id.
     sent: HashMap<(Node, u64), usize>,
 }
 
 impl Deliveries {
+    pub(super) fn new(events: &[Event]) -> Deliveries {
+        let speakers = events.iter().filter_map(|event| event.node);
+        Deliveries {
+            speakers: speakers.fold(0, |all, node| all | 1 << node.0),
+            ..Deliveries::default()
+        }
+    }
+
     pub(super) fn check(&mut self, step: &Step<'_>, findings: &mut Findings<'_>) {
         let run = findings.run;
         let Some(voters) = run.evidence.all_messages_of else {
@@ -31,7 +41,11 @@ impl Deliveries {
         let (name, bit) = (run.name(step.node), 1 << step.node.0);
         match &step.event.kind {
             Kind::Role(Role::Leader) => *self.leaders.entry(step.event.term.unwrap_or_default()).or_default() |= bit,
-            Kind::Receive(message) if message.kind == MessageKind::Snapshot => self.unbounded |= bit,
+            Kind::Receive(message)
+                if message.kind == MessageKind::Snapshot || self.speakers & 1 << message.peer.0 == 0 =>
+            {
+                self.unbounded |= bit
+            }
             Kind::Send(message) if !message.entry_terms.is_empty() => {
                 self.sent.extend(message.id.map(|id| ((step.node, id), step.position)));
                 self.add_holder(&step.event.kind, bit);
@@ -55,6 +69,9 @@ impl Deliveries {
                 let Some(holders) = entry.and_then(|(entry, _)| self.holders_of(*index, entry.term?)) else {
                     return;
                 };
+                if (self.speakers.count_ones() as usize) < voters {
+                    return;
+                }
                 findings.add_check(Guarantee::CommitByMajority);
                 let count = (holders | bit).count_ones() as usize;
                 if 2 * count <= voters {

@@ -18,7 +18,8 @@ pub(super) fn show(report: &Report) {
     ];
     let has_finding = report.guarantees.first().is_some_and(|first| !first.lines.is_empty());
     let is_guessed = report.patterns.as_ref().is_some_and(|patterns| patterns.is_guessed);
-    let check = (is_guessed && has_finding && !report.is_broken)
+    let is_suspected = |it: &Judged| it.verdict == Verdict::Unknown && !it.lines.is_empty();
+    let check = (is_guessed && report.guarantees.iter().any(is_suspected))
         .then(|| button("Check the guessed patterns…", &Action::CheckPatterns));
     part(".first-answer").cleared().with(first).with(check);
     let notices = el("ul.reading").with(report.notices.iter().map(|notice| el("li").say(notice)));
