@@ -10,10 +10,10 @@ use crate::processes::memory_mb;
 
 /// Returns a line of etcd. Each term has twenty lines: an election, and warnings.
 fn line_of_etcd(number: u64) -> String {
-    let (term, second) = (number / 20 + 1, number / 20);
+    let (term, second, node) = (number / 20 + 1, number / 20, number / 20 % 5);
     let message = match number % 20 {
-        0 => format!("8e9e05c52164694d became candidate at term {term}"),
-        1 => format!("8e9e05c52164694d became leader at term {term}"),
+        0 => format!("8e9e05c52164694{node} became candidate at term {term}"),
+        1 => format!("8e9e05c52164694{node} became leader at term {term}"),
         _ => "apply request took too long".to_owned(),
     };
     let time = format!(
