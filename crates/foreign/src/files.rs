@@ -95,9 +95,8 @@ impl File {
     /// Returns the width of a window that has cut the lines: many are equally long, none is longer, and they end in many ways.
     pub(crate) fn cut_width(&self) -> Option<usize> {
         const ENDINGS_MIN: usize = 6;
-        let lines = || (1..=self.lines()).filter_map(|number| self.line(number));
-        let width = lines().map(str::len).max()?;
-        let longest = || lines().filter(|line| line.len() == width);
+        let width = self.text.lines().map(str::len).max()?;
+        let longest = || self.text.lines().filter(|line| line.len() == width);
         let ending = |line: &str| -> String {
             line.chars()
                 .rev()

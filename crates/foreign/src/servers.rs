@@ -127,7 +127,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
                     cluster.push(&sentence, None, Kind::Trouble(Trouble::Shutdown));
                     events += 1;
                 }
-                return Ok(());
+                return Ok(check_events(events)?);
             } else if library == Library::Tikv {
                 regions.entry((newest, tag)).or_default().insert(region);
             }

@@ -71,7 +71,7 @@ pub enum Response {
     Failed(String),
     /// The answers about a run.
     Report(Box<Report>),
-    /// What goes wrong in our own run.
+    /// The sentences about the first violation in our own run.
     Ours(String),
     /// A timeline with its selected instant.
     Frame(Side, Box<Frame>),
@@ -169,7 +169,7 @@ pub struct Judged {
 pub struct Rule {
     /// The name of its switch.
     pub name: String,
-    /// What it tells a node to do.
+    /// The rule in a few words.
     pub title: String,
 }
 

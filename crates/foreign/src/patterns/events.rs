@@ -44,7 +44,7 @@ struct Log<'a> {
     is_sorted: bool,
 }
 
-/// What has become of a line with events.
+/// The result of reading a line that has events.
 #[derive(PartialEq)]
 enum Read {
     Added,
@@ -204,7 +204,7 @@ impl Log<'_> {
         Some(self.patterns.time(self.file.line(number)?)?.1.at_us)
     }
 
-    /// Compares neighbours, because the clock of a loop of tests starts again and again.
+    /// Reports whether the newest line comes first. Compares neighbouring lines, because the clock of a loop of tests starts again and again.
     fn is_newest_first(&self) -> bool {
         let step = |number: u32| {
             let own = self.time_us(number)?;

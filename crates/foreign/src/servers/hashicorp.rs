@@ -29,7 +29,7 @@ pub(super) const PHRASES: &[&str] = &[
     SHUTDOWN,
 ];
 
-/// What Consul and Nomad write when they are told to end.
+/// Consul and Nomad write this phrase when they begin to shut down.
 const SHUTDOWN: &str = "agent: requesting shutdown";
 
 /// A candidate begins a new election after each timeout. So a line of a leader after a longer time is from another election.

@@ -25,7 +25,7 @@ pub(super) const PHRASES: &[&str] = &[
     SHUTDOWN,
 ];
 
-/// What a store writes when it is told to end. The line concerns all its regions, and names none.
+/// A store writes this phrase when it begins to shut down. The line names no region, and applies to all regions of the store.
 pub(super) const SHUTDOWN: &str = ", stopping server...";
 
 pub(super) fn is_its(line: &str) -> bool {

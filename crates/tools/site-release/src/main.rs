@@ -22,29 +22,41 @@ fn main() -> Result<ExitCode> {
             split::split(Path::new(module), Path::new(first), Path::new(out), name)?;
         }
         ["shrink", folder] => shrink::shrink_all(Path::new(folder))?,
-        [command @ ("weigh" | "check-budgets"), folder] => {
-            let with_budget = Stage::ALL.into_iter().rfind(|stage| stage.budget_kb().is_some());
-            let last = with_budget.filter(|_| command != "weigh").unwrap_or(Stage::Everything);
-            let weight = Weight::of(Path::new(folder), last)?;
-            print!("{weight}");
-            if let Some(file) = env::var_os("FTQUEUE_FIGURES").filter(|_| last == Stage::Everything) {
-                let mut file = OpenOptions::new().create(true).append(true).open(file)?;
-                for (key, stage) in ["first_download_kb", "simple_layout_kb", "whole_site_kb"]
-                    .iter()
-                    .zip(Stage::ALL)
-                {
-                    writeln!(file, "{key} {:.1}", weight.brotli_bytes(stage) as f64 / 1000.0)?;
-                }
-            }
-            for stage in Stage::ALL {
-                if let Some(budget_kb) = stage.budget_kb().filter(|kb| weight.brotli_bytes(stage) > kb * 1000) {
-                    let over = weight.brotli_bytes(stage) - budget_kb * 1000;
-                    eprintln!("error: {stage}, the site is over its budget of {budget_kb} kB by {over} bytes");
-                    return Ok(ExitCode::FAILURE);
-                }
-            }
+        ["weigh", folder] => {
+            let weight = Weight::of(Path::new(folder), Stage::Everything)?;
+            append_figures(&weight)?;
+            return Ok(check_budgets(&weight));
+        }
+        ["check-budgets", folder] => {
+            let last = Stage::ALL.into_iter().rfind(|stage| stage.budget_kb().is_some());
+            let weight = Weight::of(Path::new(folder), last.unwrap_or(Stage::Everything))?;
+            return Ok(check_budgets(&weight));
         }
         _ => bail!("usage: site-release split|shrink|weigh|check-budgets …; `cargo xtask dist` calls it"),
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn append_figures(weight: &Weight) -> Result<()> {
+    if let Some(file) = env::var_os("FTQUEUE_FIGURES") {
+        let mut file = OpenOptions::new().create(true).append(true).open(file)?;
+        let keys = ["first_download_kb", "simple_layout_kb", "whole_site_kb"];
+        for (key, stage) in keys.iter().zip(Stage::ALL) {
+            writeln!(file, "{key} {:.1}", weight.brotli_bytes(stage) as f64 / 1000.0)?;
+        }
+    }
+    Ok(())
+}
+
+/// Prints the sizes, and fails if a stage is over its budget.
+fn check_budgets(weight: &Weight) -> ExitCode {
+    print!("{weight}");
+    for stage in Stage::ALL {
+        if let Some(budget_kb) = stage.budget_kb().filter(|kb| weight.brotli_bytes(stage) > kb * 1000) {
+            let over = weight.brotli_bytes(stage) - budget_kb * 1000;
+            eprintln!("error: {stage}, the site is over its budget of {budget_kb} kB by {over} bytes");
+            return ExitCode::FAILURE;
+        }
+    }
+    ExitCode::SUCCESS
 }
