@@ -204,12 +204,15 @@ impl Log<'_> {
         Some(self.patterns.time(self.file.line(number)?)?.1.at_us)
     }
 
-    /// Reports whether the newest line comes first. Compares neighbouring lines, because the clock of a loop of tests starts again and again.
+    /// Reports whether the newest line comes first. Compares nearby lines of one node, because the clocks of two nodes can differ, and
+    /// the clock of a loop of tests starts again and again.
     fn is_newest_first(&self) -> bool {
+        let node = |number: u32| self.patterns.find("node", self.file.line(number)?)?.get("node");
         let step = |number: u32| {
-            let own = self.time_us(number)?;
-            let mut next = (number + 1..number + 10).filter_map(|it| self.time_us(it));
-            next.find(|it| *it != own).map(|next| (next - own).signum())
+            let (own_us, own_node) = (self.time_us(number)?, node(number));
+            let next = (number + 1..number + 10).filter(|it| node(*it) == own_node);
+            let next_us = next.filter_map(|it| self.time_us(it)).find(|it| *it != own_us)?;
+            Some((next_us - own_us).signum())
         };
         self.file.some_lines().filter_map(step).sum::<i64>() < 0
     }

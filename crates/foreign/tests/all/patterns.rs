@@ -246,3 +246,22 @@ fn a_red_test_is_the_same_behind_a_ci_and_as_json_of_go() {
         );
     }
 }
+
+#[test]
+fn nodes_whose_clocks_differ_do_not_make_a_log_look_reversed() {
+    let turn = |number: usize| {
+        let (time, log) = (100_000 + 30 * number, "1:a ".repeat(2 * number));
+        format!(
+            "{time} LEAD S0 T1 became a leader\n{time} LOG1 S0 T1 log is [{log}]\n{time} LOG1 S0 T1 log is [{log}1:a]\n\
+             {} TIMR S1 T1 waits\n{} TIMR S2 T1 waits\n",
+            time - 100,
+            time - 200
+        )
+    };
+    let (text, patterns) = (
+        String::from_iter((4..12).map(turn)),
+        texts(&sample("course/two-tests.patterns")),
+    );
+    let runs = try_read(&[("out.log", text)], Some(&patterns[0].1)).unwrap().runs;
+    assert_eq!(judgement(&runs[0], Guarantee::LeaderAppendOnly).verdict, Verdict::Held);
+}
