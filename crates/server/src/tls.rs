@@ -126,7 +126,7 @@ fn server_name(host: &str) -> Result<ServerName<'static>, String> {
 }
 
 fn provider() -> Arc<rustls::crypto::CryptoProvider> {
-    let provider = rustls::crypto::aws_lc_rs::default_provider();
+    let provider = rustls::crypto::ring::default_provider();
     // The first random number of a process is slow. A node must draw it before it boots, not in a handshake while its election timer runs.
     let _ = provider.secure_random.fill(&mut [0]);
     Arc::new(provider)

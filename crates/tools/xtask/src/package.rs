@@ -189,7 +189,7 @@ pub fn check(packages: &Packages, into: &Path) -> Result<()> {
         "\nleptos ",
         "\nfastcdc ",
         "\nmusl",
-        "(aws-lc/LICENSE)",
+        "(LICENSE-BoringSSL)",
         "Bitstream Vera",
     ] {
         if !notices.contains(library) {

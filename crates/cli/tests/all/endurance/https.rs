@@ -30,7 +30,7 @@ impl Authority {
         fs::write(folder.join("ca.pem"), certificate.pem()).unwrap();
         let mut roots = RootCertStore::empty();
         roots.add(certificate.der().clone()).unwrap();
-        let client = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
+        let client = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
         let client = client.with_safe_default_protocol_versions().unwrap();
         let mut client = client.with_root_certificates(roots).with_no_client_auth();
         // A resumed session would report the certificate of an earlier connection.
