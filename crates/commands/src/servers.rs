@@ -18,7 +18,7 @@ use server::page_server::{self, Nodes, RemoteStart};
 use server::process::{self, PlannedStop, Supervised};
 use server::shutdown::Shutdown;
 use server::supervisor::Supervisor;
-use server::{front, os, probe};
+use server::{front, probe, system};
 
 use crate::cluster_file::{self, ClusterFile, Contacts, DataFolder};
 use crate::cluster_run::ClusterRun;
@@ -168,7 +168,7 @@ impl WhichNode {
         if !self.id_from_hostname {
             return Ok(self.id.map(NodeId));
         }
-        let name = os::name()?;
+        let name = system::name()?;
         let digits = name
             .rfind(|letter: char| !letter.is_ascii_digit())
             .map_or(name.as_str(), |at| &name[at + 1..]);

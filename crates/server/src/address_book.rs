@@ -16,8 +16,8 @@ use tokio::sync::watch;
 
 use crate::config::{ClusterConfig, Member, StorageKind};
 use crate::histories::Histories;
-use crate::os;
 use crate::roster::{Roster, RosterMember};
+use crate::system;
 
 /// The name of the file, in the folder of the cluster.
 pub(crate) const FILE: &str = "members.json";
@@ -189,7 +189,7 @@ impl AddressBook {
 
     /// Writes the file if it can: a client need not be allowed to write to the folder.
     fn store(&self, known: &Learned) {
-        let unique = u64::from_le_bytes(os::random().unwrap_or_default());
+        let unique = u64::from_le_bytes(system::random().unwrap_or_default());
         let file = self.config.folder.join(FILE);
         let new = file.with_extension(format!("{unique:x}"));
         let text = serde_json::to_string(known).unwrap_or_default() + "\n";
@@ -238,7 +238,7 @@ impl AddressBook {
 
 /// Returns the content of `members.json`, if it belongs to this cluster.
 pub(crate) fn stored(config: &ClusterConfig) -> Learned {
-    let text = os::read_short(&config.folder.join(FILE)).unwrap_or_default();
+    let text = system::read_short(&config.folder.join(FILE)).unwrap_or_default();
     let stored = serde_json::from_str::<Learned>(&text).ok();
     stored.filter(|stored| stored.name == config.name).unwrap_or_default()
 }

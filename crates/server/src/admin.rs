@@ -15,7 +15,7 @@ pub(crate) use self::discovery::{Probe, Search, ask_contact, follow_contacts};
 pub use self::request::{MemberRequest, MemberRequestError, Newcomer};
 use crate::address_book::AddressBook;
 use crate::roster::{Part, Roster};
-use crate::{os, unavailable};
+use crate::{system, unavailable};
 
 /// The pause before the next question.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -33,7 +33,7 @@ pub fn run_while<T>(work: impl Future<Output = T>, continues: impl Fn() -> bool)
             sleep(PAUSE).await;
         }
     };
-    os::block_on(async {
+    system::block_on(async {
         tokio::select! {
             done = work => Some(done),
             () = cancelled => None,

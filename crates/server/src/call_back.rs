@@ -15,7 +15,7 @@ use tokio::time::timeout;
 
 use crate::config::{ClusterConfig, Member};
 use crate::tls::{Identity, Stream};
-use crate::{os, peers};
+use crate::{peers, system};
 
 /// The start of the text message that asks for a call. The answer starts with the same text, followed by the reason if the call has failed.
 pub(crate) const ASK_CALL: &str = "call\n";
@@ -38,7 +38,7 @@ impl Call {
         Ok(Call {
             host: node.host.clone(),
             port: node.port,
-            word: u64::from_le_bytes(os::random()?),
+            word: u64::from_le_bytes(system::random()?),
         })
     }
 

@@ -25,7 +25,7 @@ use crate::handshake::{ConnectionRole, Refusal};
 use crate::roster::WAITS;
 use crate::to_client::ToClient;
 use crate::unavailable::{self, UnavailableNodes};
-use crate::{os, peers};
+use crate::{peers, system};
 
 /// The number of operations in progress at once. Others wait.
 const CLIENTS_MAX: usize = 1_024;
@@ -87,8 +87,8 @@ impl ClusterClient {
     /// The system starts no thread, or provides no random numbers.
     pub fn open(config: &Arc<ClusterConfig>, listener: Listener) -> Result<ClusterClient, String> {
         let (client, work) = ClusterClient::new(AddressBook::open(config), listener)?;
-        let network = os::network()?;
-        os::spawn("clients", move || network.block_on(work))?;
+        let network = system::network()?;
+        system::spawn("clients", move || network.block_on(work))?;
         Ok(client)
     }
 
@@ -110,7 +110,7 @@ impl ClusterClient {
         let (unreachable, reported) = (UnavailableNodes::default(), UnavailableNodes::default());
         let clients = Clients {
             members: Vec::new(),
-            seed: u64::from_le_bytes(os::random()?),
+            seed: u64::from_le_bytes(system::random()?),
             started: std::time::Instant::now(),
             slots: Vec::new(),
             waiting: VecDeque::new(),
@@ -232,7 +232,7 @@ impl Drop for EventSender {
 /// The node does not run, or refuses the connection. The error has the reason.
 pub fn check_node(config: &ClusterConfig, id: NodeId) -> Result<(), String> {
     let node = config.local_member(id).map_err(|error| error.to_string())?;
-    let connected = os::network()?.block_on(async {
+    let connected = system::network()?.block_on(async {
         let mut socket = peers::connect(config, &node, ConnectionRole::Client).await?;
         // The node accepted the connection, even if it ends before this.
         let _ = socket.close(None).await;

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::joined::quoted;
 use crate::handshake::Secret;
-use crate::os;
+use crate::system;
 use crate::tls::TlsFiles;
 
 /// The minimum length of a secret and of a token, in characters.
@@ -155,8 +155,8 @@ impl ClusterConfig {
     /// # Errors
     /// The file cannot be read, or has an impossible value. The error names the place, and says what would be right.
     pub fn read(path: &Path) -> Result<ClusterConfig, ConfigError> {
-        let text = os::read_short(path).map_err(ConfigError)?;
-        let folder = os::folder_of(path);
+        let text = system::read_short(path).map_err(ConfigError)?;
+        let folder = system::folder_of(path);
         ClusterConfig::parse(&text, folder).map_err(|error| ConfigError(format!("{}, {error}", path.display())))
     }
 
@@ -178,7 +178,7 @@ impl ClusterConfig {
             (Some(secret), None) => secret.clone(),
             (None, Some(file)) => {
                 let file = folder.join(file);
-                let read = os::read_short(&file);
+                let read = system::read_short(&file);
                 let read = read.map_err(|why| ConfigError(format!("secret_file {why}")))?;
                 read.trim_end().to_owned()
             }
@@ -311,7 +311,7 @@ pub fn new_cluster_toml(
     made_ms: u64,
     storage: StorageKind,
 ) -> Result<String, ConfigError> {
-    let random = os::random::<64>().map_err(ConfigError)?;
+    let random = system::random::<64>().map_err(ConfigError)?;
     let hex = |bytes: &[u8]| {
         bytes
             .iter()

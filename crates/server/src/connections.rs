@@ -33,11 +33,11 @@ use crate::keyed_requests::KeyedRequests;
 use crate::lag::Lag;
 use crate::metrics::{self, Metrics};
 use crate::observers::Observers;
-use crate::os;
 use crate::platform::Arrival;
 use crate::roster::{ASK_ROSTER, ASK_SETTINGS, WAITS};
 use crate::shutdown::{GRACE, STOPS, Shutdown};
 use crate::sockets::{READ_BYTES, SEND_MAX, left, receive, send, send_all};
+use crate::system;
 use crate::tls::Identity;
 use crate::to_client::{PROBE, ToClient};
 use crate::unavailable;
@@ -229,7 +229,7 @@ async fn perform_handshake(
     socket: &mut WebSocket,
 ) -> Result<(ConnectionRole, Greeting), Refusal> {
     let ConnectionContext { config, me, .. } = context;
-    let random = os::random().map_err(Refusal)?;
+    let random = system::random().map_err(Refusal)?;
     let hello = receive_text(socket).await?;
     let (handshake, answer) = ServerHandshake::answer(&config.secret, &config.name, *me, random, &hello)?;
     send(socket, Message::text(answer)).await?;

@@ -20,7 +20,7 @@ use raft_core::NodeId;
 use serde_json::Value;
 
 use crate::config::ClusterConfig;
-use crate::os;
+use crate::system;
 
 /// The time that the engine has to start a container, and that the sender of a request has to send it.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -55,7 +55,7 @@ pub fn serve(file: &Path, engine: &Path) -> Result<(), String> {
     loop {
         let (page, _) = listener.accept().map_err(failed)?;
         let (config, project) = (Arc::clone(&config), Arc::clone(&project));
-        os::spawn("start of a node", move || {
+        system::spawn("start of a node", move || {
             // The page may have closed the connection.
             let _ = answer(page, |id| {
                 project.start(&config.member(id).map_err(|error| error.to_string())?.host)
@@ -102,7 +102,7 @@ struct Project {
 impl Project {
     /// Finds the project of the container in which this process runs.
     fn find(engine: &Path) -> Result<Project, String> {
-        let me = os::name()?;
+        let me = system::name()?;
         let mut project = Project {
             engine: engine.to_owned(),
             name: String::new(),
@@ -147,7 +147,7 @@ impl Project {
             let status = answer.status();
             Ok((status, to_bytes(Body::new(answer.into_body()), ANSWER_BYTES_MAX).await?))
         };
-        let exchanged = os::network()?.block_on(async { tokio::time::timeout(PATIENCE, exchange).await });
+        let exchanged = system::network()?.block_on(async { tokio::time::timeout(PATIENCE, exchange).await });
         let answer: Result<_, Box<dyn std::error::Error>> = exchanged.unwrap_or_else(|_| Err("no answer".into()));
         let (status, body) = answer.map_err(|error| format!("{}: {error}", self.engine.display()))?;
         let answer: Value = serde_json::from_slice(&body).unwrap_or_default();

@@ -7,7 +7,7 @@ use crate::api::{self, Access};
 use crate::config::ClusterConfig;
 use crate::shutdown::Shutdown;
 use crate::tls::Identity;
-use crate::{listener, os};
+use crate::{listener, system};
 
 /// Answers HTTP on this address until the process ends. Calls `ready` with the address as soon as it listens. Another thread can
 /// prepare the end with `shutdown`.
@@ -40,7 +40,7 @@ pub fn serve(
         .map(|files| Identity::watch(files, None))
         .transpose()?;
     let failed = |error: std::io::Error| format!("{listen}: {error}");
-    os::network()?.block_on(async {
+    system::network()?.block_on(async {
         let routes = api::front_routes(config, access, tls.clone(), shutdown.clone());
         let listener = tokio::net::TcpListener::bind(listen).await.map_err(failed)?;
         ready(listener.local_addr().map_err(failed)?);

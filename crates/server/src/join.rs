@@ -27,9 +27,9 @@ use crate::admin::{self, MemberRequest, MemberRequestError, Newcomer, Probe, Sea
 use crate::call_back::Call;
 use crate::config::{ClusterConfig, DEFAULT_PORT, Member};
 use crate::files::{Files, LOCK};
-use crate::os;
 use crate::roster::{Roster, RosterMember, numbers};
 use crate::store::Store;
+use crate::system;
 use crate::tls::Identity;
 
 /// The time for which a node that moves waits for its contact. That node may be moving, too.
@@ -60,7 +60,7 @@ pub struct Join {
 impl Join {
     /// Writes `cluster.toml` with the settings of the cluster.
     pub(crate) fn write_config(&self, file: &Path) -> Result<(), String> {
-        let (text, _) = os::block_on(async {
+        let (text, _) = system::block_on(async {
             self.own_host().await?;
             let fetched = settings::fetch(&self.contact(), self.secret_file.as_deref(), file).await;
             fetched.map_err(|why| self.failed(&why))
@@ -77,7 +77,7 @@ impl Join {
         listen: Option<IpAddr>,
     ) -> Result<(Member, TcpListener), String> {
         let book = AddressBook::open(config);
-        let (node, listener) = os::block_on(async {
+        let (node, listener) = system::block_on(async {
             let own = self.own_host().await?;
             let until = Instant::now() + PATIENCE;
             let (roster, wish, found, place) = loop {
@@ -143,7 +143,7 @@ impl Join {
         let listener = open_port(config, &mut moved, &[port], listen)?;
         certificate(config, &moved).map_err(|why| refused(&why))?;
         let (book, contact) = (AddressBook::open(config), self.contact());
-        os::block_on(async {
+        system::block_on(async {
             match timeout(MOVE_CONTACT_MAX, admin::ask_contact(&book, &contact)).await {
                 Ok(Ok(roster)) => self.check_reached(config, &roster, &moved, &listener).await,
                 _ => Ok(()),
@@ -366,7 +366,7 @@ pub(crate) fn check_founders(config: &ClusterConfig, roster: &Roster) -> Result<
 
 /// Writes a file that only its owner can read. After a crash, it is complete or missing.
 fn write_durably(file: &Path, text: &str) -> Result<(), String> {
-    Files::REAL.make_private(os::folder_of(file))?;
+    Files::REAL.make_private(system::folder_of(file))?;
     let new = file.with_extension(format!("new-{}", std::process::id()));
     let write = || -> io::Result<()> {
         let mut output = OpenOptions::new()
@@ -381,5 +381,5 @@ fn write_durably(file: &Path, text: &str) -> Result<(), String> {
     };
     let written = write().inspect_err(|_| drop(fs::remove_file(&new)));
     written.map_err(|error| format!("{}: {error}", file.display()))?;
-    Files::REAL.flush(os::folder_of(file))
+    Files::REAL.flush(system::folder_of(file))
 }

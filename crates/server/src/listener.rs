@@ -223,8 +223,8 @@ mod tests {
     use axum::routing::get;
 
     use super::*;
-    use crate::os;
     use crate::sockets::receive;
+    use crate::system;
 
     const WITHIN: Duration = Duration::from_secs(60);
 
@@ -233,8 +233,8 @@ mod tests {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let address = listener.local_addr().unwrap();
-        os::spawn("network", move || {
-            os::network().unwrap().block_on(async {
+        system::spawn("network", move || {
+            system::network().unwrap().block_on(async {
                 let listener = TcpListener::from_std(listener).unwrap();
                 serve_within(limits, listener, None, routes, Shutdown::default()).await;
             });

@@ -15,10 +15,10 @@ use tokio::sync::{Mutex, mpsc};
 
 use crate::config::ClusterConfig;
 use crate::handshake::Refusal;
-use crate::os;
 use crate::platform::{Arrival, WallClock, arrivals};
 use crate::sockets::{close, receive, send};
 use crate::supervision::{self, Kind};
+use crate::system;
 
 /// The text message with which a page crashes the node.
 pub(crate) const KILL: &str = "kill";
@@ -79,7 +79,7 @@ async fn exchange_messages(node: &SyncSender<Arrival>, socket: &mut WebSocket) -
     let (mut output, port) = UnixStream::pair().map_err(refused)?;
     let mut port = Some(port);
     let (sender, mut messages) = mpsc::channel(MESSAGES_MAX);
-    os::spawn("observer", move || {
+    system::spawn("observer", move || {
         while let Ok(Some(message)) = supervision::read_message(&mut output, MESSAGE_BYTES_MAX) {
             if sender.blocking_send(message).is_err() {
                 break;

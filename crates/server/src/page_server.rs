@@ -24,10 +24,10 @@ use raft_core::{Feature, NodeId, PRIORITY_DEFAULT};
 
 use crate::cluster_client::ClusterClient;
 use crate::config::{ClusterConfig, Member};
-use crate::os;
 use crate::site_files::SiteFiles;
 use crate::sockets::close;
 use crate::supervisor::Supervisor;
+use crate::system;
 
 pub use static_site::{SAVED_RUN, SavedRun, serve_alone};
 
@@ -103,8 +103,8 @@ pub fn bind(listen: SocketAddr) -> Result<(TcpListener, u16), String> {
 /// Answers requests on a thread of its own until the process ends. Accepts only the browsers of this machine ([`only_this_page`]).
 fn answer(listener: TcpListener, port: u16, router: Router) -> Result<(), String> {
     let router = router.layer(middleware::from_fn_with_state(port, only_this_page));
-    let network = os::network()?;
-    os::spawn("page", move || {
+    let network = system::network()?;
+    system::spawn("page", move || {
         let ended = network.block_on(async move {
             let listener = tokio::net::TcpListener::from_std(listener)?;
             axum::serve(listener, router).await

@@ -22,8 +22,8 @@ use crate::config::{ClusterConfig, Member};
 use crate::directory::Directory;
 use crate::handshake::{ClientHandshake, ConnectionRole, Greeting, Introduction, Refusal};
 use crate::metrics::FrameCounters;
-use crate::os;
 use crate::sockets::{READ_BYTES, feed_and_flush, is_socket_end};
+use crate::system;
 use crate::tls::Stream;
 
 /// The time for opening a connection, including TLS and the handshake.
@@ -86,7 +86,7 @@ async fn try_to_connect(
     role: ConnectionRole,
     me: Option<Introduction>,
 ) -> Result<(Socket, Greeting), Refusal> {
-    let random = os::random().map_err(Refusal)?;
+    let random = system::random().map_err(Refusal)?;
     let stream = open_stream(config, to).await?;
     let address = format!("ws://{}/cluster", to.address());
     let bytes_max = match role {

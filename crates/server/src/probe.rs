@@ -10,7 +10,7 @@ use raft_core::NodeId;
 use tokio::time::timeout;
 
 use crate::config::{ClusterConfig, Member};
-use crate::{os, peers};
+use crate::{peers, system};
 
 /// The time for the connection and the answer.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -23,7 +23,7 @@ const ANSWER_BYTES_MAX: usize = 64 * 1024;
 /// The node cannot be reached or is not ready. The error has the reason.
 pub fn check_ready(config: &ClusterConfig, id: NodeId) -> Result<(), String> {
     let node = config.local_member(id).map_err(|error| error.to_string())?;
-    match os::network()?.block_on(async { timeout(PATIENCE, ask(config, &node)).await }) {
+    match system::network()?.block_on(async { timeout(PATIENCE, ask(config, &node)).await }) {
         Ok(answer) => answer.map_err(|error| error.to_string()),
         Err(_) => Err(format!("no answer within {} s", PATIENCE.as_secs())),
     }

@@ -54,11 +54,11 @@ use crate::keyed_requests::KeyedRequests;
 use crate::lag::Lag;
 use crate::metrics::Metrics;
 use crate::observers::Observers;
-use crate::os;
 use crate::peers::Peers;
 use crate::platform::{Arrival, ProcessPlatform, WallClock, arrivals};
 use crate::shutdown::Shutdown;
 use crate::supervision::{self, Kind, NodeStreamWriter, StreamLevel};
+use crate::system;
 use crate::throttle::Throttle;
 use crate::tls::Identity;
 
@@ -208,7 +208,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
 fn connect_supervisor(inbox: SyncSender<Arrival>, stop: PlannedStop) -> Result<NodeStreamWriter, String> {
     let stream =
         NodeStreamWriter::from_stdout().map_err(|error| format!("the supervisor cannot be reached: {error}"))?;
-    os::spawn("supervisor", move || {
+    system::spawn("supervisor", move || {
         let mut input = stdin().lock();
         while let Ok(Some(message)) = supervision::read_message(&mut input, FRAME_BYTES_MAX) {
             let Ok(batch) = codec::decode::<Batch<ToNode>>(&message) else {
@@ -233,7 +233,7 @@ fn start_network(
     access: Access,
     listener: std::net::TcpListener,
 ) -> Result<Peers, String> {
-    let (network, directory) = (os::network()?, &context.directory);
+    let (network, directory) = (system::network()?, &context.directory);
     let peers = Peers::new(
         Arc::clone(directory),
         context.metrics.frames.clone(),
@@ -242,7 +242,7 @@ fn start_network(
     let (tls, shutdown) = (context.tls.clone(), context.shutdown.clone());
     let routes = api::routes(directory.book.clone(), access, shutdown.clone());
     let routes = connections::routes(Arc::clone(context)).merge(routes);
-    os::spawn("network", move || {
+    system::spawn("network", move || {
         let ended = network.block_on(async move {
             let listener = tokio::net::TcpListener::from_std(listener)?;
             crate::listener::serve(listener, tls, routes, shutdown).await;
@@ -264,7 +264,7 @@ fn default_boot(config: &ClusterConfig, id: NodeId, boot: u32) -> Result<Boot, S
         compact_after: config.compact_after,
         boot,
         epoch: Epoch::default(),
-        seed: u64::from_le_bytes(os::random()?),
+        seed: u64::from_le_bytes(system::random()?),
         clock: ClockSetting::starting_at(config.made_ms as f64),
         ahead_ms_least: 0.0,
         directory: Ok(String::new()),

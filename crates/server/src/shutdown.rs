@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
-use crate::os;
+use crate::system;
 
 /// The time that the cluster has for accepted operations after a signal. Container engines and service managers kill a slow process.
 pub(crate) const RESULTS_MAX: Duration = Duration::from_millis(1_200);
@@ -57,7 +57,7 @@ impl Shutdown {
 
     /// Works like [`Shutdown::finish`], but gives accepted operations `results_max`. Also waits that long for `duties`.
     pub(crate) fn finish_with(&self, results_max: Duration, duties: impl Future<Output = ()>) {
-        let _ = os::block_on(async {
+        let _ = system::block_on(async {
             let until = Instant::now() + results_max;
             self.advance(Phase::Refusing);
             let _ = timeout_at(until, async { tokio::join!(duties, self.0.operations.closed()) }).await;

@@ -18,7 +18,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 pub(crate) use self::identity::Identity;
-use crate::os;
+use crate::system;
 
 /// The files of the section `[tls]`, all in PEM.
 #[derive(Clone, Debug, Deserialize)]
@@ -134,7 +134,7 @@ fn provider() -> Arc<rustls::crypto::CryptoProvider> {
 
 /// Reads the certificates of a file, at least one.
 fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
-    let text = os::read_short(file)?;
+    let text = system::read_short(file)?;
     let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
     match certificates {
         Ok(certificates) if !certificates.is_empty() => Ok(certificates),

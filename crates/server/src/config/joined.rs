@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use raft_core::{MEMBERS_MAX, NodeId};
 
 use super::{ClusterConfig, ConfigError, Member};
-use crate::os;
+use crate::system;
 
 impl ClusterConfig {
     /// Returns the folder with the files of the nodes that have joined.
@@ -41,7 +41,7 @@ impl ClusterConfig {
             return self.member(id).cloned();
         }
         let wrong = |why: &str| ConfigError(format!("{}: {why}", path.display()));
-        let text = os::read_short(&path).map_err(ConfigError)?;
+        let text = system::read_short(&path).map_err(ConfigError)?;
         let node: Member = toml::from_str(&text).map_err(|error| wrong(error.message()))?;
         node.check().map_err(|why| wrong(&why))?;
         if node.id != id {

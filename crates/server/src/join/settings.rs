@@ -7,7 +7,7 @@ use raft_core::NodeId;
 use crate::admin::Probe;
 use crate::config::{ClusterConfig, Member, quoted};
 use crate::handshake::OTHER_SECRET;
-use crate::os;
+use crate::system;
 
 /// The environment variable with the cluster's secret, for a node or a client without a `cluster.toml`.
 pub const SECRET_VARIABLE: &str = "FTQUEUE_SECRET";
@@ -18,7 +18,7 @@ pub const SECRET_VARIABLE: &str = "FTQUEUE_SECRET";
 /// The node does not answer, or the secret is not that of its cluster.
 pub fn fetch_config(contact: &(String, u16), secret_file: Option<&Path>, file: &Path) -> Result<ClusterConfig, String> {
     let contact = Member::at(NodeId::NOBODY, contact.0.clone(), contact.1);
-    let fetched = os::block_on(fetch(&contact, secret_file, file))?;
+    let fetched = system::block_on(fetch(&contact, secret_file, file))?;
     let (_, config) = fetched.map_err(|why| format!("the node at {} cannot be asked: {why}", contact.address()))?;
     Ok(config)
 }
@@ -30,14 +30,14 @@ pub(super) async fn fetch(
     file: &Path,
 ) -> Result<(String, ClusterConfig), String> {
     let (text, source) = match secret_file {
-        Some(file) => (os::read_short(file)?, file.display().to_string()),
+        Some(file) => (system::read_short(file)?, file.display().to_string()),
         None => (
             std::env::var(SECRET_VARIABLE).unwrap_or_default(),
             SECRET_VARIABLE.to_owned(),
         ),
     };
     let secret = format!("secret = {}\n", quoted(&secret_in(&text)));
-    let folder = os::folder_of(file);
+    let folder = system::folder_of(file);
     let parse = |text: &str| ClusterConfig::parse(text, folder).map_err(|error| error.to_string());
     let advice =
         "Copy the line `secret = \"…\"` from the cluster.toml of a member into a file, and name it with --secret-file";

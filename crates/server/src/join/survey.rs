@@ -12,8 +12,8 @@ use tokio::time::timeout;
 
 use crate::config::{ClusterConfig, Member};
 use crate::files::{COPY, Files, RESTORING};
-use crate::os;
 use crate::roster::Roster;
+use crate::system;
 
 /// The time for the lookup of a name, and for a connection.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
@@ -22,7 +22,7 @@ pub(super) async fn survey(config: &ClusterConfig, wish: &Wish, roster: &Roster)
     let own = Member::at(NodeId::NOBODY, wish.host.clone(), 0);
     let members = roster.nodes();
     let (own_ips, ips) = tokio::join!(ips_of(&own), join_all(members.iter().map(ips_of)));
-    let unfinished = os::read_short(&config.unfinished_join_file()).unwrap_or_default();
+    let unfinished = system::read_short(&config.unfinished_join_file()).unwrap_or_default();
     let all = (1..=MEMBERS_MAX as u8).map(NodeId);
     let mut found = Findings {
         joined: config.joined().into_iter().collect(),

@@ -15,9 +15,9 @@ use tokio::time::sleep;
 use crate::admin::Search;
 use crate::config::StorageKind;
 use crate::directory::Directory;
-use crate::os;
 use crate::platform::Arrival;
 use crate::roster::{Roster, numbers};
+use crate::system;
 
 /// The pause between two searches for a witness.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -85,7 +85,7 @@ pub(super) fn meaning_of_empty_disk(found: EmptyDisk, has_witness: bool, storage
 pub(super) fn wait(directory: &Directory, mut members: Vec<NodeId>) -> Result<Option<Witness>, String> {
     let (me, config) = (directory.me.id, &directory.book.config);
     directory.waits.send_replace(Some(explanation(directory, &members)));
-    let witness = os::block_on(async {
+    let witness = system::block_on(async {
         let mut logged = None;
         loop {
             let mut search = Search::default();

@@ -6,8 +6,8 @@ use cluster::run_loop::{Platform, RunLoop};
 use raft_core::{EmptyDisk, LogIndex, Options};
 
 use crate::connections::ConnectionContext;
-use crate::os;
 use crate::platform::ProcessPlatform;
+use crate::system;
 
 /// Connects to all members, and tells the node their priorities and versions.
 pub(super) fn follow_directory(context: &ConnectionContext, run_loop: &mut RunLoop<ProcessPlatform>) {
@@ -26,7 +26,7 @@ pub(super) fn follow_directory(context: &ConnectionContext, run_loop: &mut RunLo
         .is_name_understood(run_loop.node.view().configuration.ids());
     if run_loop.node.history().is_none() && understood != run_loop.node.naming().map(|naming| naming.is_understood) {
         // The seed of the node may come from a page, and so be the same in another cluster.
-        let drawn = understood.zip(os::random().ok().map(u64::from_le_bytes));
+        let drawn = understood.zip(system::random().ok().map(u64::from_le_bytes));
         let naming = drawn.map(|(is_understood, nonce)| Naming { nonce, is_understood });
         give(run_loop, NodeInput::NameHistory(naming));
     }

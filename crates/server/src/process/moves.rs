@@ -12,7 +12,7 @@ use crate::admin::{self, Probe};
 use crate::config::Member;
 use crate::connections::{ConnectionContext, ask_node};
 use crate::directory::Directory;
-use crate::os;
+use crate::system;
 
 /// The interval between two checks.
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -23,8 +23,8 @@ const ASKED_MAX: usize = 2;
 
 /// Starts the thread that follows the members.
 pub(super) fn watch(context: Arc<ConnectionContext>) -> Result<(), String> {
-    let network = os::network()?;
-    os::spawn("moves", move || {
+    let network = system::network()?;
+    system::spawn("moves", move || {
         let directory = &context.directory;
         network.block_on(async {
             tokio::join!(

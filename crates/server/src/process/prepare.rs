@@ -16,7 +16,7 @@ use crate::config::{ClusterConfig, Member, StorageKind};
 use crate::files::{Files, NodeFolder};
 use crate::histories::OwnHistory;
 use crate::store::Store;
-use crate::{join, os};
+use crate::{join, system};
 
 /// The time for which a founder without data asks the others before it starts.
 const ASK_MAX: Duration = Duration::from_secs(1);
@@ -53,7 +53,7 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     config.check_listen(address.ip())?;
     Store::of(&config).check_replaced_members()?;
     let book = AddressBook::open(&config);
-    let state = os::read_short(&state_file(&config.folder, me.id)).unwrap_or_default();
+    let state = system::read_short(&state_file(&config.folder, me.id)).unwrap_or_default();
     let state: Option<State> = serde_json::from_str(&state).ok();
     let is_in_doubt = config.member(me.id).is_ok()
         && (other_members(&book, state.as_ref()).is_some() || state.as_ref().is_some_and(|state| state.is_rejoining));
@@ -166,7 +166,7 @@ fn empty_disk(
     let mut search = Search::default();
     let mut leader = None;
     if is_empty {
-        leader = os::block_on(async {
+        leader = system::block_on(async {
             timeout(ASK_MAX, search.find_leader(book))
                 .await
                 .ok()

@@ -23,7 +23,7 @@ use crate::files::Files;
 use crate::handshake::ConnectionRole;
 use crate::roster::Roster;
 use crate::store::{Damage, Store};
-use crate::{os, peers};
+use crate::{peers, system};
 
 /// The shortest and the longest time for which a damaged node waits for a leader. All nodes may have started at once.
 const WAIT: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(60)];
@@ -42,7 +42,7 @@ pub(super) fn prepare_and_repair(options: &Options) -> Result<Prepared, String> 
         if let Some(damage) = Store::of(&config).damage_in(id, &read) {
             let lock = close(prepared);
             tracing::warn!("{id} cannot read its data, and looks for a leader: {}", damage.why);
-            match os::block_on(check_repairable(&config, id, &damage))? {
+            match system::block_on(check_repairable(&config, id, &damage))? {
                 Ok(()) => {
                     let aside = Files::REAL.set_aside(&folder)?;
                     tracing::warn!(

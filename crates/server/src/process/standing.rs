@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout};
 use crate::admin::Search;
 use crate::config::StorageKind;
 use crate::directory::Directory;
-use crate::os;
+use crate::system;
 
 /// The interval between two checks while nothing changes.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -34,8 +34,8 @@ const HAS_NO_LEADER: &str = "no leader answers. Start the other nodes. Only if a
 
 /// Starts the thread that stores the addresses of the members, and notices when the node was removed.
 pub(super) fn watch(directory: Arc<Directory>) -> Result<(), String> {
-    let network = os::network()?;
-    os::spawn("members", move || network.block_on(check_for_ever(&directory)))
+    let network = system::network()?;
+    system::spawn("members", move || network.block_on(check_for_ever(&directory)))
 }
 
 async fn check_for_ever(directory: &Directory) {

@@ -13,7 +13,7 @@ use tokio::time::{sleep, timeout};
 use crate::admin::Probe;
 use crate::config::StorageKind;
 use crate::directory::Directory;
-use crate::os;
+use crate::system;
 
 /// The file in the folder of the node. It has the epoch that was superseded, so the node knows it while the founders are down.
 const FILE: &str = "superseded";
@@ -27,9 +27,9 @@ pub(super) fn watch(directory: &Arc<Directory>) -> Result<(), String> {
     if directory.book.config.member(directory.me.id).is_ok() {
         return Ok(());
     }
-    let (network, directory) = (os::network()?, Arc::clone(directory));
+    let (network, directory) = (system::network()?, Arc::clone(directory));
     network.block_on(check(&directory, FIRST_ANSWER_MAX));
-    os::spawn("founders", move || {
+    system::spawn("founders", move || {
         network.block_on(async {
             while directory.why_waiting().is_none() {
                 sleep(INTERVAL).await;
@@ -46,7 +46,7 @@ async fn check(directory: &Directory, patience: Duration) {
         return;
     };
     let (ours, file) = (status.term.epoch(), config.folder_of(directory.me.id).join(FILE));
-    if !os::read_short(&file).is_ok_and(|text| text.trim() == ours.to_string()) {
+    if !system::read_short(&file).is_ok_and(|text| text.trim() == ours.to_string()) {
         let epochs = epochs_of_founders(directory, patience).await;
         let has_majority = |epoch| 2 * epochs.iter().filter(|other| *other == epoch).count() > config.nodes.len();
         // No restore leads to epoch 0, and only a person restores.

@@ -12,7 +12,7 @@ use raft_core::{LogIndex, NodeId, Term};
 use super::{Owner, ReadError, Store, StoredState};
 use crate::config::{Member, StorageKind};
 use crate::files::{RECOVERING, RESTORING};
-use crate::{address_book, os};
+use crate::{address_book, system};
 
 /// The folders for the new data and for the old data of a node, until each is complete.
 const NEW: &str = "restored";
@@ -263,7 +263,7 @@ fn choose_epoch(wanted: Option<u64>, copy: &StoredState, terms: &BTreeSet<Term>)
         )),
         Some(epoch) => Ok(epoch),
         None => loop {
-            let epoch = epochs::drawn(u64::from_le_bytes(os::random()?), checksum);
+            let epoch = epochs::drawn(u64::from_le_bytes(system::random()?), checksum);
             if terms.iter().all(|term| term.epoch() != epoch) {
                 return Ok(epoch);
             }

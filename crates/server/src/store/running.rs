@@ -11,7 +11,7 @@ use super::{RecoveryPlan, Store};
 use crate::address_book::{self, AddressBook};
 use crate::admin::Search;
 use crate::handshake::ConnectionRole;
-use crate::{os, peers};
+use crate::{peers, system};
 
 /// The time in which a leader must be found.
 const ASK_MAX: Duration = Duration::from_secs(5);
@@ -24,7 +24,7 @@ impl Store<'_> {
     pub fn present_members(self) -> Result<Option<Vec<NodeId>>, String> {
         let book = AddressBook::open(&Arc::new(self.config.clone()));
         let mut search = Search::default();
-        let roster = os::block_on(async {
+        let roster = system::block_on(async {
             let leader = timeout(ASK_MAX, search.find_leader(&book)).await;
             leader.ok().flatten().map(|(_, roster)| roster)
         })?;
@@ -51,7 +51,7 @@ impl Store<'_> {
                 .ok()
                 .map(|_| format!("{} still runs at {}", node.id, node.address()))
         });
-        let answers = os::block_on(join_all(answers))?;
+        let answers = system::block_on(join_all(answers))?;
         let running: Vec<String> = answers.into_iter().flatten().collect();
         if running.is_empty() {
             return Ok(());

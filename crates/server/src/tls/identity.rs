@@ -15,7 +15,7 @@ use rustls::{CertificateError, Error, RootCertStore, ServerConfig};
 use tokio_rustls::TlsAcceptor;
 
 use super::{TlsFiles, certificates, date, explain, provider, server_name};
-use crate::os;
+use crate::system;
 
 /// The interval at which the files are read.
 const READ_INTERVAL: Duration = Duration::from_secs(1);
@@ -49,7 +49,7 @@ impl Identity {
     pub(crate) fn watch(files: &TlsFiles, host: Option<&str>) -> Result<Arc<Identity>, String> {
         let identity = Identity::read(files, host)?;
         let watched = Arc::clone(&identity);
-        os::spawn("certificates", move || {
+        system::spawn("certificates", move || {
             let mut logged: BTreeMap<String, Instant> = BTreeMap::new();
             loop {
                 let warnings = watched.refresh();
@@ -166,7 +166,7 @@ impl Certificate {
     fn read(files: &TlsFiles) -> Result<Certificate, String> {
         let (chain_file, key_file) = (files.certificate.display(), files.key.display());
         let chain = certificates(&files.certificate)?;
-        let key = PrivateKeyDer::from_pem_slice(os::read_short(&files.key)?.as_bytes());
+        let key = PrivateKeyDer::from_pem_slice(system::read_short(&files.key)?.as_bytes());
         let key = key.map_err(|_| format!("{key_file}: it has no complete, unencrypted private key in PEM"))?;
         let config = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
         let config = config.map_err(|error| error.to_string())?.with_no_client_auth();
