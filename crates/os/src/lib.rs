@@ -18,7 +18,7 @@
 mod linux;
 // Linux has `ps`, too, so the tests of this module also run there.
 #[cfg(any(target_os = "macos", all(unix, test)))]
-#[cfg_attr(not(target_os = "macos"), allow(dead_code))]
+#[cfg_attr(not(target_os = "macos"), allow(dead_code, unreachable_pub))]
 mod macos;
 mod reports;
 #[cfg(unix)]
@@ -26,6 +26,7 @@ mod unix;
 #[cfg(windows)]
 mod windows;
 #[cfg(any(windows, test))]
+#[cfg_attr(not(windows), allow(unreachable_pub))]
 mod windows_shell;
 
 #[cfg(all(unix, not(target_os = "macos")))]

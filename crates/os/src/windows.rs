@@ -125,7 +125,7 @@ pub fn lock_folder(folder: &Path) -> Result<File, TryLockError> {
     let mut options = OpenOptions::new();
     options.write(true).create(true).truncate(false);
     options.share_mode(0).custom_flags(FILE_FLAG_DELETE_ON_CLOSE);
-    let lock = options.open(folder.join(".ftq-lock"));
+    let lock = options.open(folder.join(".tmp-lock"));
     lock.map_err(|error| match error.raw_os_error() {
         Some(ERROR_SHARING_VIOLATION) => TryLockError::WouldBlock,
         _ => TryLockError::Error(error),

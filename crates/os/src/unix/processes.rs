@@ -172,3 +172,73 @@ impl Drop for ProcessGroup {
         let _ = self.leader.kill().and_then(|()| self.leader.wait());
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead as _, BufReader};
+    use std::os::unix::process::ExitStatusExt as _;
+
+    use super::*;
+
+    /// The variable that makes [`parent`] run. It ends all descendants of its process, so it needs a process of its own.
+    const IS_PARENT: &str = "FTQUEUE_TEST_PARENT";
+    /// Starts a grandchild that ignores SIGTERM, and prints its id. Every process ends by itself after a minute.
+    const FAMILY: &str = r#"sh -c 'trap "" TERM; echo "grandchild $$"; exec sleep 60' & wait"#;
+
+    #[test]
+    fn parent() {
+        if std::env::var_os(IS_PARENT).is_some() {
+            end_descendants_on_signal().unwrap();
+            Command::new("/bin/sh").args(["-c", FAMILY]).status().unwrap();
+            end_descendants();
+        }
+    }
+
+    /// Starts [`parent`] through a shell that runs `setup` first. Returns it with the id of its grandchild.
+    fn start_parent(setup: &str) -> (Child, u32) {
+        let script = format!("{setup}; exec \"$0\" --exact unix::processes::tests::parent");
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", &script]).arg(std::env::current_exe().unwrap());
+        let mut parent = command.env(IS_PARENT, "1").stdout(Stdio::piped()).spawn().unwrap();
+        let grandchild = read_grandchild(&mut parent);
+        (parent, grandchild)
+    }
+
+    fn read_grandchild(child: &mut Child) -> u32 {
+        let mut lines = BufReader::new(child.stdout.as_mut().unwrap()).lines();
+        let id = lines.find_map(|line| line.unwrap().split_once("grandchild ")?.1.parse().ok());
+        id.unwrap()
+    }
+
+    /// Reports whether a process ends within ten seconds.
+    fn ends(id: u32) -> bool {
+        (0..500).any(|_| {
+            thread::sleep(POLL_INTERVAL);
+            kernel::processes().iter().all(|process| process.id != id)
+        })
+    }
+
+    #[test]
+    fn a_signal_ends_all_descendants_unless_it_was_ignored_at_the_start() {
+        let (mut parent, grandchild) = start_parent("trap '' HUP");
+        assert!(descendants().iter().any(|process| process.id == grandchild));
+        let id = BTreeSet::from([parent.id()]);
+        send(&id, Signal::SIGHUP);
+        thread::sleep(Duration::from_millis(200));
+        send(&id, Signal::SIGTERM);
+        let status = parent.wait().unwrap();
+        assert_eq!((status.code(), status.signal()), (Some(143), None));
+        assert!(ends(grandchild));
+    }
+
+    #[test]
+    fn a_dropped_group_ends_with_all_its_processes() {
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", FAMILY]).stdout(Stdio::piped());
+        let mut group = ProcessGroup::start(&mut command, "FTQUEUE_TEST_MARK").unwrap();
+        let grandchild = read_grandchild(&mut group.leader);
+        group.set_paused(true);
+        drop(group);
+        assert!(ends(grandchild));
+    }
+}
