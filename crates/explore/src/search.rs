@@ -119,13 +119,13 @@ impl From<Full> for Halt {
     }
 }
 
-struct Search<F> {
+struct Search<'a> {
     space: Space,
     visited: Visited,
     /// For each depth from 1 on, the trail of each state.
     trails: Vec<Vec<Trail>>,
     bytes_max: usize,
-    goes_on: F,
+    goes_on: &'a mut dyn FnMut(&Progress) -> bool,
     progress: Progress,
     milestones: BTreeMap<Milestone, u32>,
 }
@@ -133,8 +133,8 @@ struct Search<F> {
 /// Visits all states within the bounds, on the threads of rayon's current pool and in about `bytes_max` of memory.
 ///
 /// Calls `goes_on` many times a second. The search stops when it returns false.
-pub fn search(start: &Start, bounds: &Bounds, bytes_max: usize, goes_on: impl FnMut(&Progress) -> bool) -> Report {
-    let mut search = Search::new(Space::new(start, bounds, Goal::Violation), bytes_max, goes_on);
+pub fn search(start: &Start, bounds: &Bounds, bytes_max: usize, mut goes_on: impl FnMut(&Progress) -> bool) -> Report {
+    let mut search = Search::new(Space::new(start, bounds, Goal::Violation), bytes_max, &mut goes_on);
     let end = match search.visit_all() {
         Ok(()) => End::Complete,
         Err(Halt::OutOfMemory) => End::OutOfMemory,
@@ -161,7 +161,7 @@ pub fn reach(
     bounds: &Bounds,
     goal: Goal,
     bytes_max: usize,
-    goes_on: impl FnMut(&Progress) -> bool,
+    mut goes_on: impl FnMut(&Progress) -> bool,
 ) -> (Reach, Progress) {
     let space = match goal {
         // A renaming would turn this goal into another one.
@@ -172,7 +172,7 @@ pub fn reach(
         steps: path.sentences(),
         scenario: start.has_run.then(|| Box::new(path.scenario(start))),
     };
-    let mut search = Search::new(space, bytes_max, goes_on);
+    let mut search = Search::new(space, bytes_max, &mut goes_on);
     let reach = if search.space.is_goal(&search.space.first()) {
         by(Path::new(&mut search.space))
     } else {
@@ -185,8 +185,8 @@ pub fn reach(
     (reach, search.progress)
 }
 
-impl<F: FnMut(&Progress) -> bool> Search<F> {
-    fn new(space: Space, bytes_max: usize, goes_on: F) -> Search<F> {
+impl<'a> Search<'a> {
+    fn new(space: Space, bytes_max: usize, goes_on: &'a mut dyn FnMut(&Progress) -> bool) -> Search<'a> {
         Search {
             space,
             visited: Visited::new(),

@@ -287,7 +287,7 @@ impl CheckedRun {
     }
 
     /// Starts the replay with the members whose inputs have arrived, in the states in which they are found.
-    pub fn start_known_members(&mut self, on_event: &mut impl FnMut(RunEvent)) {
+    pub fn start_known_members(&mut self, on_event: &mut dyn FnMut(RunEvent)) {
         self.has_started = true;
         let mut facts = Vec::new();
         let turns = self.tape.start_known_members(&mut facts);
@@ -311,7 +311,7 @@ impl CheckedRun {
     }
 
     /// Checks what happened, and passes committed commands to the checker of the clients' answers.
-    fn check_turn(&mut self, turn: &Turn, facts: &mut Vec<(Instant, NodeEvent)>, on_event: &mut impl FnMut(RunEvent)) {
+    fn check_turn(&mut self, turn: &Turn, facts: &mut Vec<(Instant, NodeEvent)>, on_event: &mut dyn FnMut(RunEvent)) {
         self.stop_at_gap(turn.at, facts);
         let is_of_clients = |known: &Violation| known.property == Property::Linearizable;
         if self.unjudged.is_some() || !self.violations.iter().all(is_of_clients) {
@@ -354,7 +354,7 @@ impl CheckedRun {
     }
 
     /// Replays and checks the next node input. Returns false if it has not arrived yet.
-    pub fn replay_next(&mut self, on_event: &mut impl FnMut(RunEvent)) -> bool {
+    pub fn replay_next(&mut self, on_event: &mut dyn FnMut(RunEvent)) -> bool {
         if !self.has_started {
             if !self.tape.is_complete() {
                 return false;
@@ -468,7 +468,7 @@ impl CheckedRun {
         Ok(())
     }
 
-    fn report_start(&mut self, turn: &Turn, on_event: &mut impl FnMut(RunEvent)) {
+    fn report_start(&mut self, turn: &Turn, on_event: &mut dyn FnMut(RunEvent)) {
         let TurnKind::Began { boot, recovery, .. } = &turn.what else {
             return;
         };
@@ -487,7 +487,7 @@ impl CheckedRun {
 
     /// Passes on what clients did, and checks their answers as far as the tape has been replayed. Answers that the log
     /// does not explain yet wait until everything that happened by then has been replayed.
-    pub fn judge_calls(&mut self, on_event: &mut impl FnMut(RunEvent)) {
+    pub fn judge_calls(&mut self, on_event: &mut dyn FnMut(RunEvent)) {
         for event in self.history_checker.history.take_events() {
             on_event(event);
         }
@@ -539,7 +539,7 @@ impl CheckedRun {
     }
 
     /// Reports a violation, with the losses of data that explain it.
-    fn violated(&mut self, mut violation: Violation, on_event: &mut impl FnMut(RunEvent)) {
+    fn violated(&mut self, mut violation: Violation, on_event: &mut dyn FnMut(RunEvent)) {
         if let Some(excuse) = self.checker.excuse(violation.property) {
             let cause = self.describe_losses();
             violation.detail = format!("{}; {cause}; {excuse}", violation.detail);

@@ -209,10 +209,19 @@ fn started<'a>(world: Result<World<'a>, Violation>) -> World<'a> {
     world.unwrap_or_else(|violation| unreachable!("a cluster that has done nothing violates no guarantee: {violation}"))
 }
 
-fn carry_out<'a>(
-    world: &mut World<'a>,
+fn carry_out(
+    world: &mut World<'_>,
     mut progress: impl FnMut(Progress) -> bool,
-    on_event: impl FnMut(RunEvent),
+    mut on_event: impl FnMut(RunEvent),
+) -> RunOutcome {
+    carry_out_with(world, &mut progress, &mut on_event)
+}
+
+/// Is not generic, so the phases of a run are compiled once and optimized, and not again for each caller.
+fn carry_out_with<'a>(
+    world: &mut World<'a>,
+    progress: &mut dyn FnMut(Progress) -> bool,
+    on_event: &mut dyn FnMut(RunEvent),
 ) -> RunOutcome {
     let mut progress = |world: &mut World<'a>| progress(Progress::of(world));
     run_to_completion(carry_out_in(

@@ -59,11 +59,16 @@ impl Shrunk {
 ///
 /// Tries at most `tries_max` runs. Calls `more` before each, with the best result so far; the search ends when it
 /// returns false.
-pub fn shrink(scenario: &Scenario, violation: &Violation, tries_max: u32, more: impl FnMut(&Shrunk) -> bool) -> Shrunk {
+pub fn shrink(
+    scenario: &Scenario,
+    violation: &Violation,
+    tries_max: u32,
+    mut more: impl FnMut(&Shrunk) -> bool,
+) -> Shrunk {
     let mut search = Search {
         best: Shrunk::nothing_yet(scenario, violation),
         tries_max,
-        more,
+        more: &mut more,
     };
     loop {
         let before = search.best.smaller;
@@ -79,13 +84,13 @@ pub fn shrink(scenario: &Scenario, violation: &Violation, tries_max: u32, more: 
     }
 }
 
-struct Search<M> {
+struct Search<'a> {
     best: Shrunk,
     tries_max: u32,
-    more: M,
+    more: &'a mut dyn FnMut(&Shrunk) -> bool,
 }
 
-impl<M: FnMut(&Shrunk) -> bool> Search<M> {
+impl Search<'_> {
     /// Runs a smaller scenario, and makes it the best one if it has the same violation. Returns whether it has.
     fn try_it(&mut self, smaller: Scenario) -> bool {
         if smaller == self.best.scenario || self.best.cut_short {

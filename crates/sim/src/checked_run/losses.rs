@@ -50,7 +50,7 @@ impl CheckedRun {
     }
 
     /// Searches for answered writes that are gone. That is possible only after a loss of data or a violation.
-    pub(super) fn search_lost_writes(&mut self, covered: Instant, on_event: &mut impl FnMut(RunEvent)) {
+    pub(super) fn search_lost_writes(&mut self, covered: Instant, on_event: &mut dyn FnMut(RunEvent)) {
         if self.losses.is_empty() && self.violations.is_empty() {
             return;
         }
