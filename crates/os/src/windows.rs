@@ -255,6 +255,15 @@ pub fn descendants() -> Vec<Process> {
 /// Does nothing, because [`descendants`] lists none.
 pub fn end_descendants() {}
 
+/// Kills a child. The caller still has to wait for it.
+pub fn end_child(child: &mut Child) {
+    // The only error is that it has ended.
+    let _ = child.kill();
+}
+
+/// Returns at once, because this process handles no signals for its descendants.
+pub fn wait_if_ending() {}
+
 /// Does nothing: Ctrl-C reaches all processes of a console.
 pub fn end_descendants_on_signal() -> io::Result<()> {
     Ok(())

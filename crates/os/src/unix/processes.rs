@@ -36,18 +36,18 @@ for _ in 1 2 3 4 5 6 7 8; do
     kill -s KILL $marked
 done"#;
 
-/// Held by the thread that ends the descendants.
+/// Held by the thread that ends this process after a signal.
 static ENDING: Mutex<()> = Mutex::new(());
 
 /// Returns the children of this process, their children and so on, as far as they have not ended. On Windows, the list is empty.
 pub fn descendants() -> Vec<Process> {
-    family(&BTreeSet::new())
+    family(process::id(), &BTreeSet::new())
 }
 
-/// Returns the descendants of this process, the `known` processes that still run, and their descendants.
-fn family(known: &BTreeSet<u32>) -> Vec<Process> {
+/// Returns the descendants of the process `root`, the `known` processes that still run, and their descendants.
+fn family(root: u32, known: &BTreeSet<u32>) -> Vec<Process> {
     let (mut found, mut others) = (Vec::new(), kernel::processes());
-    let mut parents = BTreeSet::from([process::id()]);
+    let mut parents = BTreeSet::from([root]);
     loop {
         let before = found.len();
         found.extend(others.extract_if(.., |other| known.contains(&other.id) || parents.contains(&other.parent)));
@@ -59,31 +59,39 @@ fn family(known: &BTreeSet<u32>) -> Vec<Process> {
 }
 
 /// Ends all [`descendants`] with SIGTERM, and kills those that still run after two seconds. Does nothing on Windows.
-///
-/// Never returns while [`end_descendants_on_signal`] handles a signal. So a program that calls this before it exits cannot exit too early.
 pub fn end_descendants() {
-    let _ending = ENDING.lock().unwrap_or_else(PoisonError::into_inner);
-    end_family();
+    end_family(process::id(), BTreeSet::new());
 }
 
-fn end_family() {
-    let mut left = suspend_family(BTreeSet::new());
+/// Ends a child and its descendants, as [`end_descendants`] does. The caller still has to wait for the child.
+pub fn end_child(child: &mut Child) {
+    end_family(child.id(), BTreeSet::from([child.id()]));
+}
+
+/// Never returns while [`end_descendants_on_signal`] handles a signal. Call it after a child has failed, before you start the next one or exit.
+pub fn wait_if_ending() {
+    drop(ENDING.lock());
+}
+
+fn end_family(root: u32, known: BTreeSet<u32>) {
+    send(&known, Signal::SIGSTOP);
+    let mut left = suspend_family(root, known);
     send(&left, Signal::SIGTERM);
     send(&left, Signal::SIGCONT);
     let until = Instant::now() + EXIT_MAX;
     while !left.is_empty() && Instant::now() < until {
         thread::sleep(POLL_INTERVAL);
         // A process whose parent has ended is no descendant any more, so only its id finds it.
-        left = family(&left).iter().map(|process| process.id).collect();
+        left = family(root, &left).iter().map(|process| process.id).collect();
     }
     send(&left, Signal::SIGSTOP);
-    send(&suspend_family(left), Signal::SIGKILL);
+    send(&suspend_family(root, left), Signal::SIGKILL);
 }
 
 /// Suspends the [`family`] of processes that are already `suspended`, until no new one appears. Returns all of them.
-fn suspend_family(mut suspended: BTreeSet<u32>) -> BTreeSet<u32> {
+fn suspend_family(root: u32, mut suspended: BTreeSet<u32>) -> BTreeSet<u32> {
     for _ in 0..SEARCHES_MAX {
-        let found: BTreeSet<u32> = family(&suspended).iter().map(|process| process.id).collect();
+        let found: BTreeSet<u32> = family(root, &suspended).iter().map(|process| process.id).collect();
         let new = &found - &suspended;
         send(&new, Signal::SIGSTOP);
         suspended = found;
@@ -116,7 +124,7 @@ pub fn end_descendants_on_signal() -> io::Result<()> {
     let watch = thread::Builder::new().name("signals".to_owned()).spawn(move || {
         if wakeup.wait().is_ok() {
             let _ending = ENDING.lock().unwrap_or_else(PoisonError::into_inner);
-            end_family();
+            end_descendants();
             process::exit(EXIT_CODE_OF_SIGNALS + received.load(Ordering::SeqCst) as i32);
         }
     });
