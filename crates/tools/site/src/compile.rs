@@ -28,7 +28,8 @@ impl Profile {
     pub fn name(self) -> &'static str {
         match self {
             Profile::Serve => "serve",
-            Profile::Installed | Profile::Release => "release",
+            Profile::Installed => "installed",
+            Profile::Release => "release",
         }
     }
 }

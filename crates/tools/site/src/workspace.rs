@@ -15,8 +15,19 @@ pub struct Workspace {
     pub target: PathBuf,
     /// Compiles with clippy's compiler and denies warnings.
     pub lints: bool,
-    /// Compiles native packages with the features that the whole workspace needs, so that the tests compile nothing twice.
-    pub unified: bool,
+    /// How [`Workspace::program`] gets a program.
+    pub programs: Programs,
+}
+
+/// How the workspace's own programs are compiled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Programs {
+    /// Each with only the features that it needs, which is the quickest way to one program.
+    Alone,
+    /// With the features that the whole workspace needs, so that the tests compile nothing again.
+    AsForTests,
+    /// Not at all, because cargo has just compiled them with the tests.
+    Compiled,
 }
 
 /// The variable that names the compiler of the workspace's own packages, where it is not `rustc`.
@@ -61,14 +72,27 @@ impl Workspace {
             root: folder("workspace_root")?,
             target: folder("target_directory")?,
             lints: false,
-            unified: false,
+            programs: Programs::Alone,
         })
+    }
+
+    /// Returns this workspace with another way to get programs.
+    pub fn with_programs(&self, programs: Programs) -> Workspace {
+        Workspace {
+            programs,
+            ..self.clone()
+        }
     }
 
     /// Returns a cargo command that runs in the root.
     pub fn cargo(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(cargo_program());
         command.args(arguments).current_dir(&self.root).env_remove(COMPILER);
+        if self.programs != Programs::Alone {
+            // In one piece and without incremental state, an optimized crate takes a third less processor time.
+            command.env("CARGO_PROFILE_DEV_INCREMENTAL", "false");
+            command.env("CARGO_PROFILE_DEV_CODEGEN_UNITS", "1");
+        }
         command
     }
 
@@ -88,13 +112,15 @@ impl Workspace {
     /// # Errors
     /// It does not compile; the compiler's words are on standard error.
     pub fn program(&self, package: &str, name: &str) -> Result<PathBuf> {
-        let which = if self.unified {
-            &NATIVE_PACKAGES[..]
-        } else {
-            &["--package", package]
+        let packages: &[&str] = match self.programs {
+            Programs::Alone => &["--package", package],
+            Programs::AsForTests => &NATIVE_PACKAGES,
+            Programs::Compiled => &[],
         };
-        let arguments = [&["build", "--quiet", "--bin", name], which].concat();
-        run(&mut self.cargo_linted(&arguments), &format!("compiling {name}"))?;
+        if !packages.is_empty() {
+            let mut cargo = self.cargo_linted(&["build", "--bin", name]);
+            run(cargo.args(packages), &format!("compiling {name}"))?;
+        }
         Ok(self
             .target
             .join("debug")

@@ -8,8 +8,8 @@ use std::process::Command;
 
 use anyhow::{Result, ensure};
 
-use crate::checks::FTQ_VARIABLE;
 use crate::engines::{ENGINE_VARIABLE, Engine};
+use crate::page_tests::FTQ_VARIABLE;
 use crate::{packages, speed, tools};
 use site::compile::{Profile, release_tool};
 use site::layout::Audience;

@@ -6,23 +6,29 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::{Context, Result};
-use site::workspace::{NATIVE_PACKAGES, Workspace, run};
+use site::workspace::{NATIVE_PACKAGES, Programs, Workspace, run};
 
 use crate::packages;
+use crate::test_programs::{TestProgram, TestPrograms};
 
-/// Runs five nodes for so many minutes, and prints the result. The seed determines the faults; without one, the test takes a new one.
+/// Compiles the test, runs five nodes for so many minutes, and prints the result. The seed determines the faults; without one, the test takes a new one.
 ///
 /// # Errors
 /// The machine lacks libfaketime, or a check fails.
-pub fn servers(workspace: &Workspace, minutes: u32, seed: Option<u64>) -> Result<()> {
+pub fn compile_and_run(workspace: &Workspace, minutes: u32, seed: Option<u64>) -> Result<()> {
+    let programs = TestPrograms::compile(&workspace.with_programs(Programs::AsForTests), &NATIVE_PACKAGES)?;
+    servers(programs.of_ftq()?, minutes, seed)
+}
+
+/// Runs the test, which is among `tests`.
+pub(crate) fn servers(tests: &TestProgram, minutes: u32, seed: Option<u64>) -> Result<()> {
     if faketime().is_none() && packages::can_install() {
         packages::install(&["libfaketime"])?;
     }
     let library = faketime().context("clocks cannot be moved: install the package libfaketime")?;
-    // With the packages of the native tests, nothing is compiled again after them.
-    let mut command = workspace.cargo_linted(&[&["test", "--test", "all"], &NATIVE_PACKAGES[..]].concat());
+    let mut command = tests.command();
     command
-        .args(["--", "--ignored", "--nocapture", "--exact", "endurance::servers"])
+        .args(["--ignored", "--nocapture", "--exact", "endurance::servers"])
         .env("FTQUEUE_FAKETIME", library)
         .env("FTQUEUE_MINUTES", minutes.to_string())
         .envs(seed.map(|seed| ("FTQUEUE_SEED", seed.to_string())));

@@ -157,7 +157,7 @@ impl Engine {
             return format!("run `sudo apt-get install {}`", self.packages().join(" "));
         }
         let remedy = match self {
-            Engine::Chromium if cfg!(target_os = "macos") => "run `brew install --cask google-chrome chromedriver`",
+            Engine::Chromium if os::IS_MACOS => "run `brew install --cask google-chrome chromedriver`",
             Engine::Chromium => "install Chrome or Chromium, and the chromedriver of the same version",
             Engine::Firefox => "install Firefox",
             Engine::WebKit => "install WebKitGTK's WebDriver, its MiniBrowser, and Xvfb (only on Linux)",

@@ -10,7 +10,6 @@ use std::process::Command;
 use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
 
-use crate::checks::compiled_ftq;
 use site::workspace::{Workspace, run};
 
 /// The folder of the kept runs, relative to the root of the workspace.
@@ -23,7 +22,7 @@ pub const MANIFEST: &str = "manifest.json";
 /// # Errors
 /// A run cannot be made, or the manifest cannot be read or written.
 pub fn make(workspace: &Workspace) -> Result<()> {
-    let ftq = compiled_ftq(workspace)?;
+    let ftq = workspace.program("ftq", "ftq")?;
     let folder = workspace.root.join(FOLDER);
     let manifest = folder.join(MANIFEST);
     let text = fs::read_to_string(&manifest).with_context(|| format!("{} cannot be read", manifest.display()))?;

@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use site::layout;
 use site::workspace::{Workspace, run};
 
-use crate::static_program::{self, Program};
+use crate::static_program;
 
 /// The default name of the image.
 pub const NAME: &str = "ftqueue";
@@ -33,12 +33,11 @@ pub fn to_install() -> Option<String> {
     static_program::to_install()
 }
 
-/// Builds the image `name` with the page in the folder `site`.
+/// Builds the image `name` with a static `program`, and the page in the folder `site`.
 ///
 /// # Errors
-/// The program does not compile, or Docker fails.
-pub fn make(workspace: &Workspace, program: Program, site: &Path, name: &str) -> Result<()> {
-    let compiled = static_program::compile(workspace, program, site)?;
+/// The program is missing, or Docker fails.
+pub fn make(workspace: &Workspace, program: &Path, site: &Path, name: &str) -> Result<()> {
     let context = workspace.target.join("image");
     if context.exists() {
         fs::remove_dir_all(&context).with_context(|| format!("{} cannot be emptied", context.display()))?;
@@ -48,7 +47,7 @@ pub fn make(workspace: &Workspace, program: Program, site: &Path, name: &str) ->
         fs::create_dir_all(context.join("volumes").join(volume))?;
     }
     layout::publish(site, &context.join("site"))?;
-    fs::copy(&compiled, context.join("ftq")).with_context(|| format!("{} cannot be copied", compiled.display()))?;
+    fs::copy(program, context.join("ftq")).with_context(|| format!("{} cannot be copied", program.display()))?;
     let mut docker = Command::new("docker");
     docker.args(["build", "--tag", name, "--file"]);
     docker

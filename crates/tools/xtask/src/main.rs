@@ -10,22 +10,25 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Instant;
 
-use anyhow::{Result, bail};
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use anyhow::{Result, bail, ensure};
+use clap::{Args, Parser, Subcommand};
 use site::compile::{GlueProgram, LATER_FILES, Profile, release_tool};
 use site::layout::{self, Audience};
-use site::workspace::Workspace;
+use site::workspace::{Programs, Workspace};
 use xtask::bench::{self, Endurance};
 use xtask::browser;
-use xtask::checks::{self, Group};
+use xtask::checks;
 use xtask::endurance;
 use xtask::engines::Engine;
 use xtask::fixtures;
 use xtask::fuzz_and_mutants;
+use xtask::group::{self, Group};
 use xtask::image;
-use xtask::machine::possible_groups;
+use xtask::jobs::Job;
 use xtask::package;
+use xtask::page_tests;
 use xtask::performance;
+use xtask::progress;
 use xtask::server::{Hosted, SiteServer};
 use xtask::spec::{self, Extent, Tlc};
 use xtask::speed;
@@ -48,10 +51,10 @@ struct Arguments {
 
 const EXAMPLES: &str = "Examples:
   cargo xtask serve               builds the page and opens it
-  cargo xtask test                runs the tests, including those of the page in real browsers
+  cargo xtask test                runs the tests that need only Rust and Chromium
   cargo xtask test --only native  runs only unit and integration tests, without a browser
-  cargo xtask dist --out site     writes a folder that any static host can serve
-  cargo xtask ci                  runs everything that a change must pass";
+  cargo xtask test --all          runs everything that a change must pass
+  cargo xtask dist --out site     writes a folder that any static host can serve";
 
 #[derive(Subcommand)]
 enum Task {
@@ -73,15 +76,18 @@ enum Task {
     Package,
     /// Builds the page without serving it, for `trunk serve` or another server
     Build(Build),
-    /// Runs the tests, including those of the page in real browsers
+    /// Runs the tests that need only Rust and Chromium; with --all, everything
     ///
-    /// Without --only, this runs all groups except `lint` and `install`. It skips `containers`,
-    /// `firefox` and `webkit` if this machine lacks Docker or the browser, `spec` if it lacks Java,
-    /// and `endurance` if it cannot mount disks.
+    /// Without options, this runs the groups `native`, `simulation`, `wasm` and `journeys`. It
+    /// installs Chromium on Debian if you are root, and otherwise tells you how. It builds wasm-pack
+    /// and its test runner if they are missing.
     ///
-    /// The command installs missing browsers on Debian if you are root, and builds missing tools
-    /// with cargo. Otherwise, it tells you what to install. Each stage begins with its number and the
-    /// stages that remain. The output ends with the result of each stage and the ten slowest tests.
+    /// --all runs every group except `install`, on the optimized site. As root on Debian, it installs
+    /// two more browsers, Java, Go, etcd and other tools. It skips a group that this machine cannot
+    /// run, and says what is missing.
+    ///
+    /// Each stage begins with its number and the stages that remain. The output ends with the result
+    /// of each stage, the ten slowest tests, and the groups that were left out.
     #[command(verbatim_doc_comment)]
     Test(Test),
     /// Searches for input that makes a decoder panic, guided by code coverage
@@ -148,8 +154,16 @@ enum Task {
     /// This needs root on Linux. From 30 minutes on, speed, memory and availability are judged, too.
     #[command(verbatim_doc_comment)]
     Endure(Endure),
-    /// Runs everything that a change must pass: formatting, workflows, clippy, rustdoc and the tests
+    /// Runs everything that a change must pass, as `cargo xtask test --all` does
     Ci,
+    /// Does one piece of background work for `cargo xtask test`
+    #[command(hide = true)]
+    Job {
+        job: Job,
+        /// Compiles with clippy
+        #[arg(long)]
+        lints: bool,
+    },
 }
 
 #[derive(Args)]
@@ -221,7 +235,7 @@ struct Build {
     release: bool,
 }
 
-#[derive(Args)]
+#[derive(Args, Default)]
 #[command(after_help = "To run one test:
   cargo test -p PACKAGE NAME
 
@@ -229,9 +243,12 @@ To run one test of the page:
   cargo xtask dist
   FTQUEUE_SITE=$PWD/dist cargo test -p tests NAME")]
 struct Test {
+    /// Runs everything that CI runs
+    #[arg(long, conflicts_with = "only")]
+    all: bool,
     /// Runs only this group; can be given more than once
     #[arg(long, value_enum, value_name = "GROUP")]
-    only: Vec<TestGroup>,
+    only: Vec<Group>,
     /// Replaces the picture in docs/learn/workbench.md with the one that the tests of the page take
     #[arg(long)]
     keep_screenshot: bool,
@@ -285,37 +302,11 @@ struct Endure {
     dir: Option<PathBuf>,
 }
 
-#[derive(Clone, Copy, ValueEnum)]
-enum TestGroup {
-    /// Formatting, actionlint, clippy, rustdoc; clippy also checks what other groups compile
-    Lint,
-    /// Unit tests, integration tests and doc tests
-    Native,
-    /// Simulated clusters: fixed seeds, new seeds, and runs with one rule of Raft off
-    Simulation,
-    /// The TLA+ specification: one of its models, and runs against it; needs Java
-    Spec,
-    /// A minute of server processes under load and faults; needs root
-    Endurance,
-    /// The container image and the compose file; needs Docker
-    Containers,
-    /// The archive of `cargo xtask package`, unpacked into an empty folder; lintian for the Debian package
-    Package,
-    /// The README's `cargo install` command, into an empty folder; takes ten minutes or more
-    Install,
-    /// The node in a Worker of a real browser
-    Wasm,
-    /// The size of the site, and the page in Chromium
-    Browser,
-    /// The parts of the page that can behave differently in Firefox
-    Firefox,
-    /// One complete visit to the page in WebKitGTK
-    #[value(name = "webkit")]
-    WebKit,
-}
-
 fn main() -> ExitCode {
-    let outcome = run_task(Arguments::parse().task);
+    let task = Arguments::parse().task;
+    // Cargo does not pass a signal on, so its compilers would outlive this program.
+    let outcome = (os::end_descendants_on_signal().map_err(Into::into)).and_then(|()| run_task(task));
+    os::wait_if_ending();
     outcome.unwrap_or_else(|error| {
         eprintln!("error: {error:#}");
         ExitCode::FAILURE
@@ -343,7 +334,14 @@ fn run_task(task: Task) -> Result<ExitCode> {
         Task::Pictures => bench::pictures(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Film => bench::film(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Endure(task) => endure(&task),
-        Task::Ci => check(&[&[Group::Lint], &possible_groups()[..]].concat(), false),
+        Task::Ci => test(&Test {
+            all: true,
+            ..Test::default()
+        }),
+        Task::Job { job, lints } => {
+            let workspace = Workspace::find()?.with_programs(Programs::Compiled);
+            job.run(&Workspace { lints, ..workspace }).map(|()| ExitCode::SUCCESS)
+        }
     }
 }
 
@@ -356,7 +354,7 @@ fn serve(task: &Serve) -> Result<ExitCode> {
     let show = |site: Hosted| {
         server.serve(site);
         println!("{address}");
-        if task.open || (!task.no_open && browser::has_desktop()) {
+        if task.open || (!task.no_open && os::has_desktop()) {
             browser::open(&address);
         }
     };
@@ -418,7 +416,8 @@ fn make_packages() -> Result<ExitCode> {
     }
     let workspace = Workspace::find()?;
     let site = site::make(&workspace, Profile::Release, Audience::Visitors)?;
-    let packages = package::make(&workspace, Program::Release, &site)?;
+    let program = static_program::compile(&workspace, Program::Release, &site)?;
+    let packages = package::make(&workspace, &program, &site)?;
     for package in [packages.archive, packages.debian, packages.site] {
         println!("{}", package.display());
     }
@@ -435,7 +434,8 @@ fn make_image(task: &Image) -> Result<ExitCode> {
     let workspace = Workspace::find()?;
     let site = site::make(&workspace, Profile::Release, Audience::Visitors)?;
     let program = if task.quick { Program::Tests } else { Program::Release };
-    image::make(&workspace, program, &site, &task.name)?;
+    let program = static_program::compile(&workspace, program, &site)?;
+    image::make(&workspace, &program, &site, &task.name)?;
     println!("made the image {}", task.name);
     Ok(ExitCode::SUCCESS)
 }
@@ -465,9 +465,28 @@ fn build(task: &Build) -> Result<ExitCode> {
 }
 
 fn test(task: &Test) -> Result<ExitCode> {
-    let only: Vec<Group> = task.only.iter().map(|group| Group::from(*group)).collect();
-    let groups = if only.is_empty() { possible_groups() } else { only };
-    check(&groups, task.keep_screenshot)
+    ensure!(
+        os::IS_UNIX,
+        "the tests need Linux or macOS; on Windows, run them in WSL"
+    );
+    let workspace = Workspace::find()?;
+    let groups = if task.all {
+        progress::watch("looking for tools", || group::all(&workspace))
+    } else if task.only.is_empty() {
+        group::DEFAULT.to_vec()
+    } else {
+        task.only.clone()
+    };
+    let stages = checks::run_groups(&workspace, &groups)?;
+    println!("\n{stages}\n\n{}", group::left_out(&groups));
+    if task.keep_screenshot {
+        page_tests::keep_screenshot(&workspace)?;
+    }
+    Ok(if stages.all_passed() {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
 }
 
 fn fuzz(task: &Fuzz) -> Result<ExitCode> {
@@ -482,10 +501,7 @@ fn fuzz(task: &Fuzz) -> Result<ExitCode> {
 }
 
 fn check_spec(task: &Spec) -> Result<ExitCode> {
-    let workspace = Workspace {
-        unified: true,
-        ..Workspace::find()?
-    };
+    let workspace = Workspace::find()?.with_programs(Programs::AsForTests);
     let tlc = Tlc::new(&workspace, task.tlc.as_deref())?;
     if task.runs.is_empty() {
         spec::check(&workspace, &tlc, if task.long { Extent::Long } else { Extent::Quick })?;
@@ -501,7 +517,7 @@ fn endure(task: &Endure) -> Result<ExitCode> {
         if let Some(remedy) = endurance::to_prepare(&workspace) {
             bail!("this machine cannot run the test: {remedy}");
         }
-        endurance::servers(&workspace, task.minutes.unwrap_or(60), task.seed)?;
+        endurance::compile_and_run(&workspace, task.minutes.unwrap_or(60), task.seed)?;
         return Ok(ExitCode::SUCCESS);
     }
     let endurance = match task.minutes {
@@ -519,48 +535,12 @@ fn endure(task: &Endure) -> Result<ExitCode> {
 }
 
 fn kept_runs() -> Result<ExitCode> {
-    let workspace = Workspace {
-        unified: true,
-        ..Workspace::find()?
-    };
+    let workspace = Workspace::find()?.with_programs(Programs::AsForTests);
     fixtures::make(&workspace)?;
     fuzz_and_mutants::write_corpus(&workspace)?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn check(groups: &[Group], keep_screenshot: bool) -> Result<ExitCode> {
-    let workspace = Workspace::find()?;
-    let stages = checks::run_groups(&workspace, groups);
-    println!("\n{stages}");
-    if keep_screenshot {
-        checks::keep_screenshot(&workspace)?;
-    }
-    Ok(if stages.all_passed() {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
-}
-
 fn profile(release: bool) -> Profile {
     if release { Profile::Release } else { Profile::Serve }
-}
-
-impl From<TestGroup> for Group {
-    fn from(group: TestGroup) -> Group {
-        match group {
-            TestGroup::Lint => Group::Lint,
-            TestGroup::Native => Group::Native,
-            TestGroup::Simulation => Group::Simulation,
-            TestGroup::Spec => Group::Spec,
-            TestGroup::Endurance => Group::Endurance,
-            TestGroup::Containers => Group::Containers,
-            TestGroup::Package => Group::Package,
-            TestGroup::Install => Group::Install,
-            TestGroup::Wasm => Group::Wasm,
-            TestGroup::Browser => Group::Browser,
-            TestGroup::Firefox => Group::Firefox,
-            TestGroup::WebKit => Group::WebKit,
-        }
-    }
 }

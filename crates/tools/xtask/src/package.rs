@@ -16,7 +16,6 @@ use site::files::{self, copy, write};
 use site::workspace::{Workspace, run};
 
 use crate::packages;
-use crate::static_program::{self, Program};
 use crate::tools::output;
 
 /// Where the packages go, in the target folder.
@@ -70,18 +69,12 @@ impl Origin {
     }
 }
 
-/// Builds the packages. The program contains the page in the folder `site`.
+/// Builds the packages around a static `program`, which contains the page in the folder `site`.
 ///
 /// # Errors
-/// The program does not compile, a crate's licence is not allowed, or a tool fails.
-pub fn make(workspace: &Workspace, program: Program, site: &Path) -> Result<Packages> {
+/// A crate's licence is not allowed, or a tool fails.
+pub fn make(workspace: &Workspace, program: &Path, site: &Path) -> Result<Packages> {
     packages::ensure("zip")?;
-    let program = static_program::compile(workspace, program, site)?;
-    assemble(workspace, &program, site)
-}
-
-/// Builds the packages around a compiled program.
-fn assemble(workspace: &Workspace, program: &Path, site: &Path) -> Result<Packages> {
     let folder = workspace.target.join(FOLDER);
     files::remove(&folder)?;
     let origin = Origin::of(workspace);

@@ -67,9 +67,5 @@ pub(crate) fn is_debian() -> bool {
 
 /// Reports whether this program can install Debian packages. Only root can.
 pub(crate) fn can_install() -> bool {
-    let is_root = Command::new("id")
-        .arg("-u")
-        .output()
-        .is_ok_and(|output| output.stdout.trim_ascii() == b"0");
-    is_debian() && find("apt-get").is_some() && is_root
+    is_debian() && find("apt-get").is_some() && os::is_root()
 }

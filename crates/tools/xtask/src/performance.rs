@@ -73,11 +73,7 @@ fn ensure_etcd() -> Result<()> {
 /// Describes the processors of this machine.
 fn machine() -> String {
     let count = std::thread::available_parallelism().map_or(1, usize::from);
-    let about = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    let model = about.lines().find_map(|line| line.strip_prefix("model name"));
-    let model = model.map_or(std::env::consts::ARCH, |model| {
-        model.trim_start_matches([' ', '\t', ':'])
-    });
+    let model = (os::machine().processor).unwrap_or_else(|| std::env::consts::ARCH.to_owned());
     format!("{count} processors ({model})")
 }
 

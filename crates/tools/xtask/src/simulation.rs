@@ -1,11 +1,8 @@
 //! The group `simulation`: fixed seeds, new seeds, and the runs without a rule.
 
-use std::fs::{self, File};
-use std::io::Write;
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use site::workspace::{Workspace, run};
 
 /// The table of runs that violate a guarantee because a rule is switched off.
@@ -18,46 +15,22 @@ const FRESH_SEEDS: u64 = 250;
 /// The length of the phase with faults, in seconds of virtual time.
 const RUN_SECONDS: &str = "60";
 
-/// Runs the group with the program `ftq`, and shows its output.
-pub(crate) fn run_in_foreground(workspace: &Workspace, ftq: &Path) -> Result<()> {
-    simulate(workspace, |arguments| {
-        println!("ftq {}", arguments.join(" "));
-        Ok(Command::new(ftq))
-    })
-}
-
-/// Runs the group with the lowest priority, so that it takes no time from other tests. [`print_log`] shows its output.
-pub(crate) fn run_in_background(workspace: &Workspace, ftq: &Path) -> Result<()> {
-    let path = log_path(workspace);
-    let log = File::create(&path).with_context(|| format!("{} cannot be written", path.display()))?;
-    simulate(workspace, |arguments| {
-        writeln!(&log, "ftq {}", arguments.join(" "))?;
-        let mut command = Command::new("nice");
-        command.args(["-n", "19"]).arg(ftq);
-        command.stdout(log.try_clone()?).stderr(log.try_clone()?);
-        Ok(command)
-    })
-}
-
-/// Prints the output of [`run_in_background`].
-pub(crate) fn print_log(workspace: &Workspace) {
-    print!("{}", fs::read_to_string(log_path(workspace)).unwrap_or_default());
-}
-
-fn log_path(workspace: &Workspace) -> PathBuf {
-    workspace.target.join("simulation.log")
-}
-
-/// `program` announces the arguments of a command, and returns the `ftq` that will get them.
-fn simulate(workspace: &Workspace, program: impl Fn(&[&str]) -> Result<Command>) -> Result<()> {
+/// Runs the group, and prints each command before its output.
+pub(crate) fn run_all(workspace: &Workspace) -> Result<()> {
+    let program = workspace.program("ftq", "ftq")?;
     let seconds_now = std::time::SystemTime::now()
         .duration_since(std::time::UNIX_EPOCH)
         .map_or(0, |since| since.as_secs());
     let fresh = format!("{}..{}", seconds_now * FRESH_SEEDS, (seconds_now + 1) * FRESH_SEEDS);
     let failure = workspace.target.join("failure.ftq");
     let failure = failure.to_string_lossy();
-    let ftq =
-        |arguments: &[&str], what: &str| run(program(arguments)?.args(arguments).current_dir(&workspace.root), what);
+    let ftq = |arguments: &[&str], what: &str| {
+        println!("ftq {}", arguments.join(" "));
+        run(
+            Command::new(&program).args(arguments).current_dir(&workspace.root),
+            what,
+        )
+    };
     for seeds in [FIXED_SEEDS, &fresh] {
         let mut arguments = vec!["fuzz", "--seeds", seeds, "--seconds", RUN_SECONDS, "--trace", &failure];
         // A new seed can have so many faults that its cluster is mostly unavailable.

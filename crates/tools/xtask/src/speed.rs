@@ -5,8 +5,8 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail};
 
-use crate::checks::wasm_pack_test;
 use crate::tools;
+use crate::worker_tests::wasm_pack_test;
 use site::workspace::{Workspace, run};
 
 /// The earlier commit for the comparison.

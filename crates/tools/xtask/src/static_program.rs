@@ -19,24 +19,14 @@ pub enum Program {
     Tests,
 }
 
-/// The workspace optimizes these crates even for tests, because native tests simulate hours. Tests of the static program do not need that.
-const NOT_OPTIMIZED: [&str; 15] = [
-    "raft-core",
-    "ftqueue",
-    "netem",
-    "cluster",
-    "commands",
-    "trace",
-    "sim",
-    "timeline",
-    "recorder",
-    "explore",
-    "given-logs",
-    "lessons",
-    "translation",
-    "observed",
-    "foreign",
-];
+impl Program {
+    fn profile(self) -> &'static str {
+        match self {
+            Program::Release => "release",
+            Program::Tests => "unoptimized",
+        }
+    }
+}
 
 /// Returns what a person has to install before the program can be compiled. Returns `None` if nothing is missing, or if [`compile`] can install it.
 pub fn to_install() -> Option<String> {
@@ -56,26 +46,22 @@ pub fn compile(workspace: &Workspace, program: Program, site: &Path) -> Result<P
         }
         packages::install(&["musl-tools"])?;
     }
+    let features = match program {
+        Program::Release => "page,evaluate",
+        Program::Tests => "page",
+    };
     let mut build = workspace.cargo(&["build", "--package", "ftq", "--bin", "ftq", "--target", &target]);
     build
-        .args(["--no-default-features", "--features"])
+        .args(["--no-default-features", "--features", features])
+        .args(["--profile", program.profile()])
         .env("FTQUEUE_SITE", site);
-    let folder = match program {
-        Program::Release => {
-            build.args(["page,evaluate", "--release"]);
-            "release"
-        }
-        Program::Tests => {
-            build.args(["page", "--config", "profile.dev.debug=false"]);
-            for package in NOT_OPTIMIZED {
-                build.arg("--config");
-                build.arg(format!("profile.dev.package.{package}.opt-level=0"));
-            }
-            "debug"
-        }
-    };
     run(&mut build, "compiling ftq")?;
-    Ok(workspace.target.join(&target).join(folder).join("ftq"))
+    Ok(path(workspace, program))
+}
+
+/// Returns the path that [`compile`] writes the program to.
+pub(crate) fn path(workspace: &Workspace, program: Program) -> PathBuf {
+    workspace.target.join(target()).join(program.profile()).join("ftq")
 }
 
 /// Returns the compiler's name for the platform of the program.

@@ -72,15 +72,16 @@ pub fn ensure_cargo_mutants(workspace: &Workspace) -> Result<Vec<PathBuf>> {
 
 /// Returns the folder of the Python packages that native tests use, and installs them if they are missing.
 ///
-/// The packages test the HTTP interface from outside, validate the Kubernetes manifests and read PDF reports. Returns
+/// The packages test the HTTP interface from outside, validate the Kubernetes manifests, and read PDF reports and Perfetto's traces. Returns
 /// `None` if pip cannot install them.
 pub fn python_packages(workspace: &Workspace) -> Option<PathBuf> {
-    const PACKAGES: [&str; 5] = [
+    const PACKAGES: [&str; 6] = [
         "schemathesis==4.32.5",
         "nbclient==0.11.0",
         "ipykernel==7.4.0",
         "kubernetes-validate==1.37.0",
         "pypdf==7.4.1",
+        "perfetto==0.59.1",
     ];
     let folder = Tools::of(workspace).folder.join("python");
     // This file lists the installed packages. It is written last, so an interrupted installation starts again.

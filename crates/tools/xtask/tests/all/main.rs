@@ -5,4 +5,5 @@ mod features;
 mod manual;
 mod modules;
 mod server;
+mod signals;
 mod sources;

@@ -1,0 +1,41 @@
+//! The group `lint`, except clippy. Clippy checks each crate while the other groups compile it.
+
+use std::process::Command;
+
+use anyhow::Result;
+use site::workspace::{Workspace, run};
+
+use crate::tools;
+
+/// Checks that the sources are formatted.
+pub(crate) fn formatting(workspace: &Workspace) -> Result<()> {
+    run(
+        &mut workspace.cargo(&["fmt", "--all", "--check"]),
+        "`cargo fmt --check` (run `cargo fmt --all`)",
+    )
+}
+
+/// Checks the workflows of GitHub.
+pub(crate) fn workflows(workspace: &Workspace) -> Result<()> {
+    let Some(actionlint) = tools::actionlint(workspace) else {
+        println!("skipping the check of the workflows; to run it, install actionlint or micromamba");
+        return Ok(());
+    };
+    // Without names, actionlint would look for the folder `.git`, which a copy of the sources lacks.
+    let folder = workspace.root.join(".github").join("workflows");
+    let workflows = site::files::list(&folder)?;
+    run(
+        Command::new(actionlint).args(workflows).current_dir(folder),
+        "actionlint",
+    )
+}
+
+/// Checks the comments with rustdoc, and that `raft-core` can be published.
+pub(crate) fn comments(workspace: &Workspace) -> Result<()> {
+    let mut doc = workspace.cargo(&["doc", "--workspace", "--no-deps"]);
+    run(doc.env("RUSTDOCFLAGS", "--deny warnings"), "rustdoc")?;
+    let mut package = workspace.cargo(&["package", "--package", "raft-core", "--allow-dirty"]);
+    // Cargo's folder `package` is also that of `cargo xtask package`.
+    package.arg("--target-dir").arg(workspace.target.join("library"));
+    run(&mut package, "cargo package")
+}
