@@ -1,10 +1,13 @@
 //! Tests correct programs, programs with planted bugs, and programs that misbehave.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use observed::published::{Reader, Record};
 use observed::{Guarantee, Judgement, Verdict};
 use tester::{Fault, Fields, Options, Problem, Tested};
+
+/// The time for all rounds of one program.
+const RUN_MAX: Duration = Duration::from_secs(300);
 
 fn node(flags: &str) -> Options {
     let words = [env!("CARGO_BIN_EXE_test-node")]
@@ -21,7 +24,11 @@ fn shell(script: &str) -> Options {
 }
 
 fn test(options: &Options) -> Result<Tested, Problem> {
-    tester::test(options, &mut |_| true)
+    let since = Instant::now();
+    tester::test(options, &mut |phase| {
+        assert!(since.elapsed() < RUN_MAX, "not within {RUN_MAX:?}: {phase}");
+        true
+    })
 }
 
 fn judge(records: &[Record]) -> Vec<Judgement> {

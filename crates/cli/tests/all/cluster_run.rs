@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 
 use cluster::clock::{Clock, ClockSetting};
 use ftqueue::{Answer, Operation, Write};
@@ -13,8 +13,10 @@ use raft_core::{LogIndex, NodeId};
 use recorder::{Recorder, ReplayedRun};
 use trace::protocol::{FromRecorder, Request, Shown, ToRecorder};
 
-use crate::servers::{PATIENCE, Servers, WITHIN, eventually, new_queue};
-use crate::signals::send;
+use crate::members::Node;
+use crate::process::{Process, Run as _, ftq_command, send};
+use crate::servers::{PATIENCE, Servers, new_queue};
+use crate::waiting::{WITHIN, eventually};
 
 /// Returns the process id of a node. `folder` is the folder of its cluster.
 pub(crate) fn process_of(folder: &Path, id: u8) -> u32 {
@@ -44,12 +46,7 @@ fn shown(page: &mut Recorder) -> Box<Shown> {
 fn the_recorded_run_opens_on_the_page() {
     let servers = Servers::new(3);
     let folder = servers.folder();
-    let mut supervisor = Command::new(env!("CARGO_BIN_EXE_ftq"))
-        .args(["cluster", "--dir"])
-        .arg(folder)
-        .stdout(Stdio::null())
-        .spawn()
-        .unwrap();
+    let mut supervisor = ftq_command(&["cluster", "--dir"]).arg(folder).start();
     let client = servers.client();
     let qid = new_queue(&client, 7);
     let push = |item| {
@@ -62,8 +59,7 @@ fn the_recorded_run_opens_on_the_page() {
     (1..=40).for_each(push);
     send("KILL", process_of(folder, 2));
     (41..=50).for_each(push);
-    send("INT", supervisor.id());
-    assert!(supervisor.wait().unwrap().success());
+    assert_eq!(supervisor.stop("INT"), Some(0));
 
     let file = fs::read(folder.join("run.ftq")).unwrap();
     let repeated = ReplayedRun::of(&file).unwrap();
@@ -83,22 +79,10 @@ fn the_recorded_run_opens_on_the_page() {
     assert!(last(2) < last(1).max(last(3)), "it was killed before the last pushes");
 }
 
-/// A process that is killed when this value is dropped.
-struct Process(Child);
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-/// Starts `ftq cluster`. Its warnings go to the file `warnings`.
-fn cluster(servers: &Servers, output: Stdio) -> Process {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_ftq"));
-    command.args(["cluster", "--port", "0", "--dir"]).arg(servers.folder());
-    let warnings = fs::File::create(servers.folder().join("warnings")).unwrap();
-    Process(command.stdout(output).stderr(warnings).spawn().unwrap())
+fn cluster(servers: &Servers) -> Command {
+    let mut command = ftq_command(&["cluster", "--port", "0", "--dir"]);
+    command.arg(servers.folder());
+    command
 }
 
 fn recorded(servers: &Servers) -> Option<ReplayedRun> {
@@ -109,14 +93,14 @@ fn recorded(servers: &Servers) -> Option<ReplayedRun> {
 #[test]
 fn the_run_remains_when_the_supervisor_is_killed() {
     let servers = Servers::new(3);
-    let supervisor = cluster(&servers, Stdio::null());
+    let mut supervisor = cluster(&servers).start();
     let client = servers.client();
     for label in 1..=10 {
         new_queue(&client, label);
     }
     let with_writes = || recorded(&servers).filter(|run| run.verdict().committed > 10);
     eventually(WITHIN, "the file has the writes", with_writes);
-    drop(supervisor);
+    supervisor.stop("KILL");
     let run = with_writes().unwrap();
     assert_eq!((run.hash(), run.violations()), (run.kept_hash(), Vec::new()));
 }
@@ -129,17 +113,16 @@ fn sigterm_ends_a_supervisor_that_waits_for_its_terminal() {
     while output.write(&[0; 1_024]).is_ok() {}
     output.set_nonblocking(false).unwrap();
     let servers = Servers::new(1);
-    let mut supervisor = cluster(&servers, OwnedFd::from(output).into());
+    let mut supervisor = cluster(&servers).stdout(OwnedFd::from(output)).start();
     new_queue(&servers.client(), 7);
-    send("TERM", supervisor.0.id());
-    assert!(eventually(WITHIN, "it ends", || supervisor.0.try_wait().unwrap()).success());
+    assert_eq!(supervisor.stop("TERM"), Some(0));
 }
 
 /// The supervisor lacks the inputs of such a node, so entries would seem to be committed without a majority.
 #[test]
 fn a_node_that_is_started_separately_ends_the_recording() {
     let servers = Servers::new(2);
-    let mut supervisor = cluster(&servers, Stdio::null());
+    let mut supervisor = cluster(&servers).start();
     let client = servers.client();
     new_queue(&client, 7);
     let killed = process_of(servers.folder(), 2);
@@ -147,18 +130,10 @@ fn a_node_that_is_started_separately_ends_the_recording() {
     eventually(WITHIN, "the node has ended", || {
         (!Path::new(&format!("/proc/{killed}")).exists()).then_some(())
     });
-    let mut command = Command::new(env!("CARGO_BIN_EXE_ftq"));
-    command.args(["node", "--id", "2", "--config"]).arg(servers.file());
-    let _node = Process(command.stderr(Stdio::null()).spawn().unwrap());
+    let _node = Node::start(&servers.file(), &["--id", "2"]);
     new_queue(&client, 8);
-    eventually(WITHIN, "a warning", || {
-        let warnings = fs::read_to_string(servers.folder().join("warnings")).unwrap();
-        warnings
-            .contains("no longer recorded or checked: Node 2 was started separately")
-            .then_some(())
-    });
-    send("TERM", supervisor.0.id());
-    assert!(supervisor.0.wait().unwrap().success());
+    supervisor.line("no longer recorded or checked: Node 2 was started separately");
+    assert_eq!(supervisor.stop("TERM"), Some(0));
     assert_eq!(recorded(&servers).unwrap().violations(), Vec::<String>::new());
 }
 
@@ -166,24 +141,22 @@ fn a_node_that_is_started_separately_ends_the_recording() {
 #[test]
 fn changing_members_violate_no_guarantee() {
     let servers = Servers::new(3);
-    let warnings = || fs::read_to_string(servers.folder().join("warnings")).unwrap();
-    let stop = |mut supervisor: Process| {
-        send("TERM", supervisor.0.id());
-        assert!(supervisor.0.wait().unwrap().success());
-        assert!(!warnings().contains("violated"), "{}", warnings());
+    let stop = |supervisor: Process| {
+        send("TERM", supervisor.id());
+        let ended = supervisor.finish();
+        let warnings = String::from_utf8(ended.stderr).unwrap();
+        assert!(ended.status.success() && !warnings.contains("violated"), "{warnings}");
         assert_eq!(recorded(&servers).unwrap().violations(), Vec::<String>::new());
     };
-    let supervisor = cluster(&servers, Stdio::null());
+    let supervisor = cluster(&servers).start();
     servers.change("remove 1 2");
     new_queue(&servers.client(), 7);
     eventually(WITHIN, "the run is written", || recorded(&servers));
     stop(supervisor);
-    let supervisor = cluster(&servers, Stdio::null());
+    let supervisor = cluster(&servers).start();
     servers.change("add 1");
-    let _joined = crate::members::Node::start(&servers.file(), &["--join", &servers.config.nodes[2].address()]);
-    eventually(WITHIN, "the recording ends", || {
-        warnings().contains("Node 4 was started separately").then_some(())
-    });
+    let _joined = Node::start(&servers.file(), &["--join", &servers.config.nodes[2].address()]);
+    supervisor.line("Node 4 was started separately");
     new_queue(&servers.client(), 8);
     stop(supervisor);
 }

@@ -1,21 +1,27 @@
 //! Tests `ftq` as scripts use it: exit codes, JSON keys and errors.
 
 use std::path::PathBuf;
-use std::process::{Command, Output};
+use std::process::Output;
 
 use serde_json::Value;
 
+use crate::process::{Run as _, ftq_command};
+
+#[track_caller]
 pub(crate) fn ftq(arguments: &[&str]) -> Output {
-    let program = env!("CARGO_BIN_EXE_ftq");
-    Command::new(program)
-        .args(arguments)
-        .output()
-        .expect("the command was built")
+    ftq_command(arguments).run()
 }
 
+#[track_caller]
 pub(crate) fn json(arguments: &[&str]) -> (i32, Value) {
-    let output = ftq(arguments);
-    let object = serde_json::from_slice(&output.stdout).expect("one object on standard output");
+    json_of(&ftq(arguments))
+}
+
+/// Returns the exit code, and the object on standard output.
+#[track_caller]
+pub(crate) fn json_of(output: &Output) -> (i32, Value) {
+    let object = serde_json::from_slice(&output.stdout);
+    let object = object.unwrap_or_else(|error| panic!("standard output must be one object ({error}): {output:?}"));
     (output.status.code().expect("it ended by itself"), object)
 }
 

@@ -5,11 +5,15 @@ use std::fs;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::Command;
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::Value;
+
+use crate::http::agent;
+use crate::process::{Run as _, command};
+use crate::waiting::eventually;
 
 const NODES: [u8; 5] = [1, 2, 3, 4, 5];
 /// The time that containers on a busy machine have for each step.
@@ -45,8 +49,8 @@ impl Compose {
 
     fn command(&self) -> Command {
         // Docker Compose is a program of its own, or a part of newer versions of `docker`.
-        let is_own = Command::new("docker-compose").arg("version").output().is_ok();
-        let mut command = Command::new(if is_own { "docker-compose" } else { "docker" });
+        let is_own = command("docker-compose").arg("version").try_start().is_ok();
+        let mut command = command(if is_own { "docker-compose" } else { "docker" });
         command.args((!is_own).then_some("compose"));
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/compose.yaml");
         command
@@ -54,13 +58,12 @@ impl Compose {
             .arg(file)
             .env("FTQUEUE_IMAGE", &self.image)
             .env("FTQUEUE_PAGE_PORT", self.page.to_string())
-            .env("FTQUEUE_FRONT_PORT", self.front.to_string())
-            .stdin(Stdio::null());
+            .env("FTQUEUE_FRONT_PORT", self.front.to_string());
         command
     }
 
     fn run(&self, arguments: &[&str]) -> String {
-        output_of(self.command().args(arguments).output().unwrap())
+        self.command().args(arguments).succeed()
     }
 
     /// Sends an operation from the container of a node. Returns the answer.
@@ -80,14 +83,13 @@ impl Compose {
     fn state(&self, node: u8) -> Option<Value> {
         let to = self.folder.path().join("state.json");
         let from = format!("{}:/data/state/node-{node}.json", self.container(node));
-        let copied = Command::new("docker").arg("cp").arg(from).arg(&to).output().unwrap();
-        copied.status.success().then_some(())?;
+        command("docker").arg("cp").arg(from).arg(&to).works().then_some(())?;
         serde_json::from_str(&fs::read_to_string(to).unwrap()).ok()
     }
 
     /// Waits for a leader, and returns it. Ignores the state of the nodes in `ignored`.
     fn leader(&self, ignored: &[u8]) -> u8 {
-        within("a leader", || {
+        eventually(PATIENCE, "a leader", || {
             let states = NODES.into_iter().filter(|node| !ignored.contains(node));
             let leads = states.filter_map(|node| Some((self.state(node)?, node)));
             let leads = leads.filter(|(state, _)| state["role"] == "Leader");
@@ -105,40 +107,16 @@ impl Compose {
 impl Drop for Compose {
     fn drop(&mut self) {
         if thread::panicking() {
-            let logs = self.command().args(["logs", "--tail", "20"]).output();
-            println!("{}", String::from_utf8_lossy(&logs.unwrap().stdout));
+            println!("{}", self.command().args(["logs", "--tail", "20"]).code_and_text().1);
         }
-        let _ = self
-            .command()
+        self.command()
             .args(["--profile", "controller", "down", "--volumes", "--timeout", "3"])
-            .output();
+            .works();
     }
 }
 
 fn docker(arguments: &[&str]) -> String {
-    output_of(
-        Command::new("docker")
-            .args(arguments)
-            .stdin(Stdio::null())
-            .output()
-            .unwrap(),
-    )
-}
-
-fn output_of(output: Output) -> String {
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).unwrap()
-}
-
-fn within<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let since = Instant::now();
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(since.elapsed() < PATIENCE, "no {what} within {PATIENCE:?}");
-        thread::sleep(Duration::from_millis(200));
-    }
+    command("docker").args(arguments).succeed()
 }
 
 #[test]
@@ -151,7 +129,7 @@ fn two_crashed_containers_and_a_cut_one_lose_nothing() {
 
     // A node that started after the first election votes only when it has caught up.
     for node in NODES {
-        within("node that votes", || {
+        eventually(PATIENCE, "node that votes", || {
             compose.state(node).filter(|state| state["is_rejoining"] == false)
         });
     }
@@ -164,7 +142,7 @@ fn two_crashed_containers_and_a_cut_one_lose_nothing() {
     assert_eq!(compose.submit(survivor, "push 1 43"), "ok");
     assert_eq!(compose.submit(survivor, "pop 1"), "41");
     docker(&["start", &compose.container(first), &compose.container(second)]);
-    within("healthy containers", || {
+    eventually(PATIENCE, "healthy containers", || {
         NODES.iter().all(|node| compose.is_healthy(*node)).then_some(())
     });
 
@@ -185,20 +163,21 @@ fn two_crashed_containers_and_a_cut_one_lose_nothing() {
         &compose.container(cut),
     ]);
     let led_by = compose.leader(&[cut]);
-    within("node that has caught up", || {
+    eventually(PATIENCE, "node that has caught up", || {
         let [one, all] = [cut, led_by].map(|node| compose.state(node));
         (one?["last_applied"] == all?["last_applied"]).then_some(())
     });
 
     // This machine reaches the front end and the page.
     let url = format!("http://127.0.0.1:{}/v1/queues/1/pop", compose.front);
-    let mut popped = ureq::post(&url)
+    let mut popped = agent()
+        .post(&url)
         .header("Idempotency-Key", "\"pop\"")
         .send_empty()
         .unwrap();
     assert_eq!(popped.body_mut().read_json::<Value>().unwrap()["item"], 42);
     let url = format!("http://127.0.0.1:{}/processes.js", compose.page);
-    let script = ureq::get(&url).call().unwrap().body_mut().read_to_string().unwrap();
+    let script = agent().get(&url).call().unwrap().body_mut().read_to_string().unwrap();
     assert!(
         script.starts_with("window.processes = 5;\nwindow.processesDown = [];"),
         "{script}"
@@ -227,5 +206,5 @@ fn with_a_controller_the_page_restarts_a_container() {
     )
     .unwrap();
     page.read_exact(&mut [0; 12]).unwrap();
-    within("container that runs", || runs().then_some(()));
+    eventually(PATIENCE, "container that runs", || runs().then_some(()));
 }

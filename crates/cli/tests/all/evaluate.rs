@@ -1,43 +1,25 @@
 //! Tests `ftq evaluate`: the exact figures in the simulator, and with processes which scenario is faster.
 
-use std::env;
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Command;
 
 use serde_json::Value;
 
-fn evaluate(args: &[&str], out: &Path) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_ftq"))
-        .args(["evaluate", "--quick", "--out"])
-        .arg(out)
-        .args(args)
-        .output()
-        .unwrap()
-}
+use crate::process::{Run as _, ftq_command};
+use crate::tools::{python, python_packages};
 
-fn output_of(output: &Output) -> String {
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).into_owned()
-}
-
-/// Returns the text of a PDF, or `None` if the Python package that reads it is missing.
-fn text_of(pdf: &Path) -> Option<String> {
-    let packages = env::var("FTQUEUE_PYTHON").ok()?;
-    let script = "import sys, pypdf\nfor page in pypdf.PdfReader(sys.argv[1]).pages: print(page.extract_text())";
-    let output = Command::new("python3")
-        .args(["-c", script])
-        .arg(pdf)
-        .env("PYTHONPATH", packages)
-        .output();
-    Some(output_of(&output.unwrap()))
+fn evaluate(args: &[&str], out: &Path) -> Command {
+    let mut command = ftq_command(&["evaluate", "--quick", "--out"]);
+    command.arg(out).args(args);
+    command
 }
 
 #[test]
 fn in_the_simulator_figures_are_the_same_on_every_machine() {
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().join("leader");
-    output_of(&evaluate(&["leader", "--against", "simulator"], &out));
+    evaluate(&["leader", "--against", "simulator"], &out).succeed();
     let figures = fs::read_to_string(out.join("figures.csv")).unwrap();
     let kept = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/kept/evaluation.csv");
     assert_eq!(
@@ -52,30 +34,27 @@ fn in_the_simulator_figures_are_the_same_on_every_machine() {
     for foreign in ["<script", "src=", "http://127", "url("] {
         assert!(!page.contains(foreign), "{foreign}");
     }
-    match text_of(&out.join("report.pdf")) {
-        Some(text) => {
-            for part in [
-                "With and without the loss of the leader",
-                "milliseconds from when a push was due",
-                "leader lost",
-            ] {
-                assert!(text.contains(part), "{part:?} is not in\n{text}");
-            }
+    if let Some(packages) = python_packages() {
+        let script = "import sys, pypdf\nfor page in pypdf.PdfReader(sys.argv[1]).pages: print(page.extract_text())";
+        let text = python(&packages)
+            .args(["-c", script])
+            .arg(out.join("report.pdf"))
+            .succeed();
+        for part in [
+            "With and without the loss of the leader",
+            "milliseconds from when a push was due",
+            "leader lost",
+        ] {
+            assert!(text.contains(part), "{part:?} is not in\n{text}");
         }
-        None => println!(
-            "the PDF was not checked: `cargo xtask test` installs the Python packages, and names their folder in FTQUEUE_PYTHON"
-        ),
     }
+
     // The saved run can be replayed.
     let run = out.join("runs/simulator-leader-lost/run.ftq");
-    let replay = Command::new(env!("CARGO_BIN_EXE_ftq"))
-        .arg("replay")
-        .arg(&run)
-        .args(["--at", "3"])
-        .output();
-    assert!(output_of(&replay.unwrap()).contains("leader"));
+    let replayed = ftq_command(&["replay", "--at", "3"]).arg(&run).succeed();
+    assert!(replayed.contains("leader"));
     // A folder with other files is refused.
-    let refused = evaluate(&["--against", "simulator"], folder.path());
+    let refused = evaluate(&["--against", "simulator"], folder.path()).run();
     assert_eq!(refused.status.code(), Some(2));
     assert!(out.join("report.html").is_file());
 }
@@ -89,7 +68,7 @@ fn small_pushes_to_memory_are_faster_than_big_ones_to_disks() {
                 [[scenario]]\nname = \"big\"\nitems = 1000\npushes_per_s = 50\n";
     fs::write(&scenarios, text).unwrap();
     let out = folder.path().join("out");
-    output_of(&evaluate(&["--scenarios", scenarios.to_str().unwrap()], &out));
+    evaluate(&["--scenarios", scenarios.to_str().unwrap()], &out).succeed();
     let data: Value = serde_json::from_slice(&fs::read(out.join("evaluation.json")).unwrap()).unwrap();
     let scenarios = &data["results"][0]["scenarios"];
     let figure = |scenario: usize, name: &str| scenarios[scenario]["figures"][name]["mean"].as_f64().unwrap();

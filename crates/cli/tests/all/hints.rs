@@ -1,22 +1,20 @@
 //! Tests that `ftq` leads a person from a natural guess to the right command or result.
 
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
+use crate::process::{FTQ, Run as _, command};
 use crate::servers::Servers;
-use crate::tls::Running;
 
 fn ftq(folder: &Path, line: &str) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_ftq"));
+    let mut command = command(FTQ);
     command.args(line.split_whitespace()).current_dir(folder);
     command
 }
 
 /// Returns the exit code of a command, and everything that it prints.
 fn run(folder: &Path, line: &str) -> (i32, String) {
-    let output = ftq(folder, line).output().unwrap();
-    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    (output.status.code().unwrap(), printed)
+    ftq(folder, line).code_and_text()
 }
 
 #[test]
@@ -24,7 +22,7 @@ fn commands_find_the_file_that_configure_has_written() {
     let (folder, address) = (tempfile::tempdir().unwrap(), Servers::new(1).config.nodes[0].address());
     let folder = folder.path();
     assert_eq!(run(folder, &format!("configure {address}")).0, 0);
-    let _node = Running(ftq(folder, "node --id 1 --new").stderr(Stdio::null()).spawn().unwrap());
+    let _node = ftq(folder, "node --id 1 --new").start();
     let (code, printed) = run(folder, "client --patience 60 create_queue 7");
     assert_eq!(code, 0, "{printed}");
     // The file of `ftq cluster` comes first.

@@ -7,9 +7,10 @@ use raft_core::NodeId;
 use server::config::StorageKind;
 use server::probe::check_ready;
 
-use crate::http::{front, get};
+use crate::http::{agent, front, get};
 use crate::members::Node;
-use crate::servers::{Servers, WITHIN, eventually};
+use crate::servers::Servers;
+use crate::waiting::{WITHIN, eventually};
 
 const STRANGER: &str = "is in another history than this node";
 
@@ -97,10 +98,8 @@ fn a_front_end_does_not_change_to_a_cluster_that_was_founded_again() {
     let _nodes = start(&servers, ["1", "2"]);
     servers.ask("create_queue 8");
     eventually(WITHIN, "it says why", || {
-        let request = ureq::get(format!("{url}/health/ready"))
-            .config()
-            .http_status_as_error(false);
-        let why = request.build().call().ok()?.body_mut().read_to_string().ok()?;
+        let mut answer = agent().get(format!("{url}/health/ready")).call().ok()?;
+        let why = answer.body_mut().read_to_string().ok()?;
         (why.starts_with("not ready") && why.contains("another history")).then_some(())
     });
 }

@@ -1,18 +1,19 @@
 //! Tests HTTP on nodes and on a front end.
 
 use std::fs;
-use std::io::{BufRead as _, BufReader};
-use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use ureq::Agent;
 use ureq::http::Response;
 
-use crate::servers::{Servers, WITHIN, eventually};
+use crate::process::{Process, Run as _, ftq_command};
+use crate::servers::Servers;
+use crate::tools::{python, python_packages};
+use crate::waiting::{WITHIN, eventually};
 
-fn agent() -> Agent {
+/// Returns an HTTP client with a deadline, for which no status is an error.
+pub(crate) fn agent() -> Agent {
     let config = Agent::config_builder().http_status_as_error(false);
     config.timeout_global(Some(WITHIN)).build().into()
 }
@@ -53,29 +54,14 @@ pub(crate) fn addresses(servers: &Servers) -> Vec<String> {
         .collect()
 }
 
-/// A front end. It ends when this value is dropped.
-pub(crate) struct Front(pub(crate) Child);
-
-impl Drop for Front {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-pub(crate) fn front(servers: &Servers) -> (Front, String) {
-    let mut child = Command::new(env!("CARGO_BIN_EXE_ftq"))
-        .args(["front", "--listen", "127.0.0.1:0", "--config"])
+/// Starts a front end. Returns it with its URL.
+pub(crate) fn front(servers: &Servers) -> (Process, String) {
+    let front = ftq_command(&["front", "--listen", "127.0.0.1:0", "--config"])
         .arg(servers.file())
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut line = String::new();
-    BufReader::new(child.stdout.take().unwrap())
-        .read_line(&mut line)
-        .unwrap();
+        .start();
+    let line = front.line("Queues over HTTP:");
     let address = line.split("  ").nth(1).unwrap().trim().trim_end_matches("/v1/queues");
-    (Front(child), address.to_owned())
+    (front, address.to_owned())
 }
 
 #[test]
@@ -305,25 +291,14 @@ pub(crate) fn health(node: &str) -> String {
     response.body_mut().read_to_string().unwrap()
 }
 
-/// Runs a Python program with the packages that `cargo xtask test` installs. Skips it if they are missing.
-fn python(args: &[&str], front: &str) {
-    let Some(packages) = std::env::var_os("FTQUEUE_PYTHON").map(PathBuf::from) else {
-        eprintln!("skipped: `cargo xtask test --only native` installs the packages for {args:?}");
-        return;
-    };
-    let args = args
-        .iter()
-        .map(|arg| arg.replace("{packages}", &packages.to_string_lossy()));
-    let output = Command::new("python3")
+/// Runs a Python program that uses a front end.
+fn run_python(packages: &str, args: &[&str], front: &str) {
+    python(packages)
         .args(args)
-        .env("PYTHONPATH", &packages)
-        .env("JUPYTER_PATH", packages.join("share").join("jupyter"))
+        .env("JUPYTER_PATH", format!("{packages}/share/jupyter"))
         .env("FTQUEUE_URL", front)
         .current_dir(std::env::temp_dir())
-        .output()
-        .unwrap();
-    let printed = [output.stdout, output.stderr].concat();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&printed));
+        .succeed();
 }
 
 /// Code generators derive the type of a label and the way to send the token from it.
@@ -346,6 +321,7 @@ fn the_openapi_document_describes_labels_and_tokens() {
 /// Schemathesis sends requests that `/openapi.json` allows, and others. All answers must be as described there.
 #[test]
 fn the_server_behaves_as_its_openapi_document_says() {
+    let Some(packages) = python_packages() else { return };
     let servers = Servers::started(3);
     servers.leader_within(WITHIN);
     let (_front, front) = front(&servers);
@@ -356,7 +332,7 @@ fn the_server_behaves_as_its_openapi_document_says() {
     let checks = format!("[checks.positive_data_acceptance]\nexpected-statuses = {statuses}\n");
     fs::write(&config, checks).unwrap();
     let program = [
-        "{packages}/bin/schemathesis",
+        &format!("{packages}/bin/schemathesis"),
         "--config-file",
         config.to_str().unwrap(),
         "run",
@@ -374,16 +350,17 @@ fn the_server_behaves_as_its_openapi_document_says() {
         "--generation-database",
         "none",
     ];
-    python(&[&program[..], &options].concat(), &front);
+    run_python(&packages, &[&program[..], &options].concat(), &front);
 }
 
 #[test]
 fn the_notebook_runs() {
+    let Some(packages) = python_packages() else { return };
     let servers = Servers::started(3);
     servers.leader_within(WITHIN);
     let (_front, front) = front(&servers);
     let notebook = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/ftqueue.ipynb");
     let run = "import sys, nbformat, nbclient\n\
                nbclient.NotebookClient(nbformat.read(sys.argv[1], 4), timeout=120, kernel_name='python3').execute()";
-    python(&["-c", run, notebook], &front);
+    run_python(&packages, &["-c", run, notebook], &front);
 }

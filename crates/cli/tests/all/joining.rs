@@ -2,14 +2,15 @@
 
 use std::fs::{self, File};
 use std::net::TcpListener;
-use std::process::Command;
 
 use raft_core::NodeId;
 use server::config::ClusterConfig;
 
 use crate::members::Node;
-use crate::servers::{Servers, WITHIN, eventually};
+use crate::process::{Run as _, command};
+use crate::servers::Servers;
 use crate::tls::{TLS, certify};
+use crate::waiting::{WITHIN, eventually};
 
 impl Servers {
     /// Starts a node that joins through node 1, with this folder for its data.
@@ -82,7 +83,7 @@ fn the_repetition_finishes_a_join_that_was_killed_after_the_commit() {
         lock.lock().unwrap();
         let killed = servers.join("a", more);
         let pipe = joined.join(format!("node-2.new-{}", killed.pid()));
-        assert!(Command::new("mkfifo").arg(pipe).status().unwrap().success());
+        command("mkfifo").arg(pipe).succeed();
         lock.unlock().unwrap();
         eventually(WITHIN, "the commit", || (servers.ids() == [1, 2]).then_some(()));
         drop(killed);

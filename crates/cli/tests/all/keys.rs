@@ -4,9 +4,10 @@ use raft_core::NodeId;
 use serde_json::json;
 
 use crate::http::{addresses, get, post};
-use crate::servers::{Servers, WITHIN, eventually, new_queue};
-use crate::signals::send;
+use crate::process::send;
+use crate::servers::{Servers, new_queue};
 use crate::stops::Connection;
+use crate::waiting::{WITHIN, eventually};
 
 const POP: &str = "/v1/queues/1/pop";
 const PUSH: &str = "/v1/queues/1/items";

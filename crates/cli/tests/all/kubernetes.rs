@@ -1,16 +1,17 @@
 //! Tests the manifests of `deploy/kubernetes`: against the schemas of Kubernetes, and against the arguments of `ftq`.
 
-use std::env;
 use std::fs;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use raft_core::NodeId;
 use serde_json::json;
 
-use crate::servers::{Servers, WITHIN, eventually};
+use crate::process::{FTQ, Run as _, command};
+use crate::servers::Servers;
 use crate::tls::{TLS, certify};
+use crate::tools::{has, python, python_packages};
+use crate::waiting::{WITHIN, eventually};
 
 fn manifests() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/kubernetes");
@@ -19,18 +20,12 @@ fn manifests() -> Vec<PathBuf> {
 
 #[test]
 fn the_manifests_are_valid() {
-    let Ok(packages) = env::var("FTQUEUE_PYTHON") else {
-        println!("skipped: `cargo xtask test` installs the Python packages, and names their folder in FTQUEUE_PYTHON");
-        return;
-    };
-    let output = Command::new("python3")
+    let Some(packages) = python_packages() else { return };
+    let (code, output_text) = python(&packages)
         .args(["-m", "kubernetes_validate", "--strict"])
         .args(manifests())
-        .env("PYTHONPATH", packages)
-        .output()
-        .unwrap();
-    let output_text = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{output_text}");
+        .code_and_text();
+    assert_eq!(code, 0, "{output_text}");
     assert_eq!(output_text.matches("passed for resource").count(), 6, "{output_text}");
 }
 
@@ -49,11 +44,7 @@ fn ftq_accepts_the_arguments_of_its_containers() {
                 .replace("$(JOB_COMPLETION_INDEX)", "0")
                 .replace("/found/", "/nowhere/at/all/");
             let args: Vec<String> = serde_json::from_str(&args).unwrap();
-            let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
-                .args(&args)
-                .env("FTQUEUE_CONFIG", &nowhere)
-                .output()
-                .unwrap();
+            let output = command(FTQ).args(&args).env("FTQUEUE_CONFIG", &nowhere).run();
             let output_text = String::from_utf8_lossy(&output.stderr);
             // The name of this machine may not end in the number of a node.
             let is_accepted = ["nowhere", "does not end in the number of a node"]
@@ -75,16 +66,16 @@ fn a_pod_is_ready_when_its_node_has_a_leader_with_and_without_tls() {
     // No node is ready alone, so the pods must start and find each other before that.
     assert_eq!(value("podManagementPolicy: "), Some("Parallel"));
     assert_eq!(value("publishNotReadyAddresses: "), Some("true"));
-    let command = value("command: ").unwrap().replace("--id-from-hostname", "--id=1");
-    let command: Vec<String> = serde_json::from_str(&command).unwrap();
+    let probe = value("command: ").unwrap().replace("--id-from-hostname", "--id=1");
+    let words: Vec<String> = serde_json::from_str(&probe).unwrap();
     for tls in ["", TLS] {
         let mut servers = Servers::new(3).with_config(tls);
         certify(&servers.config.nodes[0].host, &servers.folder().join("tls"));
-        let mut probe = Command::new(env!("CARGO_BIN_EXE_ftq"));
-        probe.args(&command[1..]).env("FTQUEUE_CONFIG", servers.file());
+        let mut probe = command(FTQ);
+        probe.args(&words[1..]).env("FTQUEUE_CONFIG", servers.file());
         servers.supervisor.start(NodeId(1)).unwrap();
         let code = eventually(WITHIN, "the probe gives the reason", || {
-            let output = probe.output().unwrap();
+            let output = probe.run();
             let why = "Node 1 is not ready: this node knows no leader. Node 2, Node 3: Connection refused";
             String::from_utf8_lossy(&output.stderr)
                 .contains(why)
@@ -92,23 +83,26 @@ fn a_pod_is_ready_when_its_node_has_a_leader_with_and_without_tls() {
         });
         assert_eq!(code, Some(2));
         servers.supervisor.start(NodeId(2)).unwrap();
-        eventually(WITHIN, "it is ready", || {
-            probe.output().unwrap().status.success().then_some(())
-        });
+        eventually(WITHIN, "it is ready", || probe.run().status.success().then_some(()));
     }
+}
+
+/// Returns the command that waits for the job, from a comment in its manifest.
+fn wait_for_job() -> String {
+    let manifest = fs::read_to_string(&manifests()[1]).unwrap();
+    let wait = manifest.lines().find_map(|line| line.strip_prefix("#   until "));
+    wait.unwrap().to_owned()
+}
+
+#[test]
+fn the_manual_waits_for_the_job_like_its_manifest() {
+    assert!(include_str!("../../../../docs/operate/containers.md").contains(&wait_for_job()));
 }
 
 /// `kubectl` reads the job from a file here, and needs no cluster.
 #[test]
 fn the_wait_for_the_job_ends_whether_it_fails_or_not() {
-    let manifest = fs::read_to_string(&manifests()[1]).unwrap();
-    let wait = manifest
-        .lines()
-        .find_map(|line| line.strip_prefix("#   until "))
-        .unwrap();
-    assert!(include_str!("../../../../docs/operate/containers.md").contains(wait));
-    if !env::split_paths(&env::var_os("PATH").unwrap()).any(|folder| folder.join("kubectl").exists()) {
-        println!("skipped: this machine has no kubectl");
+    if !has("kubectl") {
         return;
     }
     let folder = tempfile::tempdir().unwrap();
@@ -119,7 +113,7 @@ fn the_wait_for_the_job_ends_whether_it_fails_or_not() {
         server.local_addr().unwrap()
     );
     std::thread::spawn(move || server.incoming().for_each(drop));
-    let check = wait
+    let check = wait_for_job()
         .split_once("; do")
         .unwrap()
         .0
@@ -138,11 +132,7 @@ fn the_wait_for_the_job_ends_whether_it_fails_or_not() {
         let status = json!({ "conditions": conditions });
         let job = json!({ "apiVersion": "batch/v1", "kind": "Job", "metadata": { "name": "a" }, "status": status });
         fs::write(folder.path().join("job.json"), job.to_string()).unwrap();
-        let output = Command::new("sh")
-            .args(["-c", &check])
-            .current_dir(&folder)
-            .output()
-            .unwrap();
+        let output = command("sh").args(["-c", &check]).current_dir(&folder).run();
         assert_eq!(output.status.success(), ends, "{status}: {output:?}");
     }
 }

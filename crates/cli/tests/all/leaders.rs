@@ -1,13 +1,14 @@
 //! Tests that the leadership leaves a process that stops or cannot write.
 
 use std::fs;
-use std::process::Command;
 
 use raft_core::NodeId;
 use server::config::StorageKind;
 
 use crate::members::under_load;
-use crate::servers::{Servers, WITHIN, eventually, fill, mount_small_disk};
+use crate::process::send;
+use crate::servers::{Servers, fill, mount_small_disk};
+use crate::waiting::{WITHIN, eventually};
 
 fn log_of(servers: &Servers, id: u8) -> String {
     fs::read_to_string(servers.folder().join(format!("debug/node-{id}.err"))).unwrap()
@@ -21,8 +22,7 @@ fn a_leader_hands_over_before_it_stops() {
         eventually(WITHIN, "a successor leads before the process ends", || {
             servers.make_leader(1);
             more(10);
-            let pid = servers.supervisor.pid(NodeId(1)).unwrap().to_string();
-            assert!(Command::new("kill").args(["-TERM", &pid]).status().unwrap().success());
+            send("TERM", servers.supervisor.pid(NodeId(1)).unwrap());
             let (_, status) = eventually(WITHIN, "it ends", || servers.supervisor.take_ended().pop());
             assert_eq!(status.code(), Some(143));
             more(10);

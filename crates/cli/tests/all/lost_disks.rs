@@ -1,12 +1,12 @@
 //! Tests that server processes wait when the voters with data are no majority, instead of losing what was acknowledged.
 
 use std::fs;
-use std::process::Command;
 
 use ftqueue::Answer;
 use raft_core::NodeId;
 
 use crate::members::Node;
+use crate::process::{Run as _, ftq_command};
 use crate::servers::Servers;
 
 /// The removed Nodes 2 and 3 tell the wiped Node 1 that it is the only voter. Node 5 lacks the items.
@@ -61,23 +61,16 @@ fn a_wiped_majority_waits_until_the_cluster_is_recovered() {
     assert!((1..=3).all(|id| servers.state(id).is_none_or(|state| state.leader.is_none())));
     drop(nodes);
     let (code, printed) = store_in_folder(&servers, &["recover", "--yes"]);
-    assert!(code == Some(0) && printed.contains("the copy of Node 3"), "{printed}");
+    assert!(code == 0 && printed.contains("the copy of Node 3"), "{printed}");
     assert_eq!(servers.start_all().ask("pop 1"), Answer::Item(42));
 }
 
 /// Runs `ftq store` in the folder of `cluster.toml`, without naming the file. Returns its exit code, and everything that it prints.
-fn store_in_folder(servers: &Servers, args: &[&str]) -> (Option<i32>, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_ftq"));
-    let output = command
-        .arg("store")
+fn store_in_folder(servers: &Servers, args: &[&str]) -> (i32, String) {
+    ftq_command(&["store"])
         .args(args)
         .current_dir(servers.folder())
-        .output()
-        .unwrap();
-    (
-        output.status.code(),
-        String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
-    )
+        .code_and_text()
 }
 
 #[test]
@@ -91,6 +84,6 @@ fn one_of_several_machines_does_not_recover_alone() {
     let (before, after) = text.rsplit_once(&servers.config.nodes[1].host).unwrap();
     fs::write(servers.file(), [before, &elsewhere, after].concat()).unwrap();
     let (code, printed) = store_in_folder(&servers, &["recover", "--yes"]);
-    assert!(code == Some(2) && printed.contains("--from DIR --id N"), "{printed}");
+    assert!(code == 2 && printed.contains("--from DIR --id N"), "{printed}");
     assert!(!servers.config.folder_of(NodeId(2)).exists());
 }

@@ -1,8 +1,7 @@
 //! Tests that members join and leave a cluster of real processes, and come back without their data.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command};
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::thread;
 
@@ -14,74 +13,50 @@ use server::config::StorageKind;
 use server::probe::check_ready;
 use server::roster::{Part, Roster};
 
-use crate::http::{addresses, front, get, post};
-use crate::servers::{PATIENCE, Servers, WITHIN, eventually, new_queue};
+use crate::http::{addresses, agent, front, get, post};
+use crate::process::{Process, Run as _, ftq_command};
+use crate::servers::{PATIENCE, Servers, new_queue};
+use crate::waiting::{WITHIN, eventually};
 
 /// A process of `ftq node`. It is killed when this value is dropped.
-pub(crate) struct Node {
-    child: Child,
-    log: tempfile::NamedTempFile,
-}
+pub(crate) struct Node(Process);
 
 impl Node {
     pub(crate) fn start(config: &Path, args: &[&str]) -> Node {
-        let log = tempfile::NamedTempFile::new().unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_ftq"));
-        command.args(["node", "--config"]).arg(config).args(args);
-        Node {
-            child: command.stderr(File::create(log.path()).unwrap()).spawn().unwrap(),
-            log,
-        }
+        Node(ftq_command(&["node", "--config"]).arg(config).args(args).start())
     }
 
     pub(crate) fn pid(&self) -> u32 {
-        self.child.id()
+        self.0.id()
     }
 
     pub(crate) fn wait_for_end(&mut self) {
-        eventually(WITHIN, "the node ends", || self.child.try_wait().unwrap());
+        self.0.exit_code();
     }
 
     /// Waits until the process ends with exit code 2, and checks its reason.
     #[track_caller]
     pub(crate) fn refuses(mut self, why: &str) {
-        let log = || fs::read_to_string(self.log.path()).unwrap();
         let status = eventually(WITHIN, why, || {
-            assert!(!log().contains("has recovered"), "it runs");
-            self.child.try_wait().unwrap()
+            assert!(!self.0.printed().contains("has recovered"), "it runs");
+            self.0.ended()
         });
-        assert!(status.code() == Some(2) && log().contains(why), "{status}: {why}");
+        self.says(why);
+        assert_eq!(status.code(), Some(2), "{why}");
     }
 
+    #[track_caller]
     pub(crate) fn says(&self, text: &str) {
-        eventually(WITHIN, text, || {
-            fs::read_to_string(self.log.path())
-                .unwrap()
-                .contains(text)
-                .then_some(())
-        });
-    }
-}
-
-impl Drop for Node {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-        if thread::panicking() {
-            eprintln!("{}", fs::read_to_string(self.log.path()).unwrap_or_default());
-        }
+        self.0.line(text);
     }
 }
 
 impl Servers {
     /// Runs `ftq client members`. Returns its exit code, and everything that it prints.
     pub(crate) fn members(&self, line: &str) -> (i32, String) {
-        let args: Vec<&str> = ["members"].into_iter().chain(line.split_whitespace()).collect();
-        let output = self.ftq(&args, "");
-        (
-            output.status.code().unwrap(),
-            String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
-        )
+        self.client_command("60", &["members"])
+            .args(line.split_whitespace())
+            .code_and_text()
     }
 
     /// Runs `ftq client members`, which must succeed. Returns the members after it.
@@ -113,7 +88,8 @@ impl Servers {
 
     /// Returns the state of a founder, if it runs.
     pub(crate) fn state(&self, id: usize) -> Option<State> {
-        ureq::get(format!("{}/health/state", addresses(self)[id - 1]))
+        agent()
+            .get(format!("{}/health/state", addresses(self)[id - 1]))
             .call()
             .ok()?
             .body_mut()
@@ -306,11 +282,10 @@ fn members_change_over_http() {
             (status, &json!(format!("urn:ftqueue:{kind}")))
         );
     }
-    let from_page = ureq::post(format!("{url}/v1/members/transfer")).header("Origin", "http://localhost");
-    assert!(matches!(
-        from_page.send_json(json!({})),
-        Err(ureq::Error::StatusCode(403))
-    ));
+    let from_page = agent()
+        .post(format!("{url}/v1/members/transfer"))
+        .header("Origin", "http://localhost");
+    assert_eq!(from_page.send_json(json!({})).unwrap().status(), 403);
     let (status, roster) = send(
         "add",
         json!({"nodes": [{"host": first.host, "port": 7201, "priority": 80}], "learner": true}),
@@ -611,12 +586,8 @@ fn a_node_that_joined_before_a_restore_stops_serving() {
     let second = Node::start(&servers.file(), &join);
     second.says("Node 1 is in epoch");
     second.says("this node serves nobody");
-    let is_refused = |error| matches!(error, ureq::Error::StatusCode(503));
-    assert!(
-        ureq::get(format!("http://{address}/health/ready"))
-            .call()
-            .is_err_and(is_refused)
-    );
+    let ready = agent().get(format!("http://{address}/health/ready")).call();
+    assert_eq!(ready.unwrap().status(), 503);
     for _ in 0..5 {
         fs::copy(data.join("members.json"), servers.folder().join("members.json")).unwrap();
         assert_eq!(servers.ask("qsize 1"), Answer::Size(0));

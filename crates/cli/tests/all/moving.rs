@@ -1,21 +1,20 @@
 //! Tests that members move to other addresses, and that clients find them through any one member.
 
 use std::fs;
-use std::process::Command;
 
 use ftqueue::Answer;
 use server::roster::Roster;
 
 use crate::members::Node;
-use crate::servers::{Servers, WITHIN, eventually};
+use crate::process::{Run as _, ftq_command};
+use crate::servers::Servers;
+use crate::waiting::{WITHIN, eventually};
 
 /// Runs `ftq client` with a variable for each of these settings. Returns its exit code, and everything that it prints.
 fn client(settings: &[(&str, &str)], line: &str) -> (i32, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_ftq"));
-    command.arg("client").args(line.split_whitespace());
-    let output = command.envs(settings.iter().copied()).output().unwrap();
-    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    (output.status.code().unwrap(), printed)
+    let mut command = ftq_command(&["client"]);
+    command.args(line.split_whitespace());
+    command.envs(settings.iter().copied()).code_and_text()
 }
 
 impl Servers {

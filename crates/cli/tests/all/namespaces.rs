@@ -3,12 +3,13 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
-use std::process::{Command, Stdio};
 use std::{fs, process};
 
 use raft_core::NodeId;
 
-use crate::servers::{Servers, WITHIN, eventually, nothing_is_lost};
+use crate::process::{FTQ, Run as _, command};
+use crate::servers::{Servers, nothing_is_lost};
+use crate::waiting::{WITHIN, eventually};
 
 /// The namespaces of the nodes, connected by a switch in another one. They are deleted when this value is dropped.
 pub(crate) struct Network {
@@ -65,8 +66,8 @@ impl Network {
     pub(crate) fn program(&self, folder: &Path) -> std::path::PathBuf {
         let program = folder.join("ftq-in-its-namespace");
         let name = &self.name;
-        let ftq = env!("CARGO_BIN_EXE_ftq");
-        let script = format!("#!/bin/sh\nexec ip netns exec {name}-\"$3\" {ftq} \"$@\" --listen 0.0.0.0\n");
+
+        let script = format!("#!/bin/sh\nexec ip netns exec {name}-\"$3\" {FTQ} \"$@\" --listen 0.0.0.0\n");
         fs::write(&program, script).unwrap();
         fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
         program
@@ -85,12 +86,7 @@ impl Drop for Network {
 
 /// Runs the program `ip`. Returns whether it succeeded.
 fn ip(args: &str) -> bool {
-    let mut command = Command::new("ip");
-    let command = command
-        .args(args.split(' '))
-        .stdout(Stdio::null())
-        .stderr(Stdio::null());
-    command.status().is_ok_and(|status| status.success())
+    command("ip").args(args.split(' ')).works()
 }
 
 /// The others must notice that their connections are dead, and elect another leader. After the repair, the old leader must catch up.

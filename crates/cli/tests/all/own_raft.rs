@@ -3,19 +3,22 @@
 #[path = "../../../../docs/reference/raft-events/emit.rs"]
 mod emitter;
 
+use std::env;
 use std::fs::{self, File};
-use std::io::Write;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
-use std::{env, thread};
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::command::{ftq, json, refused};
-use crate::tls::Running;
+use crate::command::{ftq, json, refused, temporary};
+use crate::deadlines::has_ended;
+use crate::process::{FTQ, Run as _, command, ftq_command};
+use crate::tools::{has, python, python_packages};
+use crate::waiting::eventually;
 
-const FTQ: &str = env!("CARGO_BIN_EXE_ftq");
+/// The time that other programs have for each expected event.
+const PATIENCE: Duration = Duration::from_secs(90);
 
 fn in_repository(path: &str) -> String {
     format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR"))
@@ -27,26 +30,6 @@ fn sample(name: &str) -> String {
 
 fn text_of(path: &Path) -> &str {
     path.to_str().unwrap()
-}
-
-/// Reports whether a program is installed. `cargo xtask test` installs it where it can.
-fn has(program: &str) -> bool {
-    let is_there = env::split_paths(&env::var_os("PATH").unwrap()).any(|folder| folder.join(program).is_file());
-    if !is_there {
-        println!("skipped: {program} is not installed");
-    }
-    is_there
-}
-
-fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + Duration::from_secs(90);
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(Instant::now() < deadline, "{what} did not happen");
-        thread::sleep(Duration::from_millis(50));
-    }
 }
 
 fn leaders(result: &Value) -> Vec<(u64, String)> {
@@ -98,17 +81,9 @@ fn check_has_three_exit_codes_and_its_keys() {
 fn a_guess_is_saved_and_a_log_gives_no_orders_to_the_terminal() {
     let folder = tempfile::tempdir().unwrap();
     let patterns = folder.path().join("my.patterns");
-    let mut check = Command::new(FTQ);
-    check.args(["check", "-", "--save-patterns", text_of(&patterns)]);
-    let mut check = check
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .spawn()
-        .unwrap();
-    let log = b"000100 LEAD S0 became leader in T2 \x1b]0;title\x07\n000200 LEAD S1 became leader in T2 and so on and so on\n";
-    check.stdin.take().unwrap().write_all(log).unwrap();
-    let output = check.wait_with_output().unwrap();
+    let log =
+        "000100 LEAD S0 became leader in T2 \x1b]0;title\x07\n000200 LEAD S1 became leader in T2 and so on and so on\n";
+    let output = ftq_command(&["check", "-", "--save-patterns", text_of(&patterns)]).run_with_input(log);
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(
         output.status.success() && text.contains("title") && !text.contains(['\x1b', '\x07']),
@@ -126,7 +101,7 @@ fn a_guess_is_saved_and_a_log_gives_no_orders_to_the_terminal() {
 
 /// Checks each line of a file against the published schema, if the Python packages are there.
 fn validate(path: &Path) {
-    let Ok(packages) = env::var("FTQUEUE_PYTHON") else {
+    let Some(packages) = python_packages() else {
         return;
     };
     let script = "import json, sys, jsonschema\n\
@@ -134,13 +109,7 @@ fn validate(path: &Path) {
         validator = jsonschema.Draft202012Validator(schema)\n\
         for line in list(open(sys.argv[2]))[:3000]: validator.validate(json.loads(line))";
     let schema = in_repository("docs/reference/raft-events/schema.json");
-    let output = Command::new("python3")
-        .args(["-c", script, &schema])
-        .arg(path)
-        .env("PYTHONPATH", packages)
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    python(&packages).args(["-c", script, &schema]).arg(path).succeed();
 }
 
 #[test]
@@ -188,55 +157,67 @@ fn emit_in_rust() {
     }
 }
 
+fn emitter_source(name: &str) -> String {
+    fs::read_to_string(in_repository(&format!("docs/reference/raft-events/{name}"))).unwrap()
+}
+
 #[test]
-fn each_emitter_is_short_and_its_events_are_judged() {
-    let folder = tempfile::tempdir().unwrap();
-    let in_folder = |name: &str| folder.path().join(name);
+fn each_emitter_is_short() {
     for name in ["emit.go", "emit.py", "emit.rs"] {
-        let source = fs::read_to_string(in_repository(&format!("docs/reference/raft-events/{name}"))).unwrap();
-        assert!(source.lines().count() <= 40, "{name}");
-        fs::write(in_folder(name), source).unwrap();
+        assert!(emitter_source(name).lines().count() <= 40, "{name}");
     }
-    let go = r#"package main
+}
+
+/// Runs a program that emits two leaders of one term, and checks the verdict.
+#[track_caller]
+fn assert_is_judged(program: &mut Command, folder: &Path) {
+    let events = folder.join("events.jsonl");
+    program
+        .current_dir(folder)
+        .stderr(File::create(&events).unwrap())
+        .succeed();
+    validate(&events);
+    let (code, result) = json(&["check", text_of(&events), "--json"]);
+    assert_eq!(
+        (code, named(&result, "broken")),
+        (1, vec!["Election Safety".to_owned()])
+    );
+    assert_eq!(result["runs"][0]["notices"], json!([]));
+}
+
+#[test]
+fn the_events_of_the_emitter_in_rust_are_judged() {
+    let mut program = command(env::current_exe().unwrap());
+    program.args(["--ignored", "--exact", "own_raft::emit_in_rust", "--nocapture"]);
+    assert_is_judged(&mut program, tempfile::tempdir().unwrap().path());
+}
+
+#[test]
+fn the_events_of_the_emitter_in_python_are_judged() {
+    if !has("python3") {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("emit.py"), emitter_source("emit.py")).unwrap();
+    let main = "from emit import emit\nfor node in 'ab': emit(node, 'role', {'role': 'leader', 'term': 2})";
+    assert_is_judged(command("python3").args(["-c", main]), folder.path());
+}
+
+#[test]
+fn the_events_of_the_emitter_in_go_are_judged() {
+    if !has("go") {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let main = r#"package main
         func main() { for _, node := range []string{"a", "b"} { Emit(node, "role", Fields{"role": "leader", "term": 2}) } }"#;
-    fs::write(in_folder("main.go"), go).unwrap();
-    let python = "from emit import emit\nfor node in 'ab': emit(node, 'role', {'role': 'leader', 'term': 2})";
-    let programs: [(PathBuf, &[&str]); 3] = [
-        (
-            env::current_exe().unwrap(),
-            &["--ignored", "--exact", "own_raft::emit_in_rust", "--nocapture"],
-        ),
-        ("python3".into(), &["-c", python]),
-        ("go".into(), &["run", "emit.go", "main.go"]),
-    ];
-    for (program, arguments) in programs
-        .into_iter()
-        .filter(|(program, _)| program.is_absolute() || has(text_of(program)))
-    {
-        let events = in_folder("events.jsonl");
-        let mut command = Command::new(&program);
-        command
-            .args(arguments)
-            .current_dir(folder.path())
-            .env("GOCACHE", in_folder("cache"));
-        assert!(
-            command
-                .stderr(File::create(&events).unwrap())
-                .output()
-                .unwrap()
-                .status
-                .success(),
-            "{program:?}"
-        );
-        validate(&events);
-        let (code, result) = json(&["check", text_of(&events), "--json"]);
-        assert_eq!(
-            (code, named(&result, "broken")),
-            (1, vec!["Election Safety".to_owned()]),
-            "{program:?}"
-        );
-        assert_eq!(result["runs"][0]["notices"], json!([]), "{program:?}");
-    }
+    fs::write(folder.path().join("main.go"), main).unwrap();
+    fs::write(folder.path().join("emit.go"), emitter_source("emit.go")).unwrap();
+    let mut go = command("go");
+    // The cache outlasts the test, so Go compiles its standard library only once.
+    go.args(["run", "emit.go", "main.go"])
+        .env("GOCACHE", temporary("go-cache"));
+    assert_is_judged(&mut go, folder.path());
 }
 
 #[test]
@@ -253,25 +234,25 @@ fn the_logs_of_three_etcd_processes_show_that_the_leader_was_killed() {
         .join(",");
     let start = |node: usize| {
         let (peers, clients) = (url(node), url(node + 3));
-        let mut etcd = Command::new("etcd");
+        let mut etcd = command("etcd");
         etcd.args(["--name", &format!("n{node}"), "--initial-cluster", &cluster])
             .current_dir(data.path());
         etcd.args(["--listen-peer-urls", &peers, "--initial-advertise-peer-urls", &peers]);
         etcd.args(["--listen-client-urls", &clients, "--advertise-client-urls", &clients]);
         let log = File::create(folder.path().join(format!("n{node}.log"))).unwrap();
-        Some(Running(etcd.stderr(log).spawn().unwrap()))
+        Some(etcd.stderr(log).start())
     };
     let mut servers = [0, 1, 2].map(start);
     let check = || json(&["check", text_of(folder.path()), "--json"]);
     let is_named = |(_, node): &(u64, String)| node.starts_with('n');
-    let (term, killed) = eventually("an election", || leaders(&check().1).pop().filter(is_named));
+    let (term, killed) = eventually(PATIENCE, "an election", || leaders(&check().1).pop().filter(is_named));
     servers[killed[1..].parse::<usize>().unwrap()] = None;
     let is_new = |(_, result): &(i32, Value)| {
         leaders(result)
             .pop()
             .is_some_and(|(later, node)| later > term && node != killed)
     };
-    let (code, result) = eventually("a new leader", || Some(check()).filter(is_new));
+    let (code, result) = eventually(PATIENCE, "a new leader", || Some(check()).filter(is_new));
     assert!(
         code == 0 && named(&result, "held").contains(&"Election Safety".to_owned()),
         "{result}"
@@ -291,6 +272,9 @@ fn the_logs_of_three_etcd_processes_show_that_the_leader_was_killed() {
 
 #[test]
 fn a_raft_in_python_passes_and_its_stale_reads_do_not() {
+    if !has("python3") {
+        return;
+    }
     let folder = tempfile::tempdir().unwrap();
     let (run, node) = (
         folder.path().join("run.jsonl"),
@@ -321,36 +305,35 @@ fn a_raft_in_python_passes_and_its_stale_reads_do_not() {
         (1, vec!["Linearizable".to_owned()]),
         "{result}"
     );
+}
+
+#[test]
+fn test_refuses_a_program_that_exits_and_an_unknown_fault() {
+    let run = temporary("exited.jsonl");
     assert!(refused(&["test", "--out", text_of(&run), "--", "false"]).contains("has exited"));
     assert!(refused(&["test", "--faults", "fire", "--", "true"]).contains("split-vote"));
 }
 
 #[test]
 fn no_child_outlives_a_test() {
-    for signal in ["-INT", "-KILL"] {
+    if !has("setsid") {
+        return;
+    }
+    for signal in ["INT", "KILL"] {
         let folder = tempfile::tempdir().unwrap();
         let script = r#"trap '' HUP INT TERM; read -r _; sleep 600 & near=$!; setsid sleep 600 & echo $$ $near $! >> pids
             echo '{"dest":"c0","body":{"type":"init_ok"}}'; wait"#;
-        let mut test = Command::new(FTQ);
+        let mut test = command(FTQ);
         test.args(["test", "--nodes", "2", "--patience", "600", "--", "sh", "-c", script])
             .current_dir(folder.path());
-        let mut test = Running(test.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
-        let pids = eventually("the start", || {
+        let mut test = test.start();
+        let pids = eventually(PATIENCE, "the start", || {
             fs::read_to_string(folder.path().join("pids"))
                 .ok()
                 .filter(|it| it.lines().count() == 2)
         });
-        assert!(
-            Command::new("kill")
-                .args([signal, &test.0.id().to_string()])
-                .status()
-                .unwrap()
-                .success()
-        );
-        test.0.wait().unwrap();
-        let has_ended =
-            |pid: &str| fs::read_to_string(format!("/proc/{pid}/stat")).map_or(true, |stat| stat.contains(") Z "));
-        eventually("the end of all children", || {
+        test.stop(signal);
+        eventually(PATIENCE, "the end of all children", || {
             pids.split_whitespace().all(has_ended).then_some(())
         });
     }

@@ -1,25 +1,16 @@
 //! Tests `ftq export --to perfetto` with Perfetto's own classes.
 
-use std::io::{self, BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-/// The version of Perfetto's Python package, which has the classes.
-const PERFETTO_VERSION: &str = "0.59.1";
+use crate::process::{Run as _, ftq_command};
+use crate::tools::{python, python_packages};
 
 /// One run has seven minutes without faults and more messages than 16 bits can count, the other a minute with many faults.
 #[test]
 fn perfettos_classes_read_long_runs_with_both_ends_of_every_arrow() {
-    let python = match python_with_perfetto() {
-        Ok(python) => python,
-        Err(why) => {
-            // This bypasses the test runner, which hides the output of tests that pass.
-            let written = writeln!(io::stderr(), "skipped: Perfetto's classes cannot be installed: {why}");
-            return written.unwrap();
-        }
-    };
+    let Some(packages) = python_packages() else { return };
     let quiet = [
         "--seed",
         "5",
@@ -32,7 +23,7 @@ fn perfettos_classes_read_long_runs_with_both_ends_of_every_arrow() {
         "--rate",
         "1",
     ];
-    let counts = read_back(&python, "quiet", &quiet);
+    let counts = read_back(&packages, "quiet", &quiet);
     assert!(counts.taken > 65_536, "{counts:?}");
     let busy = [
         "--seed",
@@ -48,7 +39,7 @@ fn perfettos_classes_read_long_runs_with_both_ends_of_every_arrow() {
         "--rate",
         "100",
     ];
-    let counts = read_back(&python, "busy", &busy);
+    let counts = read_back(&packages, "busy", &busy);
     assert!(counts.lost > 100 && counts.taken > 1_000, "{counts:?}");
 }
 
@@ -100,33 +91,19 @@ impl EventCounts {
 }
 
 /// Simulates a run, exports it, and compares what Perfetto's classes read with the JSON Lines of the run.
-fn read_back(python: &Path, name: &str, settings: &[&str]) -> EventCounts {
+fn read_back(packages: &str, name: &str, settings: &[&str]) -> EventCounts {
     let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR"));
     let file = folder.join(format!("perfetto-{name}.ftq"));
     let packets = folder.join(format!("perfetto-{name}.pftrace"));
     let file = file.to_str().unwrap();
-    let simulated = ftq()
-        .arg("sim")
-        .args(settings)
-        .args(["--trace", file])
-        .output()
-        .unwrap();
-    assert!(simulated.status.success());
-    let exported = ftq()
-        .args(["export", file, "--to", "perfetto", "--out"])
+    ftq_command(&["sim", "--trace", file]).args(settings).succeed();
+    ftq_command(&["export", file, "--to", "perfetto", "--out"])
         .arg(&packets)
-        .output()
-        .unwrap();
-    assert!(
-        exported.status.success(),
-        "{}",
-        String::from_utf8_lossy(&exported.stderr)
-    );
+        .succeed();
 
     let reader = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/perfetto_reader.py");
-    let read = Command::new(python).arg(reader).arg(&packets).output().unwrap();
-    assert!(read.status.success(), "{}", String::from_utf8_lossy(&read.stderr));
-    let read: Value = serde_json::from_slice(&read.stdout).unwrap();
+    let read = python(packages).arg(reader).arg(&packets).succeed();
+    let read: Value = serde_json::from_str(&read).unwrap();
 
     let counts = count_json_lines(file);
     let number = |value: &Value| value.as_u64().unwrap_or(0);
@@ -151,46 +128,9 @@ fn read_back(python: &Path, name: &str, settings: &[&str]) -> EventCounts {
 }
 
 fn count_json_lines(file: &str) -> EventCounts {
-    let mut export = ftq()
-        .args(["export", file, "--to", "jsonl"])
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
     let mut counts = EventCounts::default();
-    for line in BufReader::new(export.stdout.take().unwrap()).lines() {
-        counts.count(&serde_json::from_str(&line.unwrap()).unwrap());
+    for line in ftq_command(&["export", file, "--to", "jsonl"]).succeed().lines() {
+        counts.count(&serde_json::from_str(line).unwrap());
     }
-    assert!(export.wait().unwrap().success());
     counts
-}
-
-fn ftq() -> Command {
-    Command::new(env!("CARGO_BIN_EXE_ftq"))
-}
-
-/// Returns a Python with Perfetto's classes. Installs them in a folder under `target` the first time.
-fn python_with_perfetto() -> Result<PathBuf, String> {
-    let tools = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap().join("tools");
-    let folder = tools.join(format!("perfetto-{PERFETTO_VERSION}"));
-    let python = folder.join("bin/python");
-    let has_it = |python: &Path| {
-        let imports = "import perfetto.protos.perfetto.trace.perfetto_trace_pb2";
-        runs(Command::new(python).args(["-c", imports]))
-    };
-    if has_it(&python).is_ok() {
-        return Ok(python);
-    }
-    runs(Command::new("python3").args(["-m", "venv"]).arg(&folder))?;
-    let package = format!("perfetto=={PERFETTO_VERSION}");
-    runs(Command::new(&python).args(["-m", "pip", "install", "--quiet", &package]))?;
-    has_it(&python).map(|()| python)
-}
-
-fn runs(command: &mut Command) -> Result<(), String> {
-    let output = command.output().map_err(|error| format!("{command:?}: {error}"))?;
-    if output.status.success() {
-        return Ok(());
-    }
-    let error = String::from_utf8_lossy(&output.stderr);
-    Err(format!("{command:?}: {}", error.lines().last().unwrap_or_default()))
 }

@@ -12,7 +12,8 @@ use server::probe::check_ready;
 use tokio_tungstenite::tungstenite::{self, Message};
 
 use crate::members::Node;
-use crate::servers::{Servers, WITHIN, eventually, new_queue};
+use crate::servers::{Servers, new_queue};
+use crate::waiting::{WITHIN, eventually};
 
 /// Passes the connection of a peer on to the node at `address`. While `garbles`, the node can read only the appends without entries.
 fn relay(caller: TcpStream, address: &str, garbles: &AtomicBool) -> Option<()> {

@@ -8,32 +8,28 @@ use raft_core::NodeId;
 use server::config::StorageKind;
 
 use crate::members::Node;
-use crate::servers::{PATIENCE, Servers, WITHIN, eventually};
+use crate::servers::Servers;
+use crate::waiting::{WITHIN, eventually};
 
 const ITEMS: [i64; 3] = [0x1111_1111, 0x2222_2222, 0x3333_3333];
 
-fn ask(servers: &Servers, operation: &str) -> Answer {
-    let done = servers.client().submit(operation.parse().unwrap(), PATIENCE);
-    done.result.unwrap()
-}
-
 fn push_items(servers: &Servers) {
-    ask(servers, "create_queue 7");
+    servers.ask("create_queue 7");
     for item in ITEMS {
-        ask(servers, &format!("push 1 {item}"));
+        servers.ask(&format!("push 1 {item}"));
     }
 }
 
 fn assert_has_items(servers: &Servers) {
-    assert_eq!(ask(servers, "qsize 1"), Answer::Size(3));
-    assert_eq!(ITEMS.map(|_| ask(servers, "pop 1")), ITEMS.map(Answer::Item));
+    assert_eq!(servers.ask("qsize 1"), Answer::Size(3));
+    assert_eq!(ITEMS.map(|_| servers.ask("pop 1")), ITEMS.map(Answer::Item));
 }
 
 /// Returns three stopped nodes, each with all items and a later entry.
 fn stopped(storage: StorageKind) -> Servers {
     let mut servers = Servers::with(3, storage).start_all();
     push_items(&servers);
-    ask(&servers, "create_queue 8");
+    servers.ask("create_queue 8");
     (1..=3).for_each(|node| servers.wait_until_ready(node));
     eventually(WITHIN, "all have stored every entry", || {
         (stored(&servers).matches("create_queue 8").count() == 3).then_some(())
@@ -204,11 +200,11 @@ fn a_node_that_is_recovered_again_into_a_running_epoch_waits_for_a_leader() {
         Node::start(&file, &["--id", id, "--data", data.to_str().unwrap()])
     };
     let [first, third] = [0, 2].map(start);
-    ask(&servers, "push 1 4");
+    servers.ask("push 1 4");
     let second = start(1);
     servers.wait_until_ready(2);
     drop(third);
-    ask(&servers, "push 1 5");
+    servers.ask("push 1 5");
     drop((first, second));
 
     fs::remove_dir_all(machines[1].1.join("node-2")).unwrap();
@@ -220,7 +216,7 @@ fn a_node_that_is_recovered_again_into_a_running_epoch_waits_for_a_leader() {
     second.says("does not vote until a leader has sent it the log");
     third.says("for good, stop all nodes and run `ftq store recover`");
     let _first = start(0);
-    assert_eq!(ask(&servers, "qsize 1"), Answer::Size(5));
+    assert_eq!(servers.ask("qsize 1"), Answer::Size(5));
 }
 
 /// The founder was removed, so its data and its backups lack the items. It was down then, so only the others know of its removal.

@@ -1,11 +1,9 @@
 //! Clusters and simulations that were stored with earlier releases open completely, and programs that were written for
 //! these releases run unchanged.
 
-use std::fs::{self, File};
+use std::fs;
 use std::net::TcpListener;
-use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 
 use cluster::Replica;
@@ -16,8 +14,12 @@ use serde_json::{Value, json};
 use server::config::ClusterConfig;
 use server::store;
 
-use crate::http::{addresses, front, post};
-use crate::servers::{Servers, WITHIN, eventually};
+use crate::command::json_of;
+use crate::http::{addresses, front, get, post};
+use crate::process::{FTQ, Run as _, command, ftq_command};
+use crate::servers::Servers;
+use crate::tools::has;
+use crate::waiting::{WITHIN, eventually};
 
 const RELEASES: [&str; 2] = ["e68f273", "e1f0757"];
 
@@ -189,91 +191,52 @@ fn simulations_of_each_release_replay() {
         ("e1f0757", "failure.ftq", 1, Some("State Machine Safety")),
         ("e1f0757", "failure.original.ftq", 1, Some("State Machine Safety")),
     ] {
-        let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
-            .args(["replay", "--json"])
-            .arg(released(release).join(file))
-            .output()
-            .unwrap();
-        let run: Value = serde_json::from_slice(&output.stdout).unwrap();
-        assert_eq!(output.status.code(), Some(code), "{file}: {run}");
+        let (ended, run) = json_of(
+            &ftq_command(&["replay", "--json"])
+                .arg(released(release).join(file))
+                .run(),
+        );
+        assert_eq!(ended, code, "{file}: {run}");
         assert_eq!(run["violations"][0]["property"].as_str(), violated, "{file}: {run}");
     }
 }
 
 #[test]
 fn a_simulation_of_commit_e3649d1_has_the_same_events() {
-    let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
-        .args(["replay", "--json"])
-        .arg(released("e3649d1").join("faults.ftq"))
-        .output()
-        .unwrap();
-    let run: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let (_, run) = json_of(
+        &ftq_command(&["replay", "--json"])
+            .arg(released("e3649d1").join("faults.ftq"))
+            .run(),
+    );
     assert_eq!(
         [&run["trace_hash"], &run["state_hash"]],
         ["3160304c7669b0eb", "49ccd8e4b640e456"]
     );
 }
 
-/// A running program of `programs/`.
-struct Program {
-    child: Child,
-    output: PathBuf,
-}
-
-impl Program {
-    /// Starts a shell script of a release in this folder, with `ftq` on the PATH.
-    fn start(release: &str, name: &str, arguments: &[String], folder: &Path) -> Program {
-        let ftq = Path::new(env!("CARGO_BIN_EXE_ftq")).parent().unwrap();
-        let path = std::env::var("PATH").unwrap();
-        let output = folder.join(name).with_extension("txt");
-        // A pipe would stay open for as long as any process that the script has started.
-        let file = File::create(&output).unwrap();
-        let child = Command::new("sh")
-            // Prints each command, so that the output shows where the script stopped.
-            .arg("-x")
-            .arg(released(release).canonicalize().unwrap().join("programs").join(name))
-            .args(arguments)
-            .current_dir(folder)
-            .env("PATH", format!("{}:{path}", ftq.display()))
-            .stdin(Stdio::null())
-            .stdout(file.try_clone().unwrap())
-            .stderr(file)
-            .process_group(0)
-            .spawn()
-            .unwrap();
-        Program { child, output }
-    }
-
-    /// Waits until it ends, and checks that it found nothing missing.
-    fn succeeds(mut self) {
-        let status = eventually(WITHIN, "the program ends", || self.child.try_wait().unwrap());
-        assert!(status.success(), "{status}:\n{}", self.last_lines());
-    }
-
-    /// Does the same, but returns `None` if it stopped at a transfer that missed its deadline. On a busy machine, that is the right answer.
-    fn succeeds_unless_late(mut self) -> Option<()> {
-        let status = eventually(WITHIN, "the program ends", || self.child.try_wait().unwrap());
-        let is_late = !status.success() && self.last_lines().contains("did not become leader in time");
-        (!is_late).then(|| self.succeeds())
-    }
-
-    fn last_lines(&self) -> String {
-        let output = fs::read_to_string(&self.output).unwrap_or_default();
-        let lines: Vec<&str> = output.lines().collect();
-        lines[lines.len().saturating_sub(20)..].join("\n")
-    }
-}
-
-impl Drop for Program {
-    /// Ends it with every process that it has started, if it still runs.
-    fn drop(&mut self) {
-        if let Ok(None) = self.child.try_wait() {
-            eprintln!("killed after:\n{}", self.last_lines());
-            let group = format!("-{}", self.child.id());
-            let _ = Command::new("kill").args(["-KILL", "--", &group]).status();
-            let _ = self.child.wait();
-        }
-    }
+/// Runs a shell script of a release in this folder, with `ftq` on the PATH, and checks that it found nothing missing.
+///
+/// Returns `None` if it stopped at a transfer that missed its deadline. On a busy machine, that is the right answer.
+fn run_script(release: &str, name: &str, arguments: &[String], folder: &Path) -> Option<()> {
+    let path = format!(
+        "{}:{}",
+        Path::new(FTQ).parent().unwrap().display(),
+        std::env::var("PATH").unwrap()
+    );
+    let script = released(release).canonicalize().unwrap().join("programs").join(name);
+    let mut shell = command("sh");
+    // With -x, the output shows where the script stopped.
+    shell
+        .args(["-c", "exec sh -x \"$0\" \"$@\" 2>&1"])
+        .arg(script)
+        .args(arguments);
+    let ended = shell.current_dir(folder).env("PATH", path).start().finish();
+    let output = String::from_utf8_lossy(&ended.stdout);
+    let lines: Vec<&str> = output.lines().collect();
+    let last = lines[lines.len().saturating_sub(20)..].join("\n");
+    let is_late = last.contains("did not become leader in time");
+    assert!(ended.status.success() || is_late, "{}:\n{last}", ended.status);
+    ended.status.success().then_some(())
 }
 
 #[test]
@@ -306,7 +269,7 @@ fn run_commands(release: &str) -> Option<()> {
         .iter()
         .map(|node| format!("{}:{}", node.host, node.port));
     let addresses: Vec<String> = [format!("127.0.0.1:{port}")].into_iter().chain(others).collect();
-    Program::start(release, "commands.sh", &addresses, folder.path()).succeeds_unless_late()
+    run_script(release, "commands.sh", &addresses, folder.path())
 }
 
 /// The list has those of the earlier release, too.
@@ -323,19 +286,19 @@ fn the_help_has_every_command_and_flag_of_release_e1f0757() {
                 "{line}: {help}"
             );
         } else {
-            let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
+            help = command(FTQ)
                 .args(line.split_whitespace().skip(1))
                 .arg("--help")
-                .output()
-                .unwrap();
-            assert!(output.status.success(), "{line}: {output:?}");
-            help = String::from_utf8(output.stdout).unwrap();
+                .succeed();
         }
     }
 }
 
 #[test]
 fn scripts_with_every_http_route_of_each_release_run() {
+    if !has("curl") {
+        return;
+    }
     let folder = tempfile::tempdir().unwrap();
     let servers = Servers::started(3);
     servers.leader_within(WITHIN);
@@ -344,20 +307,19 @@ fn scripts_with_every_http_route_of_each_release_run() {
     for (server, more) in [(&node, &["7", "/health", "/metrics"][..]), (&front, &["8", "/health"])] {
         let arguments = [&[server.as_str()], more].concat();
         let arguments: Vec<String> = arguments.into_iter().map(str::to_owned).collect();
-        Program::start("e68f273", "http.sh", &arguments, folder.path()).succeeds();
+        run_script("e68f273", "http.sh", &arguments, folder.path()).expect("the script has no transfer");
     }
     // A node that never starts: only its address is used.
     let spare = addresses(&Servers::new(1)).remove(0).replace("http://", "");
     // The script changes no member before its transfers, so it can start again.
-    with_timely_transfers(|| {
-        Program::start("e1f0757", "http.sh", &[node.clone(), spare.clone()], folder.path()).succeeds_unless_late()
-    });
-    let now: Value = ureq::get(format!("{node}/openapi.json"))
-        .call()
-        .unwrap()
-        .body_mut()
-        .read_json()
-        .unwrap();
+    with_timely_transfers(|| run_script("e1f0757", "http.sh", &[node.clone(), spare.clone()], folder.path()));
+}
+
+#[test]
+fn the_openapi_document_has_all_that_each_release_had() {
+    let servers = Servers::started(1);
+    servers.leader_within(WITHIN);
+    let (_, now) = get(&addresses(&servers)[0], "/openapi.json");
     for release in RELEASES {
         let then: Value = serde_json::from_slice(&fs::read(released(release).join("openapi.json")).unwrap()).unwrap();
         assert_eq!(missing(&then, &now), Vec::<String>::new(), "{release}");

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Output};
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -23,9 +23,9 @@ use tempfile::TempDir;
 
 use crate::http::{addresses, health};
 use crate::namespaces::Network;
+use crate::process::{FTQ, Run as _, closed_pipe, command, ftq_command, send};
+use crate::waiting::{WITHIN, eventually};
 
-/// The time for each expected event. Busy machines need much.
-pub(crate) const WITHIN: Duration = Duration::from_secs(60);
 /// The time for which a client tries an operation.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -58,7 +58,7 @@ impl Servers {
         Servers {
             small_disk: None,
             config: Arc::new(ClusterConfig::read(&file).unwrap()),
-            supervisor: Supervisor::new(Path::new(env!("CARGO_BIN_EXE_ftq")), &file),
+            supervisor: Supervisor::new(Path::new(FTQ), &file),
             folder,
         }
     }
@@ -106,14 +106,10 @@ impl Servers {
 
     /// Runs `ftq store`. Returns its exit code, and everything that it prints.
     pub(crate) fn store(&self, args: &[&str]) -> (i32, String) {
-        let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
-            .args(["store", args[0], "--config"])
+        ftq_command(&["store", args[0], "--config"])
             .arg(self.file())
             .args(&args[1..])
-            .output()
-            .unwrap();
-        let printed = [output.stdout, output.stderr].concat();
-        (output.status.code().unwrap(), String::from_utf8(printed).unwrap())
+            .code_and_text()
     }
 
     pub(crate) fn folder(&self) -> &Path {
@@ -168,28 +164,14 @@ impl Servers {
     }
 
     pub(crate) fn ftq_within(&self, seconds: &str, args: &[&str], input: &str) -> Output {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_ftq"))
-            .args(["client", "--patience", seconds, "--config"])
-            .arg(self.file())
-            .args(args)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap();
-        child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
-        child.wait_with_output().unwrap()
+        self.client_command(seconds, args).run_with_input(input)
     }
-}
 
-pub(crate) fn eventually<T>(limit: Duration, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let since = Instant::now();
-    loop {
-        if let Some(found) = look() {
-            return found;
-        }
-        assert!(since.elapsed() < limit, "not within {limit:?}: {what}");
-        thread::sleep(Duration::from_millis(5));
+    /// Returns `ftq client` with a patience of so many seconds.
+    pub(crate) fn client_command(&self, seconds: &str, args: &[&str]) -> Command {
+        let mut command = ftq_command(&["client", "--patience", seconds, "--config"]);
+        command.arg(self.file()).args(args);
+        command
     }
 }
 
@@ -332,6 +314,10 @@ pub(crate) fn nothing_is_lost(mut servers: Servers, meanwhile: impl FnOnce(&mut 
     let mut found = Vec::new();
     while let Ok(Answer::Item(item)) = call(&client, CLIENTS, Operation::Write(Write::Pop { qid })).result {
         found.push(item);
+        assert!(
+            found.len() as u64 <= PUSHES,
+            "the queue has more items than were pushed"
+        );
     }
     assert_eq!(found.len() as u64, PUSHES);
     for number in 0..i64::from(CLIENTS) {
@@ -416,13 +402,10 @@ fn slow_peer() {
     nothing_is_lost(Servers::started(3), |servers, progress| {
         let leader = servers.leader_within(WITHIN);
         let slow = servers.config.members().into_iter().find(|id| *id != leader).unwrap();
-        let signal = |name: &str| {
-            let pid = servers.supervisor.pid(slow).unwrap().to_string();
-            assert!(Command::new("kill").args([name, &pid]).status().unwrap().success());
-        };
-        signal("-STOP");
+        let process = servers.supervisor.pid(slow).unwrap();
+        send("STOP", process);
         progress.more(1_000);
-        signal("-CONT");
+        send("CONT", process);
         progress.more(PUSHES);
         eventually(WITHIN, "it has what the others have", || {
             let states = servers.states();
@@ -493,16 +476,20 @@ fn clients_and_readiness_name_a_full_disk() {
 pub(crate) fn mount_small_disk(servers: &mut Servers, id: NodeId) -> Option<PathBuf> {
     let folder = servers.config.folder_of(id);
     fs::create_dir_all(&folder).unwrap();
-    let mounted = Command::new("mount")
-        .args(["-t", "tmpfs", "-o", "size=1m", "tmpfs"])
-        .arg(&folder)
-        .output();
-    if !mounted.is_ok_and(|output| output.status.success()) {
+    if !mount_tmpfs("size=1m", &folder) {
         eprintln!("skipped: only root can mount a small disk");
         return None;
     }
     servers.small_disk = Some(Mounted(folder.clone()));
     Some(folder)
+}
+
+/// Mounts a disk in memory. Reports whether the system allows it.
+pub(crate) fn mount_tmpfs(options: &str, folder: &Path) -> bool {
+    command("mount")
+        .args(["-t", "tmpfs", "-o", options, "tmpfs"])
+        .arg(folder)
+        .works()
 }
 
 /// Fills a small disk. Returns the file that takes the space.
@@ -518,7 +505,7 @@ struct Mounted(PathBuf);
 
 impl Drop for Mounted {
     fn drop(&mut self) {
-        let _ = Command::new("umount").arg("--lazy").arg(&self.0).status();
+        command("umount").arg("--lazy").arg(&self.0).works();
     }
 }
 
@@ -584,9 +571,9 @@ fn store_shows_copies_converts_and_checks_the_data() {
 fn an_answer_that_cannot_be_printed_is_not_lost() {
     let servers = Servers::started(1);
     assert!(servers.ftq(&[], "create_queue 7\npush 1 42\n").status.success());
-    let mut pop = Command::new(env!("CARGO_BIN_EXE_ftq"));
+    let mut pop = command(FTQ);
     pop.args(["client", "--config"]).arg(servers.file()).args(["pop", "1"]);
-    let output = pop.stdout(fs::File::create("/dev/full").unwrap()).output().unwrap();
+    let output = pop.stdout(fs::File::create("/dev/full").unwrap()).run();
     assert_eq!(output.status.code(), Some(3), "2 would say that nothing was done");
     assert!(String::from_utf8_lossy(&output.stderr).contains("The last answer was: 42"));
 }
@@ -636,11 +623,9 @@ fn the_client_prints_answers_and_has_the_right_exit_code() {
 fn health_asks_a_node_at_its_own_loopback_address() {
     let servers = Servers::started(1);
     servers.leader_within(WITHIN);
-    let health = Command::new(env!("CARGO_BIN_EXE_ftq"))
-        .args(["health", "--id", "1", "--config"])
+    let health = ftq_command(&["health", "--id", "1", "--config"])
         .arg(servers.file())
-        .output()
-        .unwrap();
+        .run();
     assert_eq!(health.stdout, b"ok\n", "{}", String::from_utf8_lossy(&health.stderr));
 }
 
@@ -665,12 +650,10 @@ fn a_client_with_another_secret_is_refused() {
     let other = text.replace(secret, "secret = \"another, as long as needed\"");
     let file = servers.folder.path().join("other.toml");
     fs::write(&file, other).unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
-        .args(["client", "--patience", "8", "--config"])
+    let output = ftq_command(&["client", "--patience", "8", "--config"])
         .arg(&file)
         .args(["qsize", "1"])
-        .output()
-        .unwrap();
+        .run();
     let error = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2));
     assert!(error.contains("does not know the cluster's secret"), "{error}");
@@ -747,18 +730,15 @@ fn bad_peer() {
 #[test]
 fn supervisor_killed() {
     let servers = Servers::new(3);
-    let mut supervisor = Command::new(env!("CARGO_BIN_EXE_ftq"))
-        .args(["cluster", "--dir"])
-        .arg(servers.folder.path())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    drop((supervisor.stdout.take(), supervisor.stderr.take()));
+    let mut cluster = ftq_command(&["cluster", "--dir"]);
+    let mut supervisor = cluster
+        .arg(servers.folder())
+        .stdout(closed_pipe())
+        .stderr(closed_pipe())
+        .start();
     let client = servers.client();
     new_queue(&client, 7);
-    supervisor.kill().unwrap();
-    supervisor.wait().unwrap();
+    supervisor.stop("KILL");
     // A node holds its lock until it ends.
     for id in servers.config.members() {
         let lock = fs::File::open(servers.config.folder_of(id).join("lock")).unwrap();

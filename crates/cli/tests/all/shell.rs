@@ -2,18 +2,11 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Stdio};
 
 use tempfile::TempDir;
 
-fn ftq(arguments: &[&str]) -> String {
-    let output = Command::new(env!("CARGO_BIN_EXE_ftq"))
-        .args(arguments)
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{arguments:?}");
-    String::from_utf8(output.stdout).unwrap()
-}
+use crate::process::{Run as _, command, ftq_command};
+use crate::tools::has;
 
 /// Returns what the completion script offers in `folder` for the last of these words. If it offers nothing, `bash` offers names of files.
 fn offered(script: &Path, folder: &Path, words: &[&str]) -> Vec<String> {
@@ -26,24 +19,25 @@ fn offered(script: &Path, folder: &Path, words: &[&str]) -> Vec<String> {
         "$function" ftq "${COMP_WORDS[COMP_CWORD]}" "${COMP_WORDS[COMP_CWORD - 1]}"
         for word in "${COMPREPLY[@]}"; do echo "$word"; done
     "#;
-    let output = Command::new("bash")
+    let output = command("bash")
         .args(["--norc", "-c", COMPLETE])
         .arg(script)
         .arg("ftq")
         .args(words)
         .current_dir(folder)
-        .stderr(Stdio::null())
-        .output()
-        .unwrap();
+        .run();
     let lines = String::from_utf8(output.stdout).unwrap();
     lines.lines().map(str::to_owned).collect()
 }
 
 #[test]
 fn bash_completes_names_of_files() {
+    if !has("bash") {
+        return;
+    }
     let folder = TempDir::new().unwrap();
     let script = folder.path().join("ftq.bash");
-    fs::write(&script, ftq(&["completions", "bash"])).unwrap();
+    fs::write(&script, ftq_command(&["completions", "bash"]).succeed()).unwrap();
     fs::write(folder.path().join("my run.ftq"), "").unwrap();
     let offered = |words: &[&str]| offered(&script, folder.path(), words);
     for command in ["open", "replay", "export", "merge"] {
@@ -68,7 +62,7 @@ fn bash_completes_names_of_files() {
 fn the_manual_page_keeps_the_columns_of_examples() {
     /// A terminal has 80 columns, and `man` indents text by 7.
     const WIDTH: usize = 73;
-    let page = ftq(&["man"]);
+    let page = ftq_command(&["man"]).succeed();
     let mut tables = Vec::new();
     let mut is_table = false;
     for line in page.lines() {
@@ -120,7 +114,7 @@ fn help_fits_a_small_terminal() {
     ] {
         for flag in ["-h", "--help"] {
             let arguments: Vec<&str> = command.split_whitespace().chain([flag]).collect();
-            for line in ftq(&arguments).lines() {
+            for line in ftq_command(&arguments).succeed().lines() {
                 assert!(line.chars().count() <= 80, "{arguments:?}: {line}");
             }
         }

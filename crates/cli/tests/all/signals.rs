@@ -2,40 +2,15 @@
 #![cfg(unix)]
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{BufRead, BufReader, Read};
+use std::io;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
-use std::sync::mpsc;
-use std::thread;
-use std::time::{Duration, Instant};
+use std::process::Output;
 
 use serde_json::Value;
 
-/// The time that a command has to end after a signal. A second is usual, but a busy machine needs more.
-const ENDS_WITHIN: Duration = Duration::from_secs(60);
-
-fn ftq(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_ftq"));
-    command.args(arguments).stdin(Stdio::null());
-    command
-}
-
-fn output(arguments: &[&str]) -> Output {
-    ftq(arguments).output().expect("the command was built")
-}
-
-/// Returns the exit code, and the object on standard output.
-#[track_caller]
-fn json(output: &Output) -> (i32, Value) {
-    let said = String::from_utf8_lossy(&output.stdout);
-    let object = serde_json::from_str(&said).unwrap_or_else(|error| {
-        panic!(
-            "standard output must be one object ({error}): {said}\n{}",
-            String::from_utf8_lossy(&output.stderr)
-        )
-    });
-    (output.status.code().expect("it ended by itself"), object)
-}
+use crate::command::{ftq, json, json_of};
+use crate::process::{FTQ, Process, Run as _, closed_pipe, command, ftq_command, send};
+use crate::waiting::{WITHIN, eventually};
 
 /// Returns an empty folder for one test.
 fn folder(name: &str) -> PathBuf {
@@ -45,58 +20,40 @@ fn folder(name: &str) -> PathBuf {
     folder
 }
 
-fn start(arguments: &[&str]) -> Child {
-    let mut command = ftq(arguments);
-    command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    command.spawn().expect("the command was built")
+fn start(arguments: &[&str]) -> Process {
+    ftq_command(arguments).start()
 }
 
-pub(crate) fn send(signal: &str, process: u32) {
-    let sent = Command::new("kill")
-        .arg(format!("-{signal}"))
-        .arg(process.to_string())
-        .status();
-    assert!(sent.unwrap().success());
+/// Sends a signal to a command, and returns its output.
+#[track_caller]
+fn interrupt(child: Process, signal: &str) -> Output {
+    send(signal, child.id());
+    child.finish()
 }
 
 /// Waits until a file exists.
-fn wait_for(path: &Path) {
-    let began = Instant::now();
-    while !path.exists() && began.elapsed() < ENDS_WITHIN {
-        thread::sleep(Duration::from_millis(2));
-    }
-}
-
-/// Waits until the command handles signals, and a little longer.
-fn wait_until_signals_are_handled(child: &Child) {
-    let began = Instant::now();
-    let path = format!("/proc/{}/status", child.id());
-    let is_handled = |status: &str| {
-        let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:"));
-        let mask = caught.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
-        // SIGTERM is the fifteenth.
-        mask.is_some_and(|mask| mask >> 14 & 1 == 1)
-    };
-    while fs::read_to_string(&path).is_ok_and(|status| !is_handled(&status)) && began.elapsed() < ENDS_WITHIN {
-        thread::sleep(Duration::from_millis(10));
-    }
-    thread::sleep(Duration::from_millis(200));
-}
-
-/// Waits until a command has ended, and returns its output.
 #[track_caller]
-pub(crate) fn wait(child: Child) -> Output {
-    let id = child.id();
-    let (sender, output) = mpsc::channel();
-    // The thread reads the output meanwhile, because it can be more than a pipe holds.
-    thread::spawn(move || sender.send(child.wait_with_output()));
-    match output.recv_timeout(ENDS_WITHIN) {
-        Ok(ended) => ended.unwrap(),
-        Err(_) => {
-            let _ = Command::new("kill").args(["-KILL", &id.to_string()]).status();
-            panic!("the command still runs long after the signal");
-        }
-    }
+fn wait_for(path: &Path) {
+    eventually(WITHIN, text(path), || path.exists().then_some(()));
+}
+
+/// Waits until the command handles signals, and has then worked for a while.
+fn wait_until_it_works(child: &Process) {
+    /// A tenth of a second, in the ticks of `/proc`.
+    const WORK: u64 = 10;
+    let read = |name: &str| fs::read_to_string(format!("/proc/{}/{name}", child.id())).unwrap();
+    eventually(WITHIN, "the command handles signals", || {
+        let status = read("status");
+        let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:"))?;
+        // SIGTERM is the fifteenth.
+        (u64::from_str_radix(caught.trim(), 16).ok()? >> 14 & 1 == 1).then_some(())
+    });
+    // The fourteenth field is the processor time.
+    let worked = || read("stat").split(' ').nth(13).unwrap().parse::<u64>().unwrap();
+    let before = worked();
+    eventually(WITHIN, "the command works", || {
+        (worked() >= before + WORK).then_some(())
+    });
 }
 
 fn text(path: &Path) -> &str {
@@ -125,17 +82,17 @@ fn finds<'a>(trace: &'a str, more: &[&'a str]) -> Vec<&'a str> {
 fn the_report_of_fuzz_is_that_of_the_saved_run() {
     let folder = folder("reported");
     let (small, original) = (folder.join("my run.ftq"), folder.join("my run.original.ftq"));
-    let (code, found) = json(&output(&finds(text(&small), &[])));
+    let (code, found) = json(&finds(text(&small), &[]));
     assert_eq!(code, 1, "{found}");
     for (file, reported) in [(&small, &found), (&original, &found["original"])] {
-        let (code, replayed) = json(&output(&["replay", text(file), "--json"]));
+        let (code, replayed) = json(&["replay", text(file), "--json"]);
         assert_eq!(code, 1);
         assert_eq!(
             (&replayed["violations"][0], &replayed["trace_hash"]),
             (&reported["violation"], &reported["trace_hash"])
         );
     }
-    let (_, replayed) = json(&output(&["replay", text(&original), "--until", "violation", "--json"]));
+    let (_, replayed) = json(&["replay", text(&original), "--until", "violation", "--json"]);
     assert!(replayed["told"].as_array().unwrap().len() > 10, "{replayed}");
     // The length is that up to the violation, not only that of the load.
     assert_eq!(found["shrunk"]["seconds"], found["violation"]["at"]);
@@ -151,8 +108,8 @@ fn the_report_of_fuzz_is_that_of_the_saved_run() {
     assert_eq!(found["notes"], serde_json::json!([]));
     // Both commands work in a shell.
     for line in [&found["repeat"], &found["original"]["repeat"]] {
-        let line = line.as_str().unwrap().replacen("ftq", env!("CARGO_BIN_EXE_ftq"), 1);
-        let pasted = Command::new("sh").args(["-c", &line]).output().unwrap();
+        let line = line.as_str().unwrap().replacen("ftq", FTQ, 1);
+        let pasted = command("sh").args(["-c", &line]).run();
         assert_eq!(pasted.status.code(), Some(1), "{line}");
     }
 }
@@ -163,7 +120,7 @@ fn fuzz_prints_the_command_that_shows_the_run_on_the_page() {
     let saved = folder.join("my run.ftq");
     let mut arguments = finds(text(&saved), &[]);
     arguments.retain(|argument| *argument != "--json");
-    let printed = String::from_utf8(output(&arguments).stdout).unwrap();
+    let printed = String::from_utf8(ftq(&arguments).stdout).unwrap();
     assert!(
         printed.contains(&format!("look at it: ftq open '{}'\n", text(&saved))),
         "{printed}"
@@ -175,7 +132,7 @@ fn the_result_is_the_same_on_any_number_of_threads() {
     let folder = folder("threads");
     let trace = folder.join("x.ftq");
     let result_with = |jobs: &str| {
-        let (code, mut found) = json(&output(&finds(text(&trace), &["--jobs", jobs])));
+        let (code, mut found) = json(&finds(text(&trace), &["--jobs", jobs]));
         assert_eq!(code, 1);
         found["wall_seconds"] = 0.into();
         found
@@ -190,9 +147,8 @@ fn the_result_is_the_same_on_any_number_of_threads() {
 #[test]
 fn after_ctrl_c_a_search_of_all_states_says_how_far_it_came() {
     let child = start(&["explore", "--terms", "9", "--jobs", "1", "--json"]);
-    wait_until_signals_are_handled(&child);
-    send("INT", child.id());
-    let (code, answer) = json(&wait(child));
+    wait_until_it_works(&child);
+    let (code, answer) = json_of(&interrupt(child, "INT"));
     assert_eq!((code, &answer["stopped_by"]), (130, &"signal".into()), "{answer}");
     assert!(
         answer["states"].as_u64() > Some(0) && answer["complete"] == false,
@@ -216,9 +172,8 @@ fn after_a_signal_the_result_so_far_is_printed() {
             text(&trace),
             "--json",
         ]);
-        thread::sleep(Duration::from_millis(500));
-        send(signal, child.id());
-        let (ended, figures) = json(&wait(child));
+        wait_until_it_works(&child);
+        let (ended, figures) = json_of(&interrupt(child, signal));
         assert_eq!(
             (ended, &figures["interrupted"]),
             (code, &true.into()),
@@ -227,9 +182,8 @@ fn after_a_signal_the_result_so_far_is_printed() {
         assert!(!trace.exists());
     }
     let child = start(&["sim", "--seconds", "80000", "--json"]);
-    thread::sleep(Duration::from_millis(300));
-    send("TERM", child.id());
-    let (ended, figures) = json(&wait(child));
+    wait_until_it_works(&child);
+    let (ended, figures) = json_of(&interrupt(child, "TERM"));
     assert_eq!((ended, &figures["linearizable"]), (143, &Value::Null));
     assert_eq!(fs::read_dir(&folder).unwrap().count(), 0, "nothing is left behind");
 }
@@ -239,32 +193,31 @@ fn after_a_signal_the_result_so_far_is_printed() {
 fn every_command_says_that_a_signal_interrupted_it() {
     let folder = folder("commands");
     let (long, table) = (folder.join("long.ftq"), folder.join("table.md"));
-    let child = start(&[
-        "sim",
-        "--seconds",
-        "10000",
-        "--rate",
-        "20",
-        "--trace",
-        text(&long),
-        "--json",
-    ]);
-    wait_for(&long);
     fs::write(&table, "what was there").unwrap();
     let hunt = ["ablations", "--jobs", "1", "--rule", "commit_own_term_only", "--json"];
-    let children = [
-        child,
-        start(&[&hunt[..], &["--table", text(&table)]].concat()),
-        start(&["bench", "core", "--json"]),
-        start(&["replay", text(&long), "--json"]),
-        start(&["replay", text(&long), "--at", "5999", "--json"]),
-        start(&["replay", text(&long), "--until", "violation", "--json"]),
-    ];
-    for child in children {
-        wait_until_signals_are_handled(&child);
-        send("TERM", child.id());
-        let ended = wait(child);
-        let (code, object) = json(&ended);
+    for arguments in [
+        // The simulation saves its whole scenario when it starts.
+        &[
+            "sim",
+            "--seconds",
+            "10000",
+            "--rate",
+            "20",
+            "--trace",
+            text(&long),
+            "--json",
+        ][..],
+        &[&hunt[..], &["--table", text(&table)]].concat(),
+        &["bench", "core", "--json"],
+        &["replay", text(&long), "--json"],
+        &["replay", text(&long), "--at", "5999", "--json"],
+        &["replay", text(&long), "--until", "violation", "--json"],
+    ] {
+        let child = start(arguments);
+        wait_for(&long);
+        wait_until_it_works(&child);
+        let ended = interrupt(child, "TERM");
+        let (code, object) = json_of(&ended);
         assert_eq!((code, &object["interrupted"]), (143, &true.into()), "{object}");
         let said = String::from_utf8_lossy(&ended.stderr);
         assert!(said.contains("interrupted by a signal"), "{said}");
@@ -280,23 +233,20 @@ fn every_command_says_that_a_signal_interrupted_it() {
 /// Devices and pipes do not report their length.
 #[test]
 fn an_endless_file_is_refused_with_little_memory() {
-    let program = env!("CARGO_BIN_EXE_ftq");
     for line in [
         "replay /dev/zero",
         "replay /dev/zero --at 1",
         "export /dev/zero --to jsonl",
         "replay /dev/stdin < /dev/zero",
     ] {
-        let began = Instant::now();
-        let shell = format!("ulimit -v 200000; exec '{program}' {line}");
-        let ended = Command::new("sh").args(["-c", &shell]).output().unwrap();
+        let shell = format!("ulimit -v 200000; exec '{FTQ}' {line}");
+        let ended = command("sh").args(["-c", &shell]).start().finish();
         let said = String::from_utf8_lossy(&ended.stderr);
         assert_eq!(ended.status.code(), Some(2), "{line}: {said}");
         assert!(
             said.contains("longer than a run") && said.lines().count() == 1,
             "{line}: {said}"
         );
-        assert!(began.elapsed() < ENDS_WITHIN);
     }
 }
 
@@ -320,11 +270,10 @@ fn a_signal_during_the_reduction_loses_nothing() {
             "--json",
         ]);
         wait_for(&folder.join(format!("{number}.original.ftq")));
-        send("INT", child.id());
-        let (code, found) = json(&wait(child));
+        let (code, found) = json_of(&interrupt(child, "INT"));
         assert_eq!(code, 1, "{found}");
         assert!(found["seed"].is_string() && found["file"] == text(&trace), "{found}");
-        assert_eq!(output(&["replay", text(&trace)]).status.code(), Some(1));
+        assert_eq!(ftq(&["replay", text(&trace)]).status.code(), Some(1));
         found["shrunk"]["cut_short_by"] == "a signal"
     });
     assert!(tries.any(|was_cut_short| was_cut_short));
@@ -334,21 +283,20 @@ fn a_signal_during_the_reduction_loses_nothing() {
 fn a_file_that_cannot_be_written_is_refused_before_any_work() {
     let folder = folder("refused");
     for path in ["/nowhere/x.ftq", text(&folder)] {
-        let began = Instant::now();
-        let ended = output(&["fuzz", "--seeds", "0..100000", "--trace", path]);
+        let ended = start(&["fuzz", "--seeds", "0..100000", "--trace", path]).finish();
         assert_eq!(ended.status.code(), Some(2));
-        assert!(began.elapsed() < ENDS_WITHIN && ended.stdout.is_empty());
+        assert!(ended.stdout.is_empty());
         let said = String::from_utf8_lossy(&ended.stderr);
         assert!(said.contains("cannot be written") && !said.contains(".ftq-"), "{said}");
     }
-    let table = output(&["ablations", "--rule", "vote_once", "--table", "/nowhere/table.md"]);
+    let table = ftq(&["ablations", "--rule", "vote_once", "--table", "/nowhere/table.md"]);
     assert_eq!((table.status.code(), table.stdout.len()), (Some(2), 0));
 }
 
 /// The disk can become full during the search.
 #[test]
 fn a_violation_is_reported_even_if_its_run_cannot_be_saved() {
-    let (code, found) = json(&output(&finds("/dev/full", &[])));
+    let (code, found) = json(&finds("/dev/full", &[]));
     assert_eq!(code, 1);
     assert_eq!(
         (&found["file"], &found["violation"]),
@@ -357,7 +305,7 @@ fn a_violation_is_reported_even_if_its_run_cannot_be_saved() {
     let repeat = found["repeat"].as_str().unwrap();
     assert!(repeat.starts_with("ftq sim --seed "), "{repeat}");
     let args: Vec<&str> = repeat.split(' ').skip(1).collect();
-    assert_eq!(output(&args).status.code(), Some(1));
+    assert_eq!(ftq(&args).status.code(), Some(1));
     assert!(
         found["notes"][0].as_str().unwrap().contains("was not written"),
         "{found}"
@@ -391,7 +339,7 @@ fn the_largest_seeds_can_be_run() {
             text(&trace),
             "--json",
         ]);
-        let (_, figures) = json(&wait(child));
+        let (_, figures) = json_of(&child.finish());
         assert_eq!((&figures["runs"], &figures["seeds"]), (&runs.into(), &written.into()));
     }
 }
@@ -430,7 +378,7 @@ fn exports(saved: &str) -> Vec<Vec<&str>> {
 
 fn saved_run(folder: &Path) -> PathBuf {
     let saved = folder.join("saved.ftq");
-    let made = output(&["sim", "--seconds", "3", "--nodes", "3", "--trace", text(&saved)]);
+    let made = ftq(&["sim", "--seconds", "3", "--nodes", "3", "--trace", text(&saved)]);
     assert_eq!(made.status.code(), Some(0));
     saved
 }
@@ -443,17 +391,14 @@ fn a_closed_pipe_is_no_error() {
     let mut commands = commands(text(&saved));
     commands.push(finds(text(&found), &[]));
     for arguments in commands {
-        let mut child = start(&arguments);
-        drop(child.stdout.take());
-        let code = child.wait().unwrap().code();
-        let mut said = String::new();
-        child.stderr.take().unwrap().read_to_string(&mut said).unwrap();
+        let ended = ftq_command(&arguments).stdout(closed_pipe()).run();
+        let (code, said) = (ended.status.code(), String::from_utf8(ended.stderr).unwrap());
         assert!(matches!(code, Some(0 | 1)), "{arguments:?}: {code:?}: {said}");
         assert!(!said.contains("panic"), "{arguments:?}: {said}");
     }
     // The exit code still tells of a violation.
     let broken = folder.join("broken.ftq");
-    output(&[
+    ftq(&[
         "sim",
         "--seed",
         "0",
@@ -465,18 +410,17 @@ fn a_closed_pipe_is_no_error() {
         text(&broken),
     ]);
     for arguments in exports(text(&broken)) {
-        let mut child = start(&arguments);
-        drop(child.stdout.take());
-        assert_eq!(child.wait().unwrap().code(), Some(1), "{arguments:?}");
+        let ended = ftq_command(&arguments).stdout(closed_pipe()).run();
+        assert_eq!(ended.status.code(), Some(1), "{arguments:?}");
     }
     // The reader can also close the pipe later.
-    let mut child = start(&["export", text(&saved), "--to", "jsonl"]);
-    let mut line = String::new();
-    BufReader::new(child.stdout.take().unwrap())
-        .read_line(&mut line)
-        .unwrap();
+    let (pipe, output) = io::pipe().unwrap();
+    let mut export = ftq_command(&["export", text(&saved), "--to", "jsonl"])
+        .stdout(output)
+        .start();
+    let line = command("head").args(["-n", "1"]).stdin(pipe).succeed();
     assert!(line.starts_with('{'));
-    assert_eq!(child.wait().unwrap().code(), Some(0));
+    assert_eq!(export.exit_code(), Some(0));
 }
 
 #[test]
@@ -485,7 +429,7 @@ fn a_full_disk_gives_one_line_of_error() {
     let saved = saved_run(&folder);
     for arguments in commands(text(&saved)) {
         let full = || OpenOptions::new().write(true).open("/dev/full").unwrap();
-        let ended = ftq(&arguments).stdout(full()).output().unwrap();
+        let ended = ftq_command(&arguments).stdout(full()).run();
         let said = String::from_utf8(ended.stderr).unwrap();
         assert_eq!(ended.status.code(), Some(2), "{arguments:?}: {said}");
         assert!(
@@ -493,13 +437,13 @@ fn a_full_disk_gives_one_line_of_error() {
             "{arguments:?}: {said}"
         );
         // If standard error is full, too, the command must not panic.
-        let silent = ftq(&arguments).stdout(full()).stderr(full()).status().unwrap();
-        assert_eq!(silent.code(), Some(2), "{arguments:?}");
+        let silent = ftq_command(&arguments).stdout(full()).stderr(full()).run();
+        assert_eq!(silent.status.code(), Some(2), "{arguments:?}");
     }
     // A violation is then reported on standard error.
     let found = folder.join("found.ftq");
     let full: File = OpenOptions::new().write(true).open("/dev/full").unwrap();
-    let ended = ftq(&finds(text(&found), &[])).stdout(full).output().unwrap();
+    let ended = ftq_command(&finds(text(&found), &[])).stdout(full).run();
     let said = String::from_utf8(ended.stderr).unwrap();
     assert_eq!(ended.status.code(), Some(2));
     assert!(
@@ -513,7 +457,7 @@ fn in_json_seeds_are_text() {
     let folder = folder("objects");
     let saved = folder.join("saved.ftq");
     let seed = "9007199254740993";
-    let (code, figures) = json(&output(&[
+    let (code, figures) = json(&[
         "sim",
         "--seed",
         seed,
@@ -522,11 +466,11 @@ fn in_json_seeds_are_text() {
         "--trace",
         text(&saved),
         "--json",
-    ]));
+    ]);
     assert_eq!((code, &figures["seed"]), (0, &seed.into()));
-    let (_, replayed) = json(&output(&["replay", text(&saved), "--until", "violation", "--json"]));
+    let (_, replayed) = json(&["replay", text(&saved), "--until", "violation", "--json"]);
     assert_eq!(replayed["seed"], seed);
-    let (_, shown) = json(&output(&["replay", text(&saved), "--at", "2", "--json"]));
+    let (_, shown) = json(&["replay", text(&saved), "--at", "2", "--json"]);
     assert_eq!(
         shown["nodes"].as_array().map(Vec::len),
         figures["nodes"].as_u64().map(|nodes| nodes as usize)
@@ -543,7 +487,7 @@ fn an_export_never_overwrites_its_own_run() {
     fs::hard_link(&saved, &hard).unwrap();
     let other = folder.join("../over/./saved.ftq");
     for out in [&saved, &soft, &hard, &other] {
-        let ended = output(&["export", text(&saved), "--to", "jsonl", "--out", text(out)]);
+        let ended = ftq(&["export", text(&saved), "--to", "jsonl", "--out", text(out)]);
         assert_eq!(ended.status.code(), Some(2), "{out:?}");
         assert!(String::from_utf8_lossy(&ended.stderr).contains("is the run itself"));
         assert_eq!(fs::read(&saved).unwrap(), before);
@@ -554,22 +498,24 @@ fn an_export_never_overwrites_its_own_run() {
 fn a_file_appears_when_it_is_complete() {
     let folder = folder("whole");
     let saved = folder.join("long.ftq");
-    output(&["sim", "--seconds", "1", "--trace", text(&saved)]);
+    ftq(&["sim", "--seconds", "1", "--trace", text(&saved)]);
     let long = folder.join("longer.ftq");
     let child = start(&["sim", "--seconds", "2000", "--trace", text(&long)]);
     wait_for(&long);
-    send("INT", child.id());
-    wait(child);
+    interrupt(child, "INT");
     let out = folder.join("out.jsonl");
     fs::write(&out, "what was there").unwrap();
     let child = start(&["export", text(&long), "--to", "jsonl", "--out", text(&out)]);
-    thread::sleep(Duration::from_millis(500));
+    eventually(WITHIN, "the export writes to another file", || {
+        let files = fs::read_dir(&folder).unwrap().flatten();
+        let filled = files.filter(|file| file.metadata().is_ok_and(|it| it.len() > 0));
+        (filled.count() > 3).then_some(())
+    });
     assert_eq!(fs::read_to_string(&out).unwrap(), "what was there");
-    send("TERM", child.id());
-    assert_eq!(wait(child).status.code(), Some(143));
+    assert_eq!(interrupt(child, "TERM").status.code(), Some(143));
     assert_eq!(fs::read_to_string(&out).unwrap(), "what was there");
     assert_eq!(
-        output(&["export", text(&saved), "--to", "jsonl", "--out", text(&out)])
+        ftq(&["export", text(&saved), "--to", "jsonl", "--out", text(&out)])
             .status
             .code(),
         Some(0)

@@ -10,8 +10,9 @@ use ftqueue::{Answer, Operation, QueueId, Read, Write};
 use raft_core::NodeId;
 
 use crate::http::{addresses, front};
-use crate::servers::{PATIENCE, Servers, WITHIN, eventually, new_queue};
-use crate::signals::send;
+use crate::process::send;
+use crate::servers::{PATIENCE, Servers, new_queue};
+use crate::waiting::{WITHIN, eventually};
 
 const CLIENTS: usize = 8;
 const ITEMS: u64 = 20_000;
@@ -134,6 +135,7 @@ fn no_item_is_lost(servers: &mut Servers, pop: impl Fn(&Pops) + Sync, stop: impl
 fn pop_at(url: &str, pops: &Pops) {
     let since = Instant::now();
     while let Ok(mut connection) = Connection::open(url) {
+        assert!(since.elapsed() < WITHIN, "the server still listens");
         while let Ok(status) = connection.ask("POST /v1/queues/1/pop") {
             assert!(since.elapsed() < WITHIN, "the server does not end");
             match status {
@@ -151,8 +153,7 @@ fn no_server_loses_an_item_when_it_stops() {
     let nodes = addresses(&servers);
     let (mut front, url) = front(&servers);
     let stop_front = |_: &mut Servers| {
-        send("TERM", front.0.id());
-        assert_eq!(front.0.wait().unwrap().code(), Some(143));
+        assert_eq!(front.stop("TERM"), Some(143));
     };
     no_item_is_lost(&mut servers, |pops| pop_at(&url, pops), stop_front);
     for leader in [2, 1] {
@@ -211,13 +212,16 @@ fn a_server_that_stops_refuses_new_requests_and_ends_at_the_second_signal() {
         let (mut front, url) = front(&servers);
         let ask = |request| Connection::open(&url).and_then(|mut connection| connection.ask(request));
         let [mut early, mut late] = [(); 2].map(|()| Connection::announce(&url, "POST /v1/queues/1/items", PUSH));
-        send("TERM", front.0.id());
-        while ask("POST /v1/queues/1/pop").ok()? != 503 {}
+        send("TERM", front.id());
+        let is_last = |answer: &io::Result<u16>| matches!(answer, Ok(503) | Err(_));
+        eventually(WITHIN, "a refusal", || {
+            Some(ask("POST /v1/queues/1/pop")).filter(is_last)
+        })
+        .ok()?;
         assert_eq!(ask("GET /health/ready").ok()?, 503);
         early.0.get_mut().write_all(PUSH.as_bytes()).ok()?;
         let status = early.status().ok()?;
-        send("TERM", front.0.id());
-        assert_eq!(front.0.wait().unwrap().code(), Some(143));
+        assert_eq!(front.stop("TERM"), Some(143));
         (status == 201 && late.status().is_err()).then_some(())
     });
 }

@@ -8,7 +8,8 @@ use raft_core::NodeId;
 use server::config::{ClusterConfig, StorageKind};
 
 use crate::released::stored_cluster;
-use crate::servers::{PATIENCE, Servers, WITHIN, eventually, new_queue};
+use crate::servers::{PATIENCE, Servers, new_queue};
+use crate::waiting::{WITHIN, eventually};
 
 /// The backup is made while the nodes run, so each copy is from another time.
 #[test]
@@ -61,14 +62,6 @@ fn a_cluster_continues_from_a_backup() {
     assert_eq!(client.submit(size, PATIENCE).result, Ok(Answer::Size(0)));
 }
 
-fn ask(servers: &Servers, operation: &str) -> Answer {
-    servers
-        .client()
-        .submit(operation.parse().unwrap(), PATIENCE)
-        .result
-        .unwrap()
-}
-
 /// Node 1 lacks an item, and could elect a leader together with a new, empty node. Data of the first release learns its members at its next start.
 #[test]
 fn a_founder_is_replaced_in_the_file_only_by_a_restore() {
@@ -79,7 +72,7 @@ fn a_founder_is_replaced_in_the_file_only_by_a_restore() {
         let qid = new_queue(&servers.client(), 99).0;
         servers.wait_for_all();
         servers.supervisor.kill(NodeId(1));
-        ask(&servers, &format!("push {qid} 42"));
+        servers.ask(&format!("push {qid} 42"));
         servers.kill_all();
         let copies = servers.folder().join("copies").display().to_string();
         assert_eq!(servers.store(&["backup", "--to", &copies]).0, 0);
@@ -112,7 +105,7 @@ fn a_founder_is_replaced_in_the_file_only_by_a_restore() {
         for id in [1, 4] {
             servers.supervisor.start(NodeId(id)).unwrap();
         }
-        assert_eq!(ask(&servers, &format!("pop {qid}")), Answer::Item(42));
+        assert_eq!(servers.ask(&format!("pop {qid}")), Answer::Item(42));
     }
 }
 
@@ -120,12 +113,12 @@ fn a_founder_is_replaced_in_the_file_only_by_a_restore() {
 #[test]
 fn a_node_that_was_not_restored_takes_no_part() {
     let mut servers = Servers::with(3, StorageKind::Log).start_all();
-    ask(&servers, "create_queue 7");
+    servers.ask("create_queue 7");
     servers.wait_for_all();
     let copies = servers.folder().join("copies").display().to_string();
     assert_eq!(servers.store(&["backup", "--to", &copies]).0, 0);
     servers.supervisor.kill(NodeId(1));
-    ask(&servers, "push 1 42");
+    servers.ask("push 1 42");
     servers.kill_all();
     let (third, aside) = (servers.config.folder_of(NodeId(3)), servers.folder().join("aside"));
     fs::rename(&third, &aside).unwrap();
@@ -144,7 +137,7 @@ fn a_node_that_was_not_restored_takes_no_part() {
     let (code, printed) = servers.store(&["restore", "--from", &copies, "--id", "3", "--epoch", epoch]);
     assert_eq!(code, 0, "{printed}");
     servers.supervisor.start(NodeId(3)).unwrap();
-    assert_eq!(ask(&servers, "qsize 1"), Answer::Size(0));
+    assert_eq!(servers.ask("qsize 1"), Answer::Size(0));
     // A node without data learns the epoch from the others.
     fs::remove_dir_all(servers.config.folder_of(NodeId(2))).unwrap();
     servers.supervisor.start(NodeId(2)).unwrap();
@@ -152,7 +145,7 @@ fn a_node_that_was_not_restored_takes_no_part() {
         server::probe::check_ready(&servers.config, NodeId(2)).ok()
     });
     servers.supervisor.kill(NodeId(1));
-    assert_eq!(ask(&servers, "qsize 1"), Answer::Size(0));
+    assert_eq!(servers.ask("qsize 1"), Answer::Size(0));
 }
 
 #[test]

@@ -1,10 +1,9 @@
 //! Tests clusters with encrypted connections.
 
 use std::fs::{self, File};
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -14,7 +13,11 @@ use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair}
 use server::cluster_client::{self, ClusterClient};
 use server::config::ClusterConfig;
 
-use crate::servers::{PATIENCE, Servers, WITHIN, eventually, new_queue};
+use crate::http::front;
+use crate::process::{FTQ, Run as _, command};
+use crate::servers::{PATIENCE, Servers, new_queue};
+use crate::tools::has;
+use crate::waiting::{WITHIN, eventually};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 /// The section of `cluster.toml` for the files that [`certify`] writes to the folder `tls`.
@@ -59,51 +62,32 @@ fn get(address: &str, path: &str) -> String {
                    c = http.client.HTTPSConnection(sys.argv[1], context=ssl._create_unverified_context(), timeout=60)\n\
                    c.request('GET', sys.argv[2])\n\
                    print(c.getresponse().read().decode(), end='')";
-    let output = Command::new("python3")
+    command("python3")
         .args(["-c", program, address, path])
-        .output()
-        .unwrap();
-    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
-}
-
-/// A process that ends when this value is dropped.
-pub(crate) struct Running(pub(crate) Child);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+        .code_and_text()
+        .1
 }
 
 #[test]
 fn an_expired_certificate_is_explained_and_renewed_without_a_restart() {
     const EXPIRED: &str = "its certificate expired on Sun, 09 Sep 2001 01:46:40 GMT. Replace the certificate";
+    if !has("python3") {
+        return;
+    }
     let servers = Servers::new(2);
     let (node, folder) = (servers.config.nodes[0].clone(), servers.folder().join("tls"));
     let past = SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000_000);
     issue(&certify(&node.host, &folder), &node.host, past, &folder);
     let servers = servers.with_config(TLS).start_all();
-    let front = Command::new(env!("CARGO_BIN_EXE_ftq"))
-        .args(["front", "--listen", "127.0.0.1:0", "--config"])
-        .arg(servers.file())
-        .stdout(Stdio::piped())
-        .stderr(File::create(servers.folder().join("front.err")).unwrap())
-        .spawn();
-    let mut front = Running(front.unwrap());
-    let line = BufReader::new(front.0.stdout.take().unwrap())
-        .lines()
-        .next()
-        .unwrap()
-        .unwrap();
-    let addresses = [&node.address(), line.split('/').nth(2).unwrap()];
+    let (front, url) = front(&servers);
+    let addresses = [&node.address(), url.trim_start_matches("https://")];
 
     logged(
         &servers,
         "debug/node-1.err",
         &format!("no connection to Node 2: {EXPIRED}"),
     );
-    logged(&servers, "front.err", EXPIRED);
+    front.line(EXPIRED);
     let client = servers.client();
     eventually(WITHIN, "the client gives the reason once", || {
         client
@@ -188,9 +172,12 @@ fn connections_are_encrypted() {
 
     // A connection without encryption gets no answer.
     let mut plain = TcpStream::connect((member.host.as_str(), member.port)).unwrap();
+    plain.set_read_timeout(Some(WITHIN)).unwrap();
     plain.write_all(b"GET /health HTTP/1.1\r\nHost: here\r\n\r\n").unwrap();
     let mut received = Vec::new();
-    let _ = plain.read_to_end(&mut received);
+    let ended = plain.read_to_end(&mut received);
+    let is_open = ended.is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
+    assert!(!is_open, "the node does not close the connection");
     assert!(!String::from_utf8_lossy(&received).contains("ok"), "{received:?}");
 
     // A client that trusts another authority refuses the certificates of the nodes.
@@ -241,12 +228,12 @@ fn clients_that_leave_are_not_logged() {
         certify(&servers.config.nodes[0].host, &servers.folder().join("tls"));
         let servers = servers.start_all();
         new_queue(&servers.client(), 7);
-        let mut client = Command::new(env!("CARGO_BIN_EXE_ftq"));
+        let mut client = command(FTQ);
         client
             .args(["client", "--patience", "60", "qsize", "1"])
             .env("FTQUEUE_CONFIG", servers.file());
         for _ in 0..10 {
-            assert_eq!(client.output().unwrap().stdout, b"0\n");
+            assert_eq!(client.run().stdout, b"0\n");
         }
         for id in 1..=3 {
             let log = logged(&servers, &format!("debug/node-{id}.err"), "runs");

@@ -18,7 +18,8 @@ use server::cluster_client::ClusterClient;
 use tokio_tungstenite::tungstenite::{self, Message};
 
 use crate::members::{Node, under_load};
-use crate::servers::{PATIENCE, Servers, WITHIN, eventually, new_queue};
+use crate::servers::{PATIENCE, Servers, new_queue};
+use crate::waiting::{WITHIN, eventually};
 
 #[derive(Default)]
 struct Third {

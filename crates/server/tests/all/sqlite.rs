@@ -3,6 +3,7 @@
 use std::fs;
 use std::io::Read as _;
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use cluster::storage::{Storage, StorageReadError};
 use crash_vfs::{CrashDisk, Step};
@@ -499,7 +500,9 @@ fn a_long_log_is_reported_and_emptied() {
     let warnings = folder.path().join("warnings");
     let subscriber = tracing_subscriber::fmt().with_writer(fs::File::create(&warnings).unwrap());
     tracing::subscriber::with_default(subscriber.finish(), || {
+        let since = Instant::now();
         while log_bytes() < LONG {
+            assert!(since.elapsed() < Duration::from_secs(300), "the log does not grow");
             node.write(Change::Append(255));
             assert!(node.flush());
         }

@@ -3,7 +3,9 @@
 use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
+use std::thread;
+use std::time::{Duration, Instant};
 
 use cluster::storage::Storage;
 use cluster::wal::{HEADER_BYTES, RECORD_HEAD_BYTES};
@@ -26,11 +28,12 @@ impl SmallDisk {
     /// Mounts a disk. Returns `None` if the system does not allow it.
     pub(crate) fn new(kibibytes: u32) -> Option<SmallDisk> {
         let folder = tempfile::tempdir().unwrap();
-        let mounted = Command::new("mount")
-            .args(["-t", "tmpfs", "-o", &format!("size={kibibytes}k"), "tmpfs"])
-            .arg(folder.path())
-            .output();
-        if mounted.is_ok_and(|output| output.status.success()) {
+        let size = format!("size={kibibytes}k");
+        if works(
+            Command::new("mount")
+                .args(["-t", "tmpfs", "-o", &size, "tmpfs"])
+                .arg(folder.path()),
+        ) {
             return Some(SmallDisk(folder));
         }
         eprintln!("skipped: only root can mount a small disk");
@@ -54,8 +57,21 @@ impl SmallDisk {
 
 impl Drop for SmallDisk {
     fn drop(&mut self) {
-        let _ = Command::new("umount").arg("--lazy").arg(self.path()).status();
+        works(Command::new("umount").arg("--lazy").arg(self.path()));
     }
+}
+
+/// Reports whether a command exists and succeeds within a minute.
+fn works(command: &mut Command) -> bool {
+    let Ok(mut child) = command.stderr(Stdio::null()).spawn() else {
+        return false;
+    };
+    let since = Instant::now();
+    while matches!(child.try_wait(), Ok(None)) && since.elapsed() < Duration::from_secs(60) {
+        thread::sleep(Duration::from_millis(5));
+    }
+    let _ = child.kill();
+    child.wait().is_ok_and(|status| status.success())
 }
 
 /// Returns the configuration of a cluster with three nodes in this folder.
@@ -210,7 +226,7 @@ fn a_copy_of_a_running_node_has_everything_that_was_flushed_before() {
         let lock = fs::File::create(config.folder_of(IDENTITY.node).join("lock")).unwrap();
         lock.lock().unwrap();
         let (flushed, terms) = std::sync::mpsc::sync_channel(0);
-        std::thread::scope(|scope| {
+        thread::scope(|scope| {
             scope.spawn(|| {
                 let (mut node, flushed) = (boot(&config.folder_of(IDENTITY.node), kind), flushed);
                 for _ in 0..40 {

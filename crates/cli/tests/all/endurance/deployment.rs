@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{env, thread};
@@ -17,8 +17,9 @@ use server::config::{self, ClusterConfig, StorageKind};
 
 use super::https::Authority;
 use crate::cluster_run::process_of;
-use crate::servers::{WITHIN, eventually};
-use crate::signals::send;
+use crate::process::{FTQ, Process, Run as _, command, send};
+use crate::servers::mount_tmpfs;
+use crate::waiting::{WITHIN, eventually};
 
 const NODES: usize = 5;
 const TLS: &str = "\n[tls]\ncertificate = \"node.pem\"\nkey = \"node.key\"\nauthority = \"ca.pem\"\n";
@@ -52,17 +53,13 @@ impl Deployment {
         deployment.authority.certify(&deployment.config);
         deployment.set_clock(0);
         // Nodes restart from a copy, so a build during the run does not change them.
-        fs::copy(env!("CARGO_BIN_EXE_ftq"), deployment.path("ftq")).unwrap();
+        fs::copy(FTQ, deployment.path("ftq")).unwrap();
         fs::create_dir(deployment.path("site")).unwrap();
         fs::write(deployment.path("site/index.html"), "<!doctype html>").unwrap();
         for id in deployment.config.members() {
             let disk = deployment.config.folder_of(id);
             fs::create_dir(&disk).unwrap();
-            let mounted = Command::new("mount")
-                .args(["-t", "tmpfs", "-o", "size=128m", "tmpfs"])
-                .arg(disk)
-                .status();
-            assert!(mounted.unwrap().success(), "only root can mount a small disk");
+            assert!(mount_tmpfs("size=128m", &disk), "only root can mount a small disk");
         }
         deployment
     }
@@ -88,13 +85,12 @@ impl Deployment {
 
     /// Runs `ftq store`, which must succeed.
     pub(super) fn store(&self, action: &str, arguments: &[&str]) {
-        let output = self.ftq(&["store", action]).args(arguments).output().unwrap();
-        assert!(output.status.success(), "ftq store {action}: {output:?}");
+        self.ftq(&["store", action]).args(arguments).succeed();
     }
 
     /// Returns a command of `ftq` for this cluster.
     pub(super) fn ftq(&self, words: &[&str]) -> Command {
-        let mut command = Command::new(self.path("ftq"));
+        let mut command = command(self.path("ftq"));
         command.args(words).args(["--config", "cluster.toml"]);
         command.current_dir(&self.config.folder);
         command
@@ -103,7 +99,7 @@ impl Deployment {
     /// Starts `ftq cluster`, and waits for a leader.
     pub(super) fn start(&self) -> Supervisor<'_> {
         let _ = fs::remove_dir_all(self.path("state"));
-        let child = Command::new(self.path("ftq"))
+        let child = command(self.path("ftq"))
             .args(["cluster", "--port", "0", "--dir"])
             .arg(&self.config.folder)
             .arg("--site")
@@ -117,11 +113,9 @@ impl Deployment {
             // Setting the clock of a machine changes neither its monotonic clock nor the times of its files.
             .env("FAKETIME_DONT_FAKE_MONOTONIC", "1")
             .env("NO_FAKE_STAT", "1")
-            .stdin(Stdio::null())
             .stdout(File::create(self.path("cluster.out")).unwrap())
             .stderr(File::create(self.path("cluster.err")).unwrap())
-            .spawn()
-            .unwrap();
+            .start();
         let mut supervisor = Supervisor {
             deployment: self,
             child,
@@ -141,10 +135,7 @@ impl Deployment {
 impl Drop for Deployment {
     fn drop(&mut self) {
         for id in self.config.members() {
-            let _ = Command::new("umount")
-                .arg("--lazy")
-                .arg(self.config.folder_of(id))
-                .status();
+            command("umount").arg("--lazy").arg(self.config.folder_of(id)).works();
         }
         if !thread::panicking() {
             fs::remove_dir_all(&self.config.folder).unwrap();
@@ -155,7 +146,7 @@ impl Drop for Deployment {
 /// A running `ftq cluster`.
 pub(super) struct Supervisor<'a> {
     deployment: &'a Deployment,
-    child: Child,
+    child: Process,
     /// The host and port of its page.
     page: String,
     /// The process ids of the running nodes.
@@ -233,9 +224,7 @@ impl Supervisor<'_> {
     /// Sends SIGTERM, and returns the time until the supervisor and all nodes have ended.
     pub(super) fn terminate(mut self) -> Duration {
         let started = Instant::now();
-        send("TERM", self.child.id());
-        let status = eventually(WITHIN, "the supervisor ends", || self.child.try_wait().unwrap());
-        assert!(status.success(), "{status}");
+        assert_eq!(self.child.stop("TERM"), Some(0));
         eventually(WITHIN, "the nodes end", || {
             self.nodes().into_values().all(has_ended).then_some(())
         });
@@ -245,10 +234,7 @@ impl Supervisor<'_> {
 
 impl Drop for Supervisor<'_> {
     fn drop(&mut self) {
-        // It has usually ended. Its nodes end with it.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-        // libfaketime leaves these files after a kill.
+        // libfaketime leaves these files behind if the process is killed.
         for name in ["faketime_shm", "sem.faketime_sem"] {
             let _ = fs::remove_file(format!("/dev/shm/{name}_{}", self.child.id()));
         }

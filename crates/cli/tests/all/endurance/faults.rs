@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Write as _;
-use std::process::Command;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{fmt, thread};
 
@@ -15,7 +14,8 @@ use rusqlite::{Connection, OpenFlags};
 
 use super::deployment::{Deployment, Supervisor};
 use super::guest::Guest;
-use crate::servers::{WITHIN, eventually};
+use crate::process::{Run as _, command};
+use crate::waiting::{WITHIN, eventually};
 
 /// The time between two faults. It is shorter if not all kinds would fit into the run.
 const INTERVAL: Duration = Duration::from_secs(15);
@@ -230,14 +230,10 @@ impl Faults<'_> {
         let before = real();
         self.kill(supervisor, &[id]);
         let log = self.deployment.log(id);
-        let date = Command::new("date")
+        let date = command("date")
             .args(["+%s", "--date", log.split(' ').next().unwrap()])
-            .output();
-        let logged: i64 = String::from_utf8(date.unwrap().stdout)
-            .unwrap()
-            .trim()
-            .parse()
-            .expect(&log);
+            .succeed();
+        let logged: i64 = date.trim().parse().expect(&log);
         assert!(
             (before..=real()).contains(&(logged - self.clock_error)),
             "the clock of {id} was not moved: {log}"

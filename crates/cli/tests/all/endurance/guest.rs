@@ -9,8 +9,8 @@ use server::roster::{Part, Roster};
 
 use super::deployment::{Deployment, Supervisor};
 use crate::members::Node;
-use crate::servers::{WITHIN, eventually};
-use crate::signals::send;
+use crate::process::{Run as _, send};
+use crate::waiting::{WITHIN, eventually};
 
 pub(super) struct Guest<'a> {
     deployment: &'a Deployment,
@@ -96,8 +96,7 @@ fn members(deployment: &Deployment, order: &[&str]) -> Option<Roster> {
         .arg("members")
         .args(order)
         .arg("--json")
-        .output()
-        .unwrap();
+        .run();
     serde_json::from_slice(&output.stdout)
         .ok()
         .filter(|_| output.status.success())

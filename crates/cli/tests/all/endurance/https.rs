@@ -12,7 +12,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 use server::config::ClusterConfig;
 
-use crate::servers::WITHIN;
+use crate::waiting::WITHIN;
 
 /// A certificate authority.
 pub(super) struct Authority {

@@ -14,7 +14,8 @@ use server::cluster_client::ClusterClient;
 use super::deployment::Deployment;
 use super::https::Connection;
 use super::ledger::Ledger;
-use crate::servers::{PATIENCE, WITHIN, eventually};
+use crate::servers::PATIENCE;
+use crate::waiting::{WITHIN, eventually};
 
 /// The number of operations a second.
 pub(super) const RATE: u64 = 500;
@@ -96,21 +97,22 @@ impl Load<'_> {
     /// Empties the queue, and returns its items.
     pub(super) fn drain(&self) -> Vec<i64> {
         let (mut items, mut is_empty) = (Vec::new(), false);
-        while !is_empty {
+        eventually(WITHIN, "the queue is empty", || {
             let (sender, results) = mpsc::channel();
             for sender in vec![sender; IN_PROGRESS_MAX as usize] {
                 let pop = Operation::Write(Write::Pop { qid: self.qid });
                 self.client
                     .start(pop, None, PATIENCE, move |done| drop(sender.send(done)));
             }
-            for done in results {
-                match done.result {
+            for _ in 0..IN_PROGRESS_MAX {
+                match results.recv_timeout(2 * PATIENCE).unwrap().result {
                     Ok(Answer::Item(item)) => items.push(item),
                     Err(Failure::Queue(QueueError::Empty)) => is_empty = true,
                     other => panic!("pop: {other:?}"),
                 }
             }
-        }
+            is_empty.then_some(())
+        });
         items
     }
 

@@ -1,0 +1,326 @@
+//! Starts the children of tests, and waits for them with a deadline.
+//!
+//! A child has the default action for each signal, even if the tests run under `nohup` or in the background of a script. It ends with its test, and so do
+//! the processes that it has started.
+
+use std::ffi::OsStr;
+use std::io::{self, PipeWriter, Read, Write as _};
+use std::os::unix::process::CommandExt as _;
+use std::process::{Child, Command, ExitStatus, Output, Stdio};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use std::{fmt, mem, thread};
+
+use nix::sys::signal::{self, SigHandler, SigSet, Signal};
+use nix::unistd::Pid;
+
+use crate::waiting::{WITHIN, poll};
+
+/// The path of `ftq`.
+pub(crate) const FTQ: &str = env!("CARGO_BIN_EXE_ftq");
+/// The time that a command has for all its work.
+const RUN_MAX: Duration = Duration::from_secs(300);
+/// The number of bytes that a failed test shows from the end of each output.
+const SHOWN_BYTES: usize = 8_192;
+
+/// Returns a command without input, whose output is collected.
+pub(crate) fn command(program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
+    command.stdin(Stdio::null());
+    command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    command
+}
+
+/// Returns the command of `ftq` with these arguments.
+pub(crate) fn ftq_command(arguments: &[&str]) -> Command {
+    let mut command = command(FTQ);
+    command.args(arguments);
+    command
+}
+
+/// Returns a pipe that nobody reads.
+pub(crate) fn closed_pipe() -> PipeWriter {
+    io::pipe().unwrap().1
+}
+
+/// Sends a signal to a process.
+#[track_caller]
+pub(crate) fn send(signal: &str, process: u32) {
+    let signal: Signal = format!("SIG{signal}").parse().unwrap();
+    signal::kill(Pid::from_raw(process.cast_signed()), signal).unwrap();
+}
+
+/// The ways to run a command.
+pub(crate) trait Run {
+    /// Starts the command, if the system can.
+    fn try_start(&mut self) -> io::Result<Process>;
+
+    /// Starts the command.
+    #[track_caller]
+    fn start(&mut self) -> Process {
+        self.try_start().expect("the program is installed")
+    }
+
+    /// Runs the command to its end.
+    #[track_caller]
+    fn run(&mut self) -> Output {
+        self.start().finish_within(RUN_MAX)
+    }
+
+    /// Runs the command with this input, which must fit into a pipe.
+    fn run_with_input(&mut self, input: &str) -> Output;
+
+    /// Runs the command. Returns its exit code, and everything that it prints.
+    #[track_caller]
+    fn code_and_text(&mut self) -> (i32, String) {
+        let output = self.run();
+        let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        (output.status.code().expect(&printed), printed)
+    }
+
+    /// Runs a command that must succeed. Returns its standard output.
+    #[track_caller]
+    fn succeed(&mut self) -> String {
+        let mut process = self.start();
+        let status = process.end_within(RUN_MAX);
+        assert!(status.success(), "{status}: {process}");
+        String::from_utf8(process.stdout.take()).unwrap()
+    }
+
+    /// Reports whether the command exists and succeeds. It does not panic, so `drop` can call it.
+    fn works(&mut self) -> bool {
+        let ended = |mut process: Process| poll(RUN_MAX, || process.ended());
+        self.try_start().ok().and_then(ended).is_some_and(|it| it.success())
+    }
+}
+
+impl Run for Command {
+    fn try_start(&mut self) -> io::Result<Process> {
+        let group = Group::new()?;
+        reset_signals(self);
+        let mut child = self.process_group(group.id().as_raw()).spawn().map_err(|error| {
+            let program = self.get_program().display();
+            io::Error::new(error.kind(), format!("{program}: {error}"))
+        })?;
+        Ok(Process {
+            name: format!("{self:?}"),
+            stdout: Collected::from(child.stdout.take()),
+            stderr: Collected::from(child.stderr.take()),
+            child,
+            group,
+        })
+    }
+
+    #[track_caller]
+    fn run_with_input(&mut self, input: &str) -> Output {
+        let mut process = self.stdin(Stdio::piped()).start();
+        process.write(input);
+        process.child.stdin = None;
+        process.finish_within(RUN_MAX)
+    }
+}
+
+/// Lets a child start with no signal that is ignored or blocked. It would inherit both from the test program.
+#[expect(unsafe_code, reason = "only code between fork and exec can undo an ignored signal")]
+fn reset_signals(command: &mut Command) {
+    let reset = || {
+        for number in Signal::iterator().filter(|it| ![Signal::SIGKILL, Signal::SIGSTOP].contains(it)) {
+            // SAFETY: The default action runs no code of this program.
+            unsafe { signal::signal(number, SigHandler::SigDfl) }?;
+        }
+        Ok(SigSet::empty().thread_set_mask()?)
+    };
+    // SAFETY: The closure allocates nothing, and calls only functions that are async-signal-safe.
+    unsafe { command.pre_exec(reset) };
+}
+
+/// A process group. Its processes are killed when this value is dropped.
+///
+/// Ctrl-C does not reach the group, and the test program then drops nothing. So a shell leads the group, and kills it when its input closes.
+struct Group(Child);
+
+impl Group {
+    fn new() -> io::Result<Group> {
+        let mut shell = Command::new("/bin/sh");
+        // The system sends SIGHUP to an orphaned group in which a process is stopped.
+        shell.args(["-c", "trap '' HUP; read -r _; kill -s KILL 0"]);
+        shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+        shell.process_group(0).spawn().map(Group)
+    }
+
+    fn id(&self) -> Pid {
+        Pid::from_raw(self.0.id().cast_signed())
+    }
+
+    fn kill(&self) {
+        let _ = signal::killpg(self.id(), Signal::SIGKILL);
+    }
+}
+
+impl Drop for Group {
+    fn drop(&mut self) {
+        self.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// The bytes that a process has written to a pipe so far. A thread reads them, so the process never waits for the test.
+struct Collected(Arc<Mutex<Vec<u8>>>);
+
+impl Collected {
+    fn from(pipe: Option<impl Read + Send + 'static>) -> Collected {
+        let bytes = Arc::new(Mutex::new(Vec::new()));
+        if let Some(mut pipe) = pipe {
+            let bytes = Arc::clone(&bytes);
+            thread::spawn(move || {
+                let mut block = vec![0; 1 << 16];
+                while let Ok(length @ 1..) = pipe.read(&mut block) {
+                    bytes.lock().unwrap().extend_from_slice(&block[..length]);
+                }
+            });
+        }
+        Collected(bytes)
+    }
+
+    /// Reports whether the thread has read the end of the pipe.
+    fn is_complete(&self) -> bool {
+        Arc::strong_count(&self.0) == 1
+    }
+
+    /// Returns the last bytes as text.
+    fn last(&self, count: usize) -> String {
+        let bytes = self.0.lock().unwrap();
+        String::from_utf8_lossy(&bytes[bytes.len().saturating_sub(count)..]).into_owned()
+    }
+
+    fn take(&self) -> Vec<u8> {
+        mem::take(&mut self.0.lock().unwrap())
+    }
+}
+
+/// A child of a test.
+///
+/// Wait for a line with [`Process::line`], for the end with [`Process::exit_code`], or for the whole output with [`Process::finish`]. Dropping the value
+/// kills the child and its group. A failed test also shows the end of its output.
+pub(crate) struct Process {
+    name: String,
+    child: Child,
+    group: Group,
+    stdout: Collected,
+    stderr: Collected,
+}
+
+impl Process {
+    pub(crate) fn id(&self) -> u32 {
+        self.child.id()
+    }
+
+    /// Writes to the standard input. The text must fit into a pipe.
+    pub(crate) fn write(&mut self, text: &str) {
+        self.child.stdin.as_mut().unwrap().write_all(text.as_bytes()).unwrap();
+    }
+
+    /// Returns the standard output so far, followed by the standard error.
+    pub(crate) fn printed(&self) -> String {
+        self.stdout.last(usize::MAX) + &self.stderr.last(usize::MAX)
+    }
+
+    /// Waits until the process has printed a whole line with this text, and returns the line.
+    #[track_caller]
+    pub(crate) fn line(&self, text: &str) -> String {
+        let find = |output: &Collected| {
+            let printed = output.last(usize::MAX);
+            let mut lines = printed.split_inclusive('\n');
+            let line = lines.find(|line| line.contains(text) && line.ends_with('\n'))?;
+            Some(line.trim_end_matches(['\r', '\n']).to_owned())
+        };
+        let found = poll(WITHIN, || {
+            let is_over = self.is_complete();
+            let line = find(&self.stdout).or_else(|| find(&self.stderr));
+            (line.is_some() || is_over).then_some(line)
+        });
+        let Some(line) = found.flatten() else {
+            panic!("no line has {text:?}: {self}");
+        };
+        line
+    }
+
+    /// Returns the status, if the process has ended.
+    pub(crate) fn ended(&mut self) -> Option<ExitStatus> {
+        self.child.try_wait().unwrap()
+    }
+
+    /// Waits for the end of the process, and returns its exit code. The processes that it has started keep running.
+    #[track_caller]
+    pub(crate) fn exit_code(&mut self) -> Option<i32> {
+        self.status_within(WITHIN).code()
+    }
+
+    /// Sends a signal to the process alone, and returns its exit code.
+    #[track_caller]
+    pub(crate) fn stop(&mut self, signal: &str) -> Option<i32> {
+        send(signal, self.id());
+        self.exit_code()
+    }
+
+    /// Waits for the end of a process that has little left to do, and returns its output.
+    #[track_caller]
+    pub(crate) fn finish(self) -> Output {
+        self.finish_within(WITHIN)
+    }
+
+    /// Waits for the end of the process, and returns its output.
+    #[track_caller]
+    pub(crate) fn finish_within(mut self, limit: Duration) -> Output {
+        Output {
+            status: self.end_within(limit),
+            stdout: self.stdout.take(),
+            stderr: self.stderr.take(),
+        }
+    }
+
+    #[track_caller]
+    fn status_within(&mut self, limit: Duration) -> ExitStatus {
+        let Some(status) = poll(limit, || self.ended()) else {
+            panic!("the process has not ended within {limit:?}: {self}");
+        };
+        status
+    }
+
+    /// Waits until the process has ended and all its output is read.
+    #[track_caller]
+    fn end_within(&mut self, limit: Duration) -> ExitStatus {
+        let status = self.status_within(limit);
+        // A process that it has left behind would keep the pipes open.
+        self.group.kill();
+        let is_read = poll(WITHIN, || self.is_complete().then_some(())).is_some();
+        assert!(is_read, "the process has ended, but its output is still open: {self}");
+        status
+    }
+
+    fn is_complete(&self) -> bool {
+        self.stdout.is_complete() && self.stderr.is_complete()
+    }
+}
+
+impl fmt::Display for Process {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [stdout, stderr] = [&self.stdout, &self.stderr].map(|output| output.last(SHOWN_BYTES));
+        write!(
+            f,
+            "{}\nstandard output:\n{stdout}\nstandard error:\n{stderr}",
+            self.name
+        )
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        // The child may have left its group.
+        let _ = self.child.kill();
+        poll(WITHIN, || self.child.try_wait().transpose());
+        if thread::panicking() {
+            eprintln!("{self}");
+        }
+    }
+}
