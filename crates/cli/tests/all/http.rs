@@ -320,6 +320,7 @@ fn the_openapi_document_describes_labels_and_tokens() {
 
 /// Schemathesis sends requests that `/openapi.json` allows, and others. All answers must be as described there.
 #[test]
+#[ignore = "needs Python: cargo xtask test --all"]
 fn the_server_behaves_as_its_openapi_document_says() {
     let Some(packages) = python_packages() else { return };
     let servers = Servers::started(3);
@@ -354,6 +355,7 @@ fn the_server_behaves_as_its_openapi_document_says() {
 }
 
 #[test]
+#[ignore = "needs Python: cargo xtask test --all"]
 fn the_notebook_runs() {
     let Some(packages) = python_packages() else { return };
     let servers = Servers::started(3);

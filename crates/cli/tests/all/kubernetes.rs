@@ -19,6 +19,7 @@ fn manifests() -> Vec<PathBuf> {
 }
 
 #[test]
+#[ignore = "needs Python: cargo xtask test --all"]
 fn the_manifests_are_valid() {
     let Some(packages) = python_packages() else { return };
     let (code, output_text) = python(&packages)
@@ -101,6 +102,7 @@ fn the_manual_waits_for_the_job_like_its_manifest() {
 
 /// `kubectl` reads the job from a file here, and needs no cluster.
 #[test]
+#[ignore = "needs kubectl: cargo xtask test --all"]
 fn the_wait_for_the_job_ends_whether_it_fails_or_not() {
     if !has("kubectl") {
         return;

@@ -48,6 +48,7 @@ fn a_transfer_prefers_the_node_with_the_highest_priority() {
 }
 
 #[test]
+#[ignore = "needs root: cargo xtask test --all"]
 fn a_leader_with_a_full_disk_hands_over() {
     let mut servers = Servers::with(3, StorageKind::Log);
     let Some(folder) = mount_small_disk(&mut servers, NodeId(2)) else {

@@ -91,6 +91,7 @@ fn ip(args: &str) -> bool {
 
 /// The others must notice that their connections are dead, and elect another leader. After the repair, the old leader must catch up.
 #[test]
+#[ignore = "needs root: cargo xtask test --all"]
 fn pulling_the_cable_of_the_leader_loses_nothing() {
     let Some(network) = Network::new(3) else {
         eprintln!("skipped: only root can create network namespaces");

@@ -193,6 +193,7 @@ fn the_events_of_the_emitter_in_rust_are_judged() {
 }
 
 #[test]
+#[ignore = "needs Python: cargo xtask test --all"]
 fn the_events_of_the_emitter_in_python_are_judged() {
     if !has("python3") {
         return;
@@ -204,6 +205,7 @@ fn the_events_of_the_emitter_in_python_are_judged() {
 }
 
 #[test]
+#[ignore = "needs Go: cargo xtask test --all"]
 fn the_events_of_the_emitter_in_go_are_judged() {
     if !has("go") {
         return;
@@ -221,6 +223,7 @@ fn the_events_of_the_emitter_in_go_are_judged() {
 }
 
 #[test]
+#[ignore = "needs etcd: cargo xtask test --all"]
 fn the_logs_of_three_etcd_processes_show_that_the_leader_was_killed() {
     if !has("etcd") {
         return;
@@ -271,6 +274,7 @@ fn the_logs_of_three_etcd_processes_show_that_the_leader_was_killed() {
 }
 
 #[test]
+#[ignore = "needs Python: cargo xtask test --all"]
 fn a_raft_in_python_passes_and_its_stale_reads_do_not() {
     if !has("python3") {
         return;
@@ -315,6 +319,7 @@ fn test_refuses_a_program_that_exits_and_an_unknown_fault() {
 }
 
 #[test]
+#[ignore = "needs setsid: cargo xtask test --all"]
 fn no_child_outlives_a_test() {
     if !has("setsid") {
         return;

@@ -9,6 +9,7 @@ use crate::tools::{python, python_packages};
 
 /// One run has seven minutes without faults and more messages than 16 bits can count, the other a minute with many faults.
 #[test]
+#[ignore = "needs Python: cargo xtask test --all"]
 fn perfettos_classes_read_long_runs_with_both_ends_of_every_arrow() {
     let Some(packages) = python_packages() else { return };
     let quiet = [

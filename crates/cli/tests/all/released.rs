@@ -295,6 +295,7 @@ fn the_help_has_every_command_and_flag_of_release_e1f0757() {
 }
 
 #[test]
+#[ignore = "needs curl: cargo xtask test --all"]
 fn scripts_with_every_http_route_of_each_release_run() {
     if !has("curl") {
         return;

@@ -418,6 +418,7 @@ fn slow_peer() {
 
 /// A node with a full disk acknowledges nothing until there is space. The others continue without it, and it catches up.
 #[test]
+#[ignore = "needs root: cargo xtask test --all"]
 fn disk_full() {
     let mut servers = Servers::new(3);
     let Some(folder) = mount_small_disk(&mut servers, NodeId(2)) else {
@@ -444,6 +445,7 @@ fn disk_full() {
 
 /// The disk of a stopped node fills up.
 #[test]
+#[ignore = "needs root: cargo xtask test --all"]
 fn clients_and_readiness_name_a_full_disk() {
     let mut servers = Servers::new(1);
     let Some(folder) = mount_small_disk(&mut servers, NodeId(1)) else {

@@ -31,6 +31,7 @@ fn offered(script: &Path, folder: &Path, words: &[&str]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs bash: cargo xtask test --all"]
 fn bash_completes_names_of_files() {
     if !has("bash") {
         return;

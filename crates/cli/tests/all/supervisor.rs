@@ -223,6 +223,7 @@ fn servers_exit_after_a_signal_with_the_code_of_the_manual() {
 
 /// This is how logrotate works.
 #[test]
+#[ignore = "needs setsid: cargo xtask test --all"]
 fn a_node_without_a_terminal_starts_a_new_log_after_sighup() {
     if !has("setsid") {
         return;
@@ -246,6 +247,7 @@ fn a_node_without_a_terminal_starts_a_new_log_after_sighup() {
 
 /// `script` provides a terminal for the prompt.
 #[test]
+#[ignore = "needs script: cargo xtask test --all"]
 fn a_prompt_survives_a_paste_and_ctrl_c() {
     if !has("script") {
         return;

@@ -69,6 +69,7 @@ fn get(address: &str, path: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs Python: cargo xtask test --all"]
 fn an_expired_certificate_is_explained_and_renewed_without_a_restart() {
     const EXPIRED: &str = "its certificate expired on Sun, 09 Sep 2001 01:46:40 GMT. Replace the certificate";
     if !has("python3") {

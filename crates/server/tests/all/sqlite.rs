@@ -436,6 +436,7 @@ fn waits_for_space(vfs: &str, set_full: fn(&CrashDisk, bool)) {
 
 /// SQLite needs 32 KiB for the index that programs share. A node without this space starts all the same, and waits.
 #[test]
+#[ignore = "needs root: cargo xtask test --all"]
 fn a_node_starts_on_a_full_disk() {
     let Some(disk) = SmallDisk::new(1_024) else { return };
     let storage = || Files::REAL.storage_in(disk.path(), StorageKind::Sqlite).unwrap();

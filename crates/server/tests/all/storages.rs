@@ -178,6 +178,7 @@ fn only_lost_data_counts_as_damaged() {
 
 /// SQLite needs space for the data twice: in the write-ahead log, and then in the database. The second part must not be missing.
 #[test]
+#[ignore = "needs root: cargo xtask test --all"]
 fn a_conversion_without_enough_space_keeps_the_old_data() {
     let Some(disk) = SmallDisk::new(1_024) else { return };
     let config = config_in(disk.path());
