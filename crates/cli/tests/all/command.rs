@@ -512,14 +512,14 @@ fn with_json_an_error_is_one_object_too() {
         (&["frobnicate"], "unrecognized subcommand"),
     ] {
         let arguments = [arguments, &["--json"]].concat();
-        let (code, refused) = json(&arguments);
+        let output = ftq(&arguments);
+        let (code, refused) = json_of(&output);
         let message = refused["error"]
             .as_str()
             .unwrap_or_else(|| panic!("{arguments:?}: {refused}"));
         assert!(code == 2 && message.contains(why), "{arguments:?}: {refused}");
         assert_eq!(refused.as_object().map(|object| object.len()), Some(1));
-        let error = String::from_utf8(ftq(&arguments).stderr).unwrap();
-        assert!(!error.is_empty(), "people can read the error, too");
+        assert!(!output.stderr.is_empty(), "people can read the error, too");
     }
 }
 

@@ -104,8 +104,8 @@ impl Run for Command {
         })?;
         Ok(Process {
             name: format!("{self:?}"),
-            stdout: Collected::from(child.stdout.take()),
-            stderr: Collected::from(child.stderr.take()),
+            stdout: Collected::of(child.stdout.take()),
+            stderr: Collected::of(child.stderr.take()),
             child,
             group,
         })
@@ -168,7 +168,7 @@ impl Drop for Group {
 struct Collected(Arc<Mutex<Vec<u8>>>);
 
 impl Collected {
-    fn from(pipe: Option<impl Read + Send + 'static>) -> Collected {
+    fn of(pipe: Option<impl Read + Send + 'static>) -> Collected {
         let bytes = Arc::new(Mutex::new(Vec::new()));
         if let Some(mut pipe) = pipe {
             let bytes = Arc::clone(&bytes);

@@ -329,16 +329,23 @@ pub(crate) fn nothing_is_lost(mut servers: Servers, meanwhile: impl FnOnce(&mut 
 }
 
 #[test]
-fn two_crashes_lose_nothing() {
-    for storage in [StorageKind::Sqlite, StorageKind::Log] {
-        nothing_is_lost(Servers::with(5, storage).start_all(), |servers, progress| {
-            for _ in 0..2 {
-                progress.more(500);
-                let leader = servers.leader_within(WITHIN);
-                assert!(servers.supervisor.kill(leader));
-            }
-        });
-    }
+fn two_crashes_lose_nothing_in_databases() {
+    crash_twice(StorageKind::Sqlite);
+}
+
+#[test]
+fn two_crashes_lose_nothing_in_log_files() {
+    crash_twice(StorageKind::Log);
+}
+
+fn crash_twice(storage: StorageKind) {
+    nothing_is_lost(Servers::with(5, storage).start_all(), |servers, progress| {
+        for _ in 0..2 {
+            progress.more(500);
+            let leader = servers.leader_within(WITHIN);
+            assert!(servers.supervisor.kill(leader));
+        }
+    });
 }
 
 /// All nodes are killed at once, again and again.
@@ -652,13 +659,14 @@ fn a_client_with_another_secret_is_refused() {
     let other = text.replace(secret, "secret = \"another, as long as needed\"");
     let file = servers.folder.path().join("other.toml");
     fs::write(&file, other).unwrap();
-    let output = ftq_command(&["client", "--patience", "8", "--config"])
-        .arg(&file)
-        .args(["qsize", "1"])
-        .run();
-    let error = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(2));
-    assert!(error.contains("does not know the cluster's secret"), "{error}");
+    let mut client = ftq_command(&["client", "--patience", "1", "--config"]);
+    client.arg(&file).args(["qsize", "1"]);
+    eventually(WITHIN, "the client names the secret", || {
+        let output = client.run();
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+        let error = String::from_utf8_lossy(&output.stderr);
+        error.contains("does not know the cluster's secret").then_some(())
+    });
 }
 
 /// Nobody listens at the addresses of this cluster.

@@ -128,46 +128,53 @@ fn a_backup_is_complete_or_missing() {
     }
 }
 
-/// No node starts with old data while another starts with restored data, and the old data stays whole.
 #[test]
-fn a_restore_mixes_no_two_times() {
-    for kind in KINDS {
-        let (disk, config) = (FaultyDisk::new(format!("restore-{kind}")), config("/data", kind));
-        let (store, copies) = (
-            Store {
-                files: Files(&disk),
-                config: &config,
-            },
-            Path::new("/copies"),
-        );
-        let mut restored = run_node(&disk, &config);
-        store.backup(NODE, copies).unwrap();
-        let elsewhere = self::config("/elsewhere", kind);
-        let elsewhere = Store {
-            config: &elsewhere,
-            ..store
-        };
-        let epoch = elsewhere.restore(&[NodeId(3)], copies, None).unwrap().epoch;
-        let term = Term(epoch << 32);
-        (restored.hard_state.term, restored.hard_state.voted_for) = (term, None);
-        restored.log.iter_mut().for_each(|entry| entry.term = term);
-        restored.snapshot.as_mut().unwrap().last_included_term = term;
-        let old = run_node(&disk, &config);
-        let nodes = [NodeId(1), NODE];
-        let restore = |store: Store<'_>| store.restore(&nodes, copies, Some(epoch)).is_ok();
-        at_every_step(&disk, &config, restore, |store, is_done| {
-            let read = || nodes.map(|node| store.read(node).map(State::from).map_err(String::from));
-            match read() {
-                [first, Ok(second)] if second == old => assert!(first.is_err()),
-                [first, second] => {
-                    assert!(first.is_err() || first.as_ref() == Ok(&restored));
-                    assert!(second.as_ref() == Ok(&restored) || second.unwrap_err().contains("run it again"));
-                }
+fn a_restore_of_databases_mixes_no_two_times() {
+    interrupt_restore(StorageKind::Sqlite);
+}
+
+#[test]
+fn a_restore_of_log_files_mixes_no_two_times() {
+    interrupt_restore(StorageKind::Log);
+}
+
+/// Checks that no node starts with old data while another starts with restored data, and that the old data stays whole.
+fn interrupt_restore(kind: StorageKind) {
+    let (disk, config) = (FaultyDisk::new(format!("restore-{kind}")), config("/data", kind));
+    let (store, copies) = (
+        Store {
+            files: Files(&disk),
+            config: &config,
+        },
+        Path::new("/copies"),
+    );
+    let mut restored = run_node(&disk, &config);
+    store.backup(NODE, copies).unwrap();
+    let elsewhere = self::config("/elsewhere", kind);
+    let elsewhere = Store {
+        config: &elsewhere,
+        ..store
+    };
+    let epoch = elsewhere.restore(&[NodeId(3)], copies, None).unwrap().epoch;
+    let term = Term(epoch << 32);
+    (restored.hard_state.term, restored.hard_state.voted_for) = (term, None);
+    restored.log.iter_mut().for_each(|entry| entry.term = term);
+    restored.snapshot.as_mut().unwrap().last_included_term = term;
+    let old = run_node(&disk, &config);
+    let nodes = [NodeId(1), NODE];
+    let restore = |store: Store<'_>| store.restore(&nodes, copies, Some(epoch)).is_ok();
+    at_every_step(&disk, &config, restore, |store, is_done| {
+        let read = || nodes.map(|node| store.read(node).map(State::from).map_err(String::from));
+        match read() {
+            [first, Ok(second)] if second == old => assert!(first.is_err()),
+            [first, second] => {
+                assert!(first.is_err() || first.as_ref() == Ok(&restored));
+                assert!(second.as_ref() == Ok(&restored) || second.unwrap_err().contains("run it again"));
             }
-            assert!(is_done || restore(store));
-            assert_eq!(read(), [Ok(restored.clone()), Ok(restored.clone())]);
-            let replaced = store.files.storage_in(&config.folder_of(NODE).join("replaced-1"), kind);
-            assert_eq!(TestNode::boot(replaced.unwrap()).unwrap().state, old);
-        });
-    }
+        }
+        assert!(is_done || restore(store));
+        assert_eq!(read(), [Ok(restored.clone()), Ok(restored.clone())]);
+        let replaced = store.files.storage_in(&config.folder_of(NODE).join("replaced-1"), kind);
+        assert_eq!(TestNode::boot(replaced.unwrap()).unwrap().state, old);
+    });
 }
