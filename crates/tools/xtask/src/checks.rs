@@ -1,8 +1,8 @@
 //! The stages of `cargo xtask test`, in their order.
 //!
 //! One call of cargo compiles all native code. The tests then run in the foreground, where they often wait for processes
-//! and timers. Meanwhile, [jobs](crate::jobs) compile what the later stages need. The tests of the page come last,
-//! because they keep the processors busy by themselves.
+//! and timers. Meanwhile, [jobs](crate::jobs) simulate, and compile what the later stages need. The stages that wait for
+//! these jobs come as late as possible, so both processors always have work.
 
 use std::cell::{OnceCell, RefCell};
 use std::path::{Path, PathBuf};
@@ -56,18 +56,18 @@ const WITH_SITE: &[Group] = &[
 ];
 
 /// The jobs, each with the groups that need it. The rows of a list run one after the other, and the lists side by side.
-const JOBS: [&[(Job, &[Group])]; 2] = [
+const JOBS: [&[(Job, &[Group])]; 3] = [
     &[
         (Job::QuickSite, &[Group::Journeys]),
         (Job::Site, WITH_SITE),
         (Job::StaticProgram, WITH_STATIC_PROGRAM),
     ],
     &[
-        (Job::Simulation, &[Group::Simulation]),
         (Job::WorkerTests, &[Group::Wasm]),
-        (Job::DocTests, &[Group::Native]),
-        (Job::Rustdoc, &[Group::Lint]),
+        (Job::DocTests, &[Group::Native, Group::Lint]),
+        (Job::Library, &[Group::Lint]),
     ],
+    &[(Job::Simulation, &[Group::Simulation])],
 ];
 
 /// Runs these groups and returns the results of their stages. Later groups run even if an earlier one fails.
@@ -197,11 +197,16 @@ impl Checks<'_, '_> {
             "specification",
             work(|_| spec::check(workspace, &Tlc::new(workspace, None)?, Extent::Quick)),
         );
-        add(&[Group::Simulation], "simulation", job(Job::Simulation));
-        add(&[Group::Wasm], "tests in a Worker", work(|tally| self.in_worker(tally)));
-        add(&[Group::Native], "doc tests", job(Job::DocTests));
         add(&[Group::Journeys], "quick site", job(Job::QuickSite));
+        add(
+            &[Group::Journeys],
+            "journeys in Chromium",
+            work(|tally| self.page_tests(Engine::Chromium)?.journeys(tally)),
+        );
         add(WITH_SITE, "site and its weight", job(Job::Site));
+        add(&[Group::Browser], "page in Chromium", page(Engine::Chromium));
+        add(&[Group::Firefox], "page in Firefox", page(Engine::Firefox));
+        add(&[Group::WebKit], "page in WebKitGTK", page(Engine::WebKit));
         add(WITH_STATIC_PROGRAM, "static ftq", job(Job::StaticProgram));
         add(&[Group::Containers], "containers", work(|tally| self.containers(tally)));
         add(
@@ -209,7 +214,10 @@ impl Checks<'_, '_> {
             "archive in an empty home",
             work(move |tally| self.archive(&installed(), tally)),
         );
-        add(&[Group::Lint], "rustdoc, and raft-core as a package", job(Job::Rustdoc));
+        add(&[Group::Wasm], "tests in a Worker", work(|tally| self.in_worker(tally)));
+        add(&[Group::Native, Group::Lint], "doc tests", job(Job::DocTests));
+        add(&[Group::Lint], "raft-core as a package", job(Job::Library));
+        add(&[Group::Simulation], "simulation", job(Job::Simulation));
         add(
             &[Group::Install],
             "cargo install in an empty home",
@@ -218,14 +226,6 @@ impl Checks<'_, '_> {
                 self.page_tests(Engine::Chromium)?.installed(&installed(), tally)
             }),
         );
-        add(
-            &[Group::Journeys],
-            "journeys in Chromium",
-            work(|tally| self.page_tests(Engine::Chromium)?.journeys(tally)),
-        );
-        add(&[Group::Browser], "page in Chromium", page(Engine::Chromium));
-        add(&[Group::Firefox], "page in Firefox", page(Engine::Firefox));
-        add(&[Group::WebKit], "page in WebKitGTK", page(Engine::WebKit));
         stages
     }
 

@@ -1,6 +1,6 @@
 //! Work that runs in the background while tests wait for processes and timers.
 //!
-//! Each job is a process of `xtask` with the lowest priority, so it takes only the processor time that the tests leave. It
+//! Each job is a process of `xtask` with a low priority, so it takes only the processor time that the tests leave. It
 //! writes to a log, which the stage that waits for the job prints.
 
 use std::collections::BTreeMap;
@@ -18,17 +18,17 @@ use site::workspace::{Workspace, run};
 
 use crate::static_program::{self, Program};
 use crate::tally::Tally;
-use crate::{lint, simulation, worker_tests};
+use crate::{doc_tests, lint, simulation, worker_tests};
 
 /// A piece of work that has no deadlines of its own, so a busy machine cannot make it fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Job {
     /// Runs the group `simulation`
     Simulation,
-    /// Runs the examples in comments
+    /// Runs the examples in comments; with lints, also checks the comments
     DocTests,
-    /// Checks the comments, and `raft-core` as a package
-    Rustdoc,
+    /// Checks `raft-core` as a package
+    Library,
     /// Builds the site of `cargo xtask serve`
     QuickSite,
     /// Builds the optimized site, and checks its size
@@ -47,11 +47,8 @@ impl Job {
     pub fn run(self, workspace: &Workspace) -> Result<()> {
         match self {
             Job::Simulation => simulation::run_all(workspace),
-            Job::DocTests => {
-                let mut tests = workspace.cargo_linted(&["test", "--no-fail-fast", "--doc"]);
-                run(tests.args(site::workspace::NATIVE_PACKAGES), "`cargo test --doc`")
-            }
-            Job::Rustdoc => lint::comments(workspace),
+            Job::DocTests => doc_tests::run_all(workspace),
+            Job::Library => lint::library(workspace),
             Job::QuickSite => site::make(workspace, Profile::Serve, Audience::Developer).map(drop),
             Job::Site => {
                 let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
@@ -71,12 +68,23 @@ impl Job {
         value.get_name().to_owned()
     }
 
-    /// Does the work in a process with the lowest priority, and waits for it.
+    /// Returns the job's priority, as `nice` takes it. The tests of the page wait for a site, so it comes before other jobs.
+    fn niceness(self) -> &'static str {
+        match self {
+            Job::QuickSite | Job::Site => "10",
+            _ => "19",
+        }
+    }
+
+    /// Does the work in a process with a low priority, and waits for it.
     fn run_in_background(self, workspace: &Workspace, xtask: &Path) -> Result<()> {
         let path = self.log(workspace);
         let log = File::create(&path).with_context(|| format!("{} cannot be written", path.display()))?;
         let mut command = Command::new("nice");
-        command.args(["-n", "19"]).arg(xtask).args(["job", &self.name()]);
+        command
+            .args(["-n", self.niceness()])
+            .arg(xtask)
+            .args(["job", &self.name()]);
         command.args(workspace.lints.then_some("--lints"));
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         run(&mut command, &format!("the job {}", self.name()))

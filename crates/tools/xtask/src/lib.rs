@@ -5,6 +5,7 @@
 pub mod bench;
 pub mod browser;
 pub mod checks;
+pub mod doc_tests;
 pub mod endurance;
 pub mod engines;
 pub mod fixtures;

@@ -1,4 +1,4 @@
-//! The group `lint`, except clippy. Clippy checks each crate while the other groups compile it.
+//! The group `lint`, except clippy and rustdoc. Clippy checks each crate while it is compiled, and rustdoc with its doc tests.
 
 use std::process::Command;
 
@@ -30,10 +30,8 @@ pub(crate) fn workflows(workspace: &Workspace) -> Result<()> {
     )
 }
 
-/// Checks the comments with rustdoc, and that `raft-core` can be published.
-pub(crate) fn comments(workspace: &Workspace) -> Result<()> {
-    let mut doc = workspace.cargo(&["doc", "--workspace", "--no-deps"]);
-    run(doc.env("RUSTDOCFLAGS", "--deny warnings"), "rustdoc")?;
+/// Checks that `raft-core` can be published.
+pub(crate) fn library(workspace: &Workspace) -> Result<()> {
     let mut package = workspace.cargo(&["package", "--package", "raft-core", "--allow-dirty"]);
     // Cargo's folder `package` is also that of `cargo xtask package`.
     package.arg("--target-dir").arg(workspace.target.join("library"));

@@ -18,6 +18,7 @@ use site::workspace::{Programs, Workspace};
 use xtask::bench::{self, Endurance};
 use xtask::browser;
 use xtask::checks;
+use xtask::doc_tests;
 use xtask::endurance;
 use xtask::engines::Engine;
 use xtask::fixtures;
@@ -303,9 +304,10 @@ struct Endure {
 }
 
 fn main() -> ExitCode {
-    let task = Arguments::parse().task;
-    // Cargo does not pass a signal on, so its compilers would outlive this program.
-    let outcome = (os::end_descendants_on_signal().map_err(Into::into)).and_then(|()| run_task(task));
+    let outcome = match env::var_os(doc_tests::OUT_VARIABLE) {
+        Some(out) => doc_tests::stand_in_for_rustdoc(out.as_ref()).map(|()| ExitCode::SUCCESS),
+        None => run_task(Arguments::parse().task),
+    };
     os::wait_if_ending();
     outcome.unwrap_or_else(|error| {
         eprintln!("error: {error:#}");
@@ -314,6 +316,8 @@ fn main() -> ExitCode {
 }
 
 fn run_task(task: Task) -> Result<ExitCode> {
+    // Cargo does not pass a signal on, so its compilers would outlive this program.
+    os::end_descendants_on_signal()?;
     match task {
         Task::Serve(task) => serve(&task),
         Task::Dist(task) => dist(&task),
