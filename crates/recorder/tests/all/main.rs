@@ -30,6 +30,7 @@ mod raft_events;
 mod readers;
 mod recorder;
 mod recovery;
+mod refused_files;
 mod released;
 mod reopened_branches;
 mod retention;
