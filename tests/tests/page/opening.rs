@@ -8,6 +8,10 @@ use sim::{Scenario, ScenarioOptions, World};
 use tests::{Page, drive, eventually};
 use trace::protocol::{ExportKind, FromRecorder, Request, ToRecorder};
 
+use crate::promises::without_a_recorder_who_asks_it_is_told_why_there_is_none;
+use crate::shared_page::{dismisses_notices, new_queue};
+use crate::time::past;
+
 /// Returns a link or file of a run of three seconds with this number of nodes.
 fn made(nodes: u8, product: ExportKind) -> Vec<u8> {
     let options = ScenarioOptions {
@@ -40,11 +44,6 @@ fn made(nodes: u8, product: ExportKind) -> Vec<u8> {
         _ => None,
     });
     link.or(file).expect("it is made")
-}
-
-/// Returns the shown instant, or `null` for the present.
-fn past(page: &Page) -> Value {
-    page.eval("return await ftqueue.past()")
 }
 
 pub(crate) fn recorder_is_there(page: &Page) {
@@ -125,30 +124,51 @@ fn is_shown(page: &Page, nodes: usize, own: usize) {
     eventually(5.0, "the own ring", || (shows(page) == of(own)).then_some(()));
     let status = page.status();
     assert_eq!(status.nodes.len(), own);
-    page.value_of("create_queue 7");
+    new_queue(page);
     // The page's clock keeps running.
     let now = page.status().now_ms;
     eventually(5.0, "time runs", || (page.status().now_ms > now).then_some(()));
 }
 
 #[test]
-fn a_run_of_three_opens_on_a_page_of_five() {
-    let file = made(3, ExportKind::File);
-    drive("?nodes=5", |page| {
+fn files_are_refused_opened_and_cancelled() {
+    drive("?nodes=3#run=AAAA-not-a-run", |page| {
+        what_is_no_run_is_refused(page);
         recorder_is_there(page);
-        gives(page, "three.ftqr", &file, false);
-        is_shown(page, 3, 5);
+        a_file_larger_than_any_run_is_refused_unread(page);
+        a_run_of_seven_that_is_dropped_on_a_page_of_three_opens(page);
+        an_hour_is_opened_before_ones_eyes_and_can_be_cancelled(page);
     });
 }
 
-#[test]
-fn a_run_of_seven_that_is_dropped_on_a_page_of_three_opens() {
-    let file = made(7, ExportKind::File);
-    drive("?nodes=3", |page| {
-        recorder_is_there(page);
-        gives(page, "seven.ftqr", &file, true);
-        is_shown(page, 7, 3);
+/// If a link or a file is not a run, the page says what is wrong, and nothing else changes.
+fn what_is_no_run_is_refused(page: &Page) {
+    page.leader_within(5.0);
+    let said = eventually(10.0, "a notice", || {
+        Some(page.text(".notices")).filter(|text| text.contains("link cannot be opened"))
     });
+    assert!(said.contains("runs as usual"), "{said}");
+    page.value_of("create_queue 7");
+    gives(page, "notes.txt", b"hello, this is text", false);
+    let said = eventually(10.0, "a notice with the name of the file", || {
+        Some(page.text(".notices")).filter(|text| text.contains("notes.txt"))
+    });
+    assert!(said.contains("not a run of FTQueue"), "{said}");
+    assert_eq!(past(page), Value::Null);
+    assert_eq!(page.value_of("qsize 1"), 0, "the cluster keeps running");
+    dismisses_notices(page);
+}
+
+pub(crate) fn a_run_of_three_opens_on_a_page_of_five(page: &Page) {
+    let file = made(3, ExportKind::File);
+    gives(page, "three.ftqr", &file, false);
+    is_shown(page, 3, 5);
+}
+
+fn a_run_of_seven_that_is_dropped_on_a_page_of_three_opens(page: &Page) {
+    let file = made(7, ExportKind::File);
+    gives(page, "seven.ftqr", &file, true);
+    is_shown(page, 7, 3);
 }
 
 #[test]
@@ -164,81 +184,75 @@ fn a_link_of_one_node_opens_on_a_page_of_nine_after_a_chat_had_it() {
         page.go(&format!("?record=no#run={link}"));
         let said = page.text(".notices");
         assert!(said.contains("was not opened: with record=no"), "{said}");
+        dismisses_notices(page);
+        without_a_recorder_who_asks_it_is_told_why_there_is_none(page);
     });
 }
 
 /// A file of 400 MB is not read at all. The page shows one sentence, and nothing else changes.
-#[test]
-fn a_file_larger_than_any_run_is_refused_unread() {
-    drive("?nodes=3", |page| {
-        recorder_is_there(page);
-        page.eval(
-            "window.read = 0;
-             const whole = Blob.prototype.arrayBuffer;
-             Blob.prototype.arrayBuffer = function () { window.read += 1; return whole.call(this); };
-             const part = new Uint8Array(40e6);
-             const transfer = new DataTransfer();
-             transfer.items.add(new File(Array(10).fill(part), 'film.mp4'));
-             const field = document.querySelector('#open-run');
-             field.files = transfer.files;
-             field.dispatchEvent(new Event('change', { bubbles: true }));",
-        );
-        let said = eventually(5.0, "a notice", || {
-            Some(page.text(".notices")).filter(|text| text.contains("film.mp4"))
-        });
-        assert!(
-            said.contains("382 MB") && said.contains("Nothing has changed"),
-            "{said}"
-        );
-        assert_eq!(page.eval("return window.read"), 0);
-        assert_eq!(past(page), Value::Null);
-        page.value_of("create_queue 7");
+fn a_file_larger_than_any_run_is_refused_unread(page: &Page) {
+    page.eval(
+        "window.read = 0;
+         const whole = Blob.prototype.arrayBuffer;
+         Blob.prototype.arrayBuffer = function () { window.read += 1; return whole.call(this); };
+         const part = new Uint8Array(40e6);
+         const transfer = new DataTransfer();
+         transfer.items.add(new File(Array(10).fill(part), 'film.mp4'));
+         const field = document.querySelector('#open-run');
+         field.files = transfer.files;
+         field.dispatchEvent(new Event('change', { bubbles: true }));",
+    );
+    let said = eventually(5.0, "a notice", || {
+        Some(page.text(".notices")).filter(|text| text.contains("film.mp4"))
     });
+    assert!(
+        said.contains("382 MB") && said.contains("Nothing has changed"),
+        "{said}"
+    );
+    assert_eq!(page.eval("return window.read"), 0);
+    assert_eq!(past(page), Value::Null);
+    new_queue(page);
 }
 
 /// In the present, in the past, in a branch, and while the page is hidden and draws nothing.
-#[test]
-fn a_png_has_a_background_in_any_mode() {
-    drive("?nodes=3", |page| {
-        recorder_is_there(page);
-        // The page itself inspects the saved pictures: every corner, and whether there is anything but background.
-        page.eval(
-            "window.made = [];
-             const make = URL.createObjectURL.bind(URL);
-             URL.createObjectURL = (blob) => { if (blob.type === 'image/png') window.made.push(blob); return make(blob); };",
+pub(crate) fn a_png_has_a_background_in_any_mode(page: &Page) {
+    // The page itself inspects the saved pictures: every corner, and whether there is anything but background.
+    page.eval(
+        "window.made = [];
+         const make = URL.createObjectURL.bind(URL);
+         URL.createObjectURL = (blob) => { if (blob.type === 'image/png') window.made.push(blob); return make(blob); };",
+    );
+    let mut count = 0;
+    let mut png = |mode: &str| {
+        presses(page, "make png");
+        count += 1;
+        eventually(10.0, mode, || {
+            (page.eval("return window.made.length") == count).then_some(())
+        });
+        let seen = page.eval(
+            "const picture = await createImageBitmap(window.made.at(-1));
+             const canvas = new OffscreenCanvas(picture.width, picture.height);
+             const context = canvas.getContext('2d');
+             context.drawImage(picture, 0, 0);
+             const { data } = context.getImageData(0, 0, picture.width, picture.height);
+             let clear = 0, colours = new Set();
+             for (let at = 0; at < data.length; at += 4) {
+               clear += data[at + 3] < 255;
+               colours.add(data[at] << 16 | data[at + 1] << 8 | data[at + 2]);
+             }
+             return { clear, colours: colours.size };",
         );
-        let mut count = 0;
-        let mut png = |mode: &str| {
-            presses(page, "make png");
-            count += 1;
-            eventually(10.0, mode, || {
-                (page.eval("return window.made.length") == count).then_some(())
-            });
-            let seen = page.eval(
-                "const picture = await createImageBitmap(window.made.at(-1));
-                 const canvas = new OffscreenCanvas(picture.width, picture.height);
-                 const context = canvas.getContext('2d');
-                 context.drawImage(picture, 0, 0);
-                 const { data } = context.getImageData(0, 0, picture.width, picture.height);
-                 let clear = 0, colours = new Set();
-                 for (let at = 0; at < data.length; at += 4) {
-                   clear += data[at + 3] < 255;
-                   colours.add(data[at] << 16 | data[at + 1] << 8 | data[at + 2]);
-                 }
-                 return { clear, colours: colours.size };",
-            );
-            assert_eq!(seen["clear"], 0, "{mode}: {seen}");
-            assert!(seen["colours"].as_u64() > Some(3), "{mode}: {seen}");
-        };
-        png("the present");
-        let then = page.status().now_ms - 300.0;
-        page.eval(&format!("await ftqueue.look({then})"));
-        eventually(5.0, "the past", || (!past(page).is_null()).then_some(()));
-        png("the past");
-        page.eval("document.querySelector('[data-node=\"1\"]').click()");
-        eventually(5.0, "a branch", || (past(page)["run"].as_u64() > Some(0)).then_some(()));
-        png("a branch");
-    });
+        assert_eq!(seen["clear"], 0, "{mode}: {seen}");
+        assert!(seen["colours"].as_u64() > Some(3), "{mode}: {seen}");
+    };
+    png("the present");
+    let then = page.status().now_ms - 300.0;
+    page.eval(&format!("await ftqueue.look({then})"));
+    eventually(5.0, "the past", || (!past(page).is_null()).then_some(()));
+    png("the past");
+    page.eval("document.querySelector('[data-node=\"1\"]').click()");
+    eventually(5.0, "a branch", || (past(page)["run"].as_u64() > Some(0)).then_some(()));
+    png("a branch");
 }
 
 /// Returns how many percent of a file are opened, while it is being opened.
@@ -247,8 +261,7 @@ fn percent(page: &Page) -> Option<u64> {
         .as_u64()
 }
 
-#[test]
-fn an_hour_is_opened_before_ones_eyes_and_can_be_cancelled() {
+fn an_hour_is_opened_before_ones_eyes_and_can_be_cancelled(page: &Page) {
     let options = ScenarioOptions {
         nodes: Some(3),
         seconds: Some(3_600),
@@ -257,30 +270,27 @@ fn an_hour_is_opened_before_ones_eyes_and_can_be_cancelled() {
         ..ScenarioOptions::default()
     };
     let hour = sim::file::write(&Scenario::drawn(3, options)).unwrap();
-    drive("?nodes=3", |page| {
-        recorder_is_there(page);
-        gives(page, "hour.ftq", &hour, true);
-        let first = eventually(20.0, "it is being opened", || percent(page));
-        eventually(30.0, "progress", || percent(page).filter(|now| *now > first));
-        assert!(
-            page.text(".opening").contains("Opening hour.ftq"),
-            "{}",
-            page.text(".opening")
-        );
-        // The page answers meanwhile, and nothing else changes.
-        assert!(past(page).is_null());
-        assert!(page.submit("create_queue 7").ok);
-        // The progress changes while a finger is on the button.
-        page.press_while("[data-do=cancel-opening]", || {
-            let pressed_at = percent(page);
-            eventually(30.0, "progress", || (percent(page) > pressed_at).then_some(()));
-        });
-        eventually(5.0, "nothing is opened", || percent(page).is_none().then_some(()));
-        let runs = page.text("[aria-label=Runs]");
-        assert!(!runs.contains("hour"), "{runs}");
-        // Another run opens completely afterwards.
-        gives(page, "run.ftqr", &made(3, ExportKind::File), false);
-        eventually(20.0, "the run", || (past(page)["at_us"] == 2_500_000).then_some(()));
-        assert_eq!(percent(page), None);
+    gives(page, "hour.ftq", &hour, true);
+    let first = eventually(20.0, "it is being opened", || percent(page));
+    eventually(30.0, "progress", || percent(page).filter(|now| *now > first));
+    assert!(
+        page.text(".opening").contains("Opening hour.ftq"),
+        "{}",
+        page.text(".opening")
+    );
+    // The page answers meanwhile, and nothing else changes.
+    assert!(past(page).is_null());
+    new_queue(page);
+    // The progress changes while a finger is on the button.
+    page.press_while("[data-do=cancel-opening]", || {
+        let pressed_at = percent(page);
+        eventually(30.0, "progress", || (percent(page) > pressed_at).then_some(()));
     });
+    eventually(5.0, "nothing is opened", || percent(page).is_none().then_some(()));
+    let runs = page.text("[aria-label=Runs]");
+    assert!(!runs.contains("hour"), "{runs}");
+    // Another run opens completely afterwards.
+    gives(page, "run.ftqr", &made(3, ExportKind::File), false);
+    eventually(20.0, "the run", || (past(page)["at_us"] == 2_500_000).then_some(()));
+    assert_eq!(percent(page), None);
 }

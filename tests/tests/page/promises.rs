@@ -22,20 +22,18 @@ fn settles(page: &Page, call: &str) -> Result<Value, String> {
     ))
 }
 
-#[test]
-fn without_a_recorder_who_asks_it_is_told_why_there_is_none() {
-    drive("?nodes=3&record=no", |page| {
-        page.leader_within(5.0);
-        for call in ASKED {
-            let why = settles(page, call).expect_err(call);
-            assert!(why.contains("the address says record=no"), "{call}: {why}");
-        }
-        page.choose(1, "Download state");
-        eventually(5.0, "a notice", || {
-            page.text(".notices").contains("record=no").then_some(())
-        });
-        assert!(page.submit("create_queue 7").ok, "the cluster works without a recorder");
+/// The address must say `record=no`.
+pub(crate) fn without_a_recorder_who_asks_it_is_told_why_there_is_none(page: &Page) {
+    page.leader_within(5.0);
+    for call in ASKED {
+        let why = settles(page, call).expect_err(call);
+        assert!(why.contains("the address says record=no"), "{call}: {why}");
+    }
+    page.choose(1, "Download state");
+    eventually(5.0, "a notice", || {
+        page.text(".notices").contains("record=no").then_some(())
     });
+    assert!(page.submit("create_queue 7").ok, "the cluster works without a recorder");
 }
 
 #[test]

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use sim::{Scenario, ScenarioOptions, file};
 use tests::{Page, Site, drive, drive_site, eventually};
 
-use crate::time::{back_to_now, look, now_us, opens, past, presses};
+use crate::shared_page::{dismisses_notices, pops_everything};
+use crate::time::{back_to_now, look, now_us, opens, past, presses, the_workers_go_on_from_the_past};
 
 /// A script in the recorder's Worker that stops it during a rollback. The first write of the epoch record prepares the
 /// rollback, the second one completes it.
@@ -89,6 +90,25 @@ fn pushes(page: &Page, items: impl Iterator<Item = i64>) -> Vec<bool> {
     serde_json::from_value(outcomes).unwrap()
 }
 
+/// Waits for a leader and the recorder, and creates queue 1. Each step finds this queue empty, and leaves it empty.
+fn prepare(page: &Page) {
+    page.leader_within(10.0);
+    page.value_of("create_queue 7");
+    recorder_runs(page);
+}
+
+#[test]
+fn the_cluster_is_rolled_back_and_goes_on() {
+    drive("?nodes=3", |page| {
+        page.leader_within(5.0);
+        prepare(page);
+        the_workers_go_on_from_the_past(page);
+        what_was_before_an_undone_step_can_be_gone_back_to(page);
+        what_is_under_way_is_told_that_the_cluster_went_back(page);
+        a_step_to_where_all_were_down_leaves_a_cluster_that_can_be_started(page);
+    });
+}
+
 /// A rollback replaces all clients. Otherwise the cluster could mistake a new write for a repetition of one in undone
 /// history.
 #[test]
@@ -110,25 +130,19 @@ fn two_pushes_at_once_after_going_back_are_two() {
 }
 
 /// Operations in progress are answered: no client waits for undone history.
-#[test]
-fn what_is_under_way_is_told_that_the_cluster_went_back() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        page.value_of("create_queue 7");
-        recorder_runs(page);
-        let then = instant(page);
-        // Two of three nodes are down, so the push stays in progress.
-        let leader = page.leader_within(5.0);
-        for id in (1..=3).filter(|id| *id != leader) {
-            page.crash(id);
-        }
-        page.eval("window.pushing = ftqueue.submit('push 1 5');");
-        goes_back(page, then);
-        let text = page.eval("return (await window.pushing).text");
-        assert!(text.as_str().unwrap().contains("the cluster was rolled back"), "{text}");
-        page.value_of("push 1 6");
-        assert_eq!(page.pop_all(1), [6]);
-    });
+fn what_is_under_way_is_told_that_the_cluster_went_back(page: &Page) {
+    let then = instant(page);
+    // Two of three nodes are down, so the push stays in progress.
+    let leader = page.leader_within(5.0);
+    for id in (1..=3).filter(|id| *id != leader) {
+        page.crash(id);
+    }
+    page.eval("window.pushing = ftqueue.submit('push 1 5');");
+    goes_back(page, then);
+    let text = page.eval("return (await window.pushing).text");
+    assert!(text.as_str().unwrap().contains("the cluster was rolled back"), "{text}");
+    page.value_of("push 1 6");
+    assert_eq!(page.pop_all(1), [6]);
 }
 
 /// A member that was down is rolled back too. Otherwise it could bring undone entries back.
@@ -169,60 +183,48 @@ fn a_member_that_was_down_is_of_the_same_time() {
 }
 
 /// After a rollback to an instant at which no node ran, time continues, and nodes that a person starts elect a leader.
-#[test]
-fn a_step_to_where_all_were_down_leaves_a_cluster_that_can_be_started() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        page.value_of("create_queue 7");
-        recorder_runs(page);
-        for id in 1..=3 {
-            page.crash(id);
-        }
-        let crashed = now_us(page);
-        let then = eventually(10.0, "a moment", || {
-            Some(now_us(page)).filter(|now| *now > crashed + 500_000)
-        });
-        for id in 1..=3 {
-            page.restart(id);
-        }
-        page.leader_within(10.0);
-        page.value_of("push 1 42");
-        let before = epoch(page);
-        asks_to_go_back(page, then);
-        eventually(20.0, "another epoch", || (epoch(page) > before).then_some(()));
-        assert_eq!(page.status().up().count(), 0);
-        for id in 1..=3 {
-            page.restart(id);
-        }
-        page.leader_within(10.0);
-        assert_eq!(page.value_of("qsize 1"), 0, "the push is undone");
+fn a_step_to_where_all_were_down_leaves_a_cluster_that_can_be_started(page: &Page) {
+    for id in 1..=3 {
+        page.crash(id);
+    }
+    let crashed = now_us(page);
+    let then = eventually(10.0, "a moment", || {
+        Some(now_us(page)).filter(|now| *now > crashed + 500_000)
     });
+    for id in 1..=3 {
+        page.restart(id);
+    }
+    page.leader_within(10.0);
+    page.value_of("push 1 42");
+    let before = epoch(page);
+    asks_to_go_back(page, then);
+    eventually(20.0, "another epoch", || (epoch(page) > before).then_some(()));
+    assert_eq!(page.status().up().count(), 0);
+    for id in 1..=3 {
+        page.restart(id);
+    }
+    page.leader_within(10.0);
+    assert_eq!(page.value_of("qsize 1"), 0, "the push is undone");
 }
 
 /// After an undone rollback, the live run shows its earlier instants unchanged, and the cluster can be rolled back to
 /// them.
-#[test]
-fn what_was_before_an_undone_step_can_be_gone_back_to() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        page.value_of("create_queue 7");
-        assert_eq!(pushes(page, 0..=3), [true; 4]);
-        recorder_runs(page);
-        let then = instant(page);
-        let was = look(page, then);
-        back_to_now(page);
-        assert_eq!(pushes(page, 4..=5), [true; 2]);
-        goes_back(page, then);
-        let epoch_before = epoch(page);
-        presses(page, "undo");
-        eventually(20.0, "the epoch before", || (epoch(page) < epoch_before).then_some(()));
-        page.leader_within(20.0);
-        page.value_of("push 1 6");
-        assert_eq!(look(page, then)["hash"], was["hash"]);
-        back_to_now(page);
-        goes_back(page, then);
-        assert_eq!(page.pop_all(1), [0, 1, 2, 3]);
-    });
+fn what_was_before_an_undone_step_can_be_gone_back_to(page: &Page) {
+    assert_eq!(pushes(page, 0..=3), [true; 4]);
+    let then = instant(page);
+    let was = look(page, then);
+    back_to_now(page);
+    assert_eq!(pushes(page, 4..=5), [true; 2]);
+    goes_back(page, then);
+    let epoch_before = epoch(page);
+    presses(page, "undo");
+    eventually(20.0, "the epoch before", || (epoch(page) < epoch_before).then_some(()));
+    page.leader_within(20.0);
+    page.value_of("push 1 6");
+    assert_eq!(look(page, then)["hash"], was["hash"]);
+    back_to_now(page);
+    goes_back(page, then);
+    assert_eq!(page.pop_all(1), [0, 1, 2, 3]);
 }
 
 /// The tab closes during a rollback: before the record is written, nothing has happened; afterwards, everything has.
@@ -247,104 +249,102 @@ fn a_tab_that_closes_in_the_middle_leaves_one_epoch_or_the_other() {
     });
 }
 
-/// With a full disk, the cluster continues in the old epoch, and the page says why.
+/// Each step begins in epoch 0.
 #[test]
-fn a_full_disk_in_the_middle_changes_nothing() {
+fn trouble_with_the_disks_never_mixes_two_epochs() {
     let site = Site::with_recorder_script("full", INTERFERE);
     drive_site(&site, "?nodes=3", |page| {
-        page.leader_within(10.0);
-        page.value_of("create_queue 7");
-        recorder_runs(page);
-        let then = instant(page);
-        page.value_of("push 1 5");
-        for mode in ["full", "full at the record"] {
-            interferes(page, mode);
-            asks_to_go_back(page, then);
-            let said = eventually(20.0, mode, || {
-                Some(page.text(".notices")).filter(|text| text.contains("was not rolled back"))
-            });
-            assert!(said.contains("the disk is full"), "{said}");
-            page.click_named("Dismiss");
-            back_to_now(page);
-            page.leader_within(20.0);
-            assert_eq!(epoch(page), 0);
-            assert_eq!(page.value_of("top 1"), 5);
-        }
-        // With enough space, it works.
-        interferes(page, "");
-        goes_back(page, then);
-        assert_eq!(page.value_of("qsize 1"), 0);
-        // Until the rollback is undone.
-        presses(page, "undo");
-        eventually(20.0, "the epoch before", || (epoch(page) == 0).then_some(()));
-        page.leader_within(20.0);
-        assert_eq!(page.pop_all(1), [5]);
+        prepare(page);
+        without_room_for_another_epoch_the_one_that_stands_stays(page);
+        a_full_disk_in_the_middle_changes_nothing(page);
+        a_log_of_another_epoch_is_refused_by_name(page);
     });
 }
 
-/// The same if the browser gives the site no more space.
-#[test]
-fn without_room_for_another_epoch_the_one_that_stands_stays() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        page.value_of("create_queue 7");
-        recorder_runs(page);
-        let then = instant(page);
-        page.value_of("push 1 5");
-        page.limit_storage(Some(1));
+/// With a full disk, the cluster continues in the old epoch, and the page says why.
+fn a_full_disk_in_the_middle_changes_nothing(page: &Page) {
+    let then = instant(page);
+    page.value_of("push 1 5");
+    for mode in ["full", "full at the record"] {
+        interferes(page, mode);
         asks_to_go_back(page, then);
-        let said = eventually(20.0, "a notice", || {
+        let said = eventually(20.0, mode, || {
             Some(page.text(".notices")).filter(|text| text.contains("was not rolled back"))
         });
-        page.limit_storage(None);
-        assert!(said.contains("the browser refused to"), "{said}");
+        assert!(said.contains("the disk is full"), "{said}");
+        page.click_named("Dismiss");
         back_to_now(page);
+        page.leader_within(20.0);
         assert_eq!(epoch(page), 0);
-        assert_eq!(page.status().up().count(), 3, "no Worker was ended");
-        page.value_of("push 1 6");
-        assert_eq!(page.pop_all(1), [5, 6]);
+        assert_eq!(page.value_of("top 1"), 5);
+    }
+    // With enough space, it works.
+    interferes(page, "");
+    goes_back(page, then);
+    assert_eq!(page.value_of("qsize 1"), 0);
+    // Until the rollback is undone.
+    presses(page, "undo");
+    eventually(20.0, "the epoch before", || (epoch(page) == 0).then_some(()));
+    page.leader_within(20.0);
+    assert_eq!(page.pop_all(1), [5]);
+}
+
+/// The cluster also continues in the old epoch if the browser gives the site no more space.
+fn without_room_for_another_epoch_the_one_that_stands_stays(page: &Page) {
+    let then = instant(page);
+    page.value_of("push 1 5");
+    page.limit_storage(Some(1));
+    asks_to_go_back(page, then);
+    let said = eventually(20.0, "a notice", || {
+        Some(page.text(".notices")).filter(|text| text.contains("was not rolled back"))
     });
+    page.limit_storage(None);
+    assert!(said.contains("the browser refused to"), "{said}");
+    back_to_now(page);
+    assert_eq!(epoch(page), 0);
+    assert_eq!(page.status().up().count(), 3, "no Worker was ended");
+    page.value_of("push 1 6");
+    assert_eq!(page.pop_all(1), [5, 6]);
+    dismisses_notices(page);
 }
 
 /// A node with files of another epoch refuses to take part, and says why and what helps.
-#[test]
-fn a_log_of_another_epoch_is_refused_by_name() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        page.value_of("create_queue 7");
-        recorder_runs(page);
-        let cluster = page.status().cluster;
-        let then = instant(page);
-        page.eval(&format!(
-            "let place = await navigator.storage.getDirectory();
-             for (const part of ['ftqueue', '{cluster}']) place = await place.getDirectoryHandle(part);
-             window.cluster = place;
-             window.old = await (await (await place.getFileHandle('node-2.wal')).getFile()).arrayBuffer();"
-        ));
-        goes_back(page, then);
-        page.crash(2);
-        eventually(10.0, "its file can be written", || {
-            page.try_eval(
-                "const place = await window.cluster.getDirectoryHandle('epoch-1');
-                 const file = await (await place.getFileHandle('node-2.wal')).createWritable();
-                 await file.write(window.old);
-                 await file.close();",
-            )
-            .ok()
-        });
-        let why = page.try_eval("await ftqueue.restart(2)").unwrap_err();
-        assert!(why.contains("epoch 0") && why.contains("epoch 1"), "{why}");
-        assert!(page.text(".notices").contains("until its disk is wiped"));
-        page.value_of("push 1 1");
-
-        // The notice is about the live cluster, so it waits while a lesson shows other nodes.
-        let is_told = || page.text(".notices").contains("until its disk is wiped");
-        page.click(".top .learn");
-        page.click(".card");
-        eventually(20.0, "the notice waits", || (!is_told()).then_some(()));
-        page.click(".lesson .close");
-        eventually(20.0, "the notice returns", || is_told().then_some(()));
+fn a_log_of_another_epoch_is_refused_by_name(page: &Page) {
+    let cluster = page.status().cluster;
+    let then = instant(page);
+    page.eval(&format!(
+        "let place = await navigator.storage.getDirectory();
+         for (const part of ['ftqueue', '{cluster}']) place = await place.getDirectoryHandle(part);
+         window.cluster = place;
+         window.old = await (await (await place.getFileHandle('node-2.wal')).getFile()).arrayBuffer();"
+    ));
+    goes_back(page, then);
+    let stands = epoch(page);
+    page.crash(2);
+    eventually(10.0, "its file can be written", || {
+        page.try_eval(&format!(
+            "const place = await window.cluster.getDirectoryHandle('epoch-{stands}');
+             const file = await (await place.getFileHandle('node-2.wal')).createWritable();
+             await file.write(window.old);
+             await file.close();"
+        ))
+        .ok()
     });
+    let why = page.try_eval("await ftqueue.restart(2)").unwrap_err();
+    assert!(
+        why.contains("epoch 0") && why.contains(&format!("epoch {stands}")),
+        "{why}"
+    );
+    assert!(page.text(".notices").contains("until its disk is wiped"));
+    page.value_of("push 1 1");
+
+    // The notice is about the live cluster, so it waits while a lesson shows other nodes.
+    let is_told = || page.text(".notices").contains("until its disk is wiped");
+    page.click(".top .learn");
+    page.click(".card");
+    eventually(20.0, "the notice waits", || (!is_told()).then_some(()));
+    page.click(".lesson .close");
+    eventually(20.0, "the notice returns", || is_told().then_some(()));
 }
 
 /// Returns a run of so many nodes that another person could have saved.
@@ -471,24 +471,6 @@ fn back_and_forth_under_load() {
             ledger.may.len()
         );
     });
-}
-
-/// Removes all items of the queue, many at the same time, so that a long queue does not take minutes.
-fn pops_everything(page: &Page) -> Vec<i64> {
-    let mut all = Vec::new();
-    loop {
-        let popped = page.eval(
-            "const all = await Promise.all(Array.from({ length: 64 }, () => ftqueue.submit('pop 1')));
-             const wrong = all.find((outcome) => !outcome.ok && !outcome.text.includes('empty'));
-             if (wrong) throw new Error(wrong.text);
-             return all.filter((outcome) => outcome.ok).map((outcome) => outcome.value);",
-        );
-        let popped: Vec<i64> = serde_json::from_value(popped).unwrap();
-        if popped.is_empty() {
-            return all;
-        }
-        all.extend(popped);
-    }
 }
 
 /// The items that must be there at the end, and those that may be.

@@ -1,17 +1,13 @@
 //! The site itself: where it works, what it fetches, and what happens without a network.
 
-use tests::{Site, drive, drive_site, eventually, throughout};
+use tests::{Page, Site, drive, drive_site, eventually, throughout};
 
-#[test]
-fn nothing_comes_from_another_origin() {
-    drive("", |page| {
-        page.leader_within(5.0);
-        let elsewhere = page.eval(
-            "return performance.getEntriesByType('resource').map((entry) => entry.name)
-               .filter((name) => !name.startsWith(location.origin + '/') && !name.startsWith('data:') && !name.startsWith('blob:'))",
-        );
-        assert_eq!(elsewhere, serde_json::json!([]));
-    });
+pub(crate) fn nothing_comes_from_another_origin(page: &Page) {
+    let elsewhere = page.eval(
+        "return performance.getEntriesByType('resource').map((entry) => entry.name)
+           .filter((name) => !name.startsWith(location.origin + '/') && !name.startsWith('data:') && !name.startsWith('blob:'))",
+    );
+    assert_eq!(elsewhere, serde_json::json!([]));
 }
 
 #[test]
@@ -55,32 +51,32 @@ fn two_tabs_have_a_cluster_each() {
     });
 }
 
-#[test]
-fn a_worker_that_dies_by_itself_is_shown_and_restarts() {
-    let script = "new BroadcastChannel('tests').onmessage = ({ data }) => {
-        if (data === self.name) throw new Error('killed by a test');
-    };";
-    drive_site(&Site::with_worker_script("dying", script), "", |page| {
-        let leader = page.leader_within(5.0);
-        let qid = page.value_of("create_queue 7");
-        page.eval(&format!("new BroadcastChannel('tests').postMessage('Node {leader}')"));
-        let why = eventually(5.0, "the node is shown as crashed", || {
-            let status = page.status();
-            let node = status.node(leader);
-            (node.role == "crashed").then(|| node.error.clone().unwrap_or_default())
-        });
-        assert!(why.contains("killed by a test"), "{why}");
-        let notice = page.text(".notices");
-        assert!(notice.contains("killed by a test"), "a person reads it too: {notice:?}");
-        page.other_leader_within(5.0, leader);
-        page.value_of(&format!("push {qid} 1"));
-        page.restart(leader);
-        eventually(5.0, "it is a follower like any other", || {
-            let status = page.status();
-            let node = status.node(leader);
-            (node.role == "follower" && node.error.is_none()).then_some(())
-        });
+/// Makes a node's Worker throw when the page posts its name to the channel `dying`.
+pub(crate) const DYING: &str = "new BroadcastChannel('dying').onmessage = ({ data }) => {
+    if (data === self.name) throw new Error('killed by a test');
+};";
+
+/// The Workers must run [`DYING`].
+pub(crate) fn a_worker_that_dies_by_itself_is_shown_and_restarts(page: &Page, qid: i64) {
+    let leader = page.leader_within(5.0);
+    page.eval(&format!("new BroadcastChannel('dying').postMessage('Node {leader}')"));
+    let why = eventually(5.0, "the node is shown as crashed", || {
+        let status = page.status();
+        let node = status.node(leader);
+        (node.role == "crashed").then(|| node.error.clone().unwrap_or_default())
     });
+    assert!(why.contains("killed by a test"), "{why}");
+    let notice = page.text(".notices");
+    assert!(notice.contains("killed by a test"), "a person reads it too: {notice:?}");
+    page.other_leader_within(5.0, leader);
+    page.value_of(&format!("push {qid} 1"));
+    page.restart(leader);
+    eventually(5.0, "it is a follower like any other", || {
+        let status = page.status();
+        let node = status.node(leader);
+        (node.role == "follower" && node.error.is_none()).then_some(())
+    });
+    assert_eq!(page.pop_all(qid), [1]);
 }
 
 #[test]

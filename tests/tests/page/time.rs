@@ -1,6 +1,4 @@
-//! Past instants, branches, links and files, and the timeline.
-
-use std::path::{Path, PathBuf};
+//! Past instants, branches and the timeline.
 
 use cluster::clock::{Clock, ClockSetting};
 use cluster::protocol::{MessageAction, MessageId, MessageSummary};
@@ -62,29 +60,13 @@ pub(crate) fn now_us(page: &Page) -> u64 {
     (page.eval("return (await ftqueue.status()).now_ms").as_f64().unwrap() * 1000.0) as u64
 }
 
-fn leader_of(shown: &Value) -> Option<u64> {
+/// Returns the leader with the highest term at a shown instant.
+pub(crate) fn leader_of(shown: &Value) -> Option<u64> {
     let nodes = shown["nodes"].as_array()?;
     let leads = nodes.iter().filter(|node| node["role"] == "leader");
     leads
         .max_by_key(|node| node["term"].as_u64())
         .and_then(|node| node["id"].as_u64())
-}
-
-fn downloads(name: &str) -> PathBuf {
-    let folder = std::env::temp_dir().join(format!("ftqueue-{name}-{}", std::process::id()));
-    let _ = std::fs::remove_dir_all(&folder);
-    std::fs::create_dir_all(&folder).unwrap();
-    folder
-}
-
-fn downloaded(folder: &Path, suffix: &str) -> Vec<u8> {
-    eventually(20.0, suffix, || {
-        let files = std::fs::read_dir(folder).ok()?.flatten();
-        let found = files
-            .map(|file| file.path())
-            .find(|path| path.to_string_lossy().ends_with(suffix))?;
-        std::fs::read(found).ok().filter(|bytes| !bytes.is_empty())
-    })
 }
 
 /// Opens a file through the field that the button opens.
@@ -392,70 +374,6 @@ pub(crate) fn shows_instant_of(page: &Page, shown: &Value) -> Value {
     })
 }
 
-/// A link contains the run, the branch and the instant. Elsewhere, it shows the same state, to the last byte of every
-/// node.
-#[test]
-fn a_link_opens_on_the_same_instant_elsewhere() {
-    let mut link = String::new();
-    let mut shown = Value::Null;
-    drive("?nodes=3", |page| {
-        let leader = page.leader_within(5.0);
-        page.value_of("create_queue 7");
-        page.value_of("push 1 42");
-        look(page, now_us(page) - 300_000);
-        says(page, "note", "before the crash");
-        page.eval(&format!(
-            "document.querySelector('[aria-label^=\"Node {leader},\"]').click()"
-        ));
-        let branch = eventually(5.0, "a branch", || {
-            Some(past(page)).filter(|shown| shown["run"].as_u64() > Some(0))
-        });
-        shown = look(page, branch["end_us"].as_u64().unwrap() - 300_000);
-        assert_ne!(leader_of(&shown), Some(u64::from(leader)), "in the branch it crashed");
-        link = makes_link(page);
-    });
-    drive(&format!("?nodes=5{link}"), |page| {
-        let again = shows_instant_of(page, &shown);
-        assert_eq!(again["hash"], shown["hash"]);
-        assert_eq!(leader_of(&again), leader_of(&shown));
-        assert_eq!(again["nodes"].as_array().unwrap().len(), 3);
-        eventually(5.0, "the branch among the runs", || {
-            page.text(".runs").contains("Branch").then_some(())
-        });
-        // The page's own cluster runs, too.
-        page.leader_within(5.0);
-        assert_eq!(page.status().nodes.len(), 5);
-    });
-}
-
-/// If a link or a file is not a run, the page says what is wrong, and nothing else changes.
-#[test]
-fn what_is_no_run_is_refused() {
-    drive("?nodes=3#run=AAAA-not-a-run", |page| {
-        page.leader_within(5.0);
-        let said = eventually(10.0, "a notice", || {
-            Some(page.text(".notices")).filter(|text| text.contains("link cannot be opened"))
-        });
-        assert!(said.contains("runs as usual"), "{said}");
-        page.value_of("create_queue 7");
-        for (name, bytes, says) in [
-            ("notes.txt", &b"hello, this is text"[..], "not a run of FTQueue"),
-            ("half.ftqr", b"FTQR\x02\x00\x00\x00\x00\x00\x01\x02", "damaged"),
-            ("older.ftqr", b"FTQR\x01\x00\x00\x00\x00\x01\x02", "an earlier version"),
-            ("newer.ftqr", b"FTQR\xff\x06c0ffee\x00", "build c0ffee"),
-            ("half.ftq", b"ftqrun\r\n\x02\x00\x00\x00\x00\x01", "cannot be opened"),
-        ] {
-            opens(page, name, bytes);
-            let said = eventually(10.0, name, || {
-                Some(page.text(".notices")).filter(|text| text.contains(name))
-            });
-            assert!(said.contains(says), "{said}");
-        }
-        assert_eq!(past(page), Value::Null);
-        assert_eq!(page.value_of("qsize 1"), 0, "the cluster keeps running");
-    });
-}
-
 /// A run that `ftq fuzz` saved opens at its violation.
 #[test]
 fn a_kept_run_opens_on_its_failure() {
@@ -492,159 +410,104 @@ fn failing() -> (Scenario, sim::check::Violation) {
     found.expect("without full majorities some seed fails")
 }
 
-/// The Workers continue from a past instant, with the states that they had.
-#[test]
-fn the_workers_go_on_from_the_past() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        page.value_of("create_queue 7");
-        page.value_of("push 1 42");
-        let then = now_us(page);
-        eventually(5.0, "a little time", || (now_us(page) > then + 300_000).then_some(()));
-        let shown = look(page, then);
-        back_to_now(page);
-        page.value_of("push 1 43");
-        page.value_of("push 1 44");
-        assert_eq!(page.value_of("qsize 1"), 3);
-        look(page, shown["at_us"].as_u64().unwrap());
-        presses(page, "go-live");
-        presses(page, "go-live now");
-        eventually(10.0, "the present", || past(page).is_null().then_some(()));
-        let leader = page.leader_within(5.0);
-        assert_eq!(
-            Some(u64::from(leader)),
-            leader_of(&shown),
-            "the leader continues in its term"
-        );
-        assert_eq!(page.value_of("qsize 1"), 1, "later pushes are undone");
-        assert_eq!(page.value_of("pop 1"), 42);
-        for node in 1..=3 {
-            let states = page.eval(&format!("return await ftqueue.reconstruct({node})"));
-            assert_eq!(states["said"], states["again"]);
-        }
-        is_judged_safe(page);
-        assert!(page.text(".runs").contains("Live, before"));
-        // The restored state is on their disks.
-        page.crash(leader);
-        page.other_leader_within(5.0, leader);
-        page.restart(leader);
-        assert_eq!(page.value_of("qsize 1"), 0);
-    });
+/// The Workers continue from a past instant, with the states that they had. Queue 1 must be empty.
+pub(crate) fn the_workers_go_on_from_the_past(page: &Page) {
+    page.value_of("push 1 42");
+    let then = now_us(page);
+    eventually(5.0, "a little time", || (now_us(page) > then + 300_000).then_some(()));
+    let shown = look(page, then);
+    back_to_now(page);
+    page.value_of("push 1 43");
+    page.value_of("push 1 44");
+    assert_eq!(page.value_of("qsize 1"), 3);
+    look(page, shown["at_us"].as_u64().unwrap());
+    presses(page, "go-live");
+    presses(page, "go-live now");
+    eventually(10.0, "the present", || past(page).is_null().then_some(()));
+    let leader = page.leader_within(5.0);
+    assert_eq!(
+        Some(u64::from(leader)),
+        leader_of(&shown),
+        "the leader continues in its term"
+    );
+    assert_eq!(page.value_of("qsize 1"), 1, "later pushes are undone");
+    assert_eq!(page.value_of("pop 1"), 42);
+    for node in 1..=3 {
+        let states = page.eval(&format!("return await ftqueue.reconstruct({node})"));
+        assert_eq!(states["said"], states["again"]);
+    }
+    is_judged_safe(page);
+    assert!(page.text(".runs").contains("Live, before"));
+    // The restored state is on their disks.
+    page.crash(leader);
+    page.other_leader_within(5.0, leader);
+    page.restart(leader);
+    assert_eq!(page.value_of("qsize 1"), 0);
 }
 
-/// Dragging and keys move in time, the slider has a spoken value, and a key returns to the present.
-#[test]
-fn the_timeline_is_a_slider() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        page.value_of("create_queue 7");
-        eventually(10.0, "the timeline", || {
-            (!page.text(".time-panel").is_empty()).then_some(())
-        });
-        let slider = "[role=slider][aria-label=Timeline]";
-        let value = |name: &str| {
-            page.eval(&format!(
-                "return document.querySelector('{slider}').getAttribute('{name}')"
-            ))
-        };
-        let drag = |from: f64, to: f64| {
-            page.eval(&format!(
-                "const canvas = document.querySelector('.timeline-view canvas');
-                 const box = canvas.getBoundingClientRect();
-                 const send = (type, part) => canvas.dispatchEvent(new PointerEvent(type, {{ bubbles: true, pointerId: 1, button: type == 'pointermove' ? -1 : 0,
-                   clientX: box.left + box.width * part, clientY: box.top + 120 }}));
-                 canvas.setPointerCapture = () => {{}};
-                 send('pointerdown', {from}); send('pointermove', ({from} + {to}) / 2); send('pointermove', {to}); send('pointerup', {to});"
-            ));
-        };
-        // The target must lie after the election, so the election must be more than a seventh of the visible time ago.
-        let led_us = now_us(page);
-        eventually(20.0, "some time under a leader", || {
-            (now_us(page) > led_us + 6_000_000).then_some(())
-        });
-        drag(0.95, 0.85);
-        let shown = eventually(5.0, "an instant", || Some(past(page)).filter(|past| !past.is_null()));
-        let said = eventually(5.0, "a spoken value", || {
-            let text = value("aria-valuetext");
-            Some(text).filter(|text| text.as_str().is_some_and(|text| text.contains("leads")))
-        });
-        assert!(said.as_str().unwrap().contains("term"), "{said}");
-        page.eval(&format!("document.querySelector('{slider}').focus()"));
-        // Waits after each key until its effect is visible.
-        let mut earlier = shown;
-        for _ in 0..2 {
-            page.press(",");
-            earlier = eventually(5.0, "the mark before", || {
-                Some(past(page)).filter(|past| past["at_us"].as_u64() < earlier["at_us"].as_u64())
-            });
-        }
-        page.press(".");
-        eventually(5.0, "the mark after", || {
-            Some(past(page)).filter(|past| past["at_us"].as_u64() > earlier["at_us"].as_u64())
-        });
-        assert!(
-            !page.text(".inspector").is_empty(),
-            "the inspector explains the selection"
-        );
-        // Votes may have been split, so the first leader's term need not be 1.
-        let elected = format!("elected in term {}", page.status().term);
-        says(page, "search", &elected);
-        page.eval(&format!("document.querySelector('{slider}').focus()"));
-        page.press("n");
-        eventually(5.0, "the search result", || {
-            page.text(".inspector").contains(&elected).then_some(())
-        });
-        page.eval("const axis = document.querySelector('[data-say=axis]'); axis.value = 'warped'; axis.dispatchEvent(new Event('change', { bubbles: true }));");
-        eventually(5.0, "warped time", || {
-            (page.eval("return document.querySelector('[data-say=axis]').value") == "warped").then_some(())
-        });
-        page.eval(&format!("document.querySelector('{slider}').focus()"));
-        page.press("\u{e010}"); // End
-        eventually(5.0, "the present", || past(page).is_null().then_some(()));
+/// Dragging and keys move in time, the slider has a spoken value, and a key returns to the present. The cluster has had a leader
+/// since `led_us`.
+pub(crate) fn the_timeline_is_a_slider(page: &Page, led_us: u64) {
+    eventually(10.0, "the timeline", || {
+        (!page.text(".time-panel").is_empty()).then_some(())
     });
-}
-
-/// Saves every export of a run and of its picture.
-#[test]
-fn runs_are_saved_opened_and_exported() {
-    let (mut kept, mut shown) = (Vec::new(), Value::Null);
-    drive("?nodes=3", |page| {
-        let leader = page.leader_within(5.0);
-        page.value_of("create_queue 7");
-        page.value_of("push 1 42");
-        page.crash(leader);
-        page.other_leader_within(5.0, leader);
-        let folder = downloads("exports");
-        page.download_to(&folder);
-        for (does, suffix, begins) in [
-            ("make jsonl", ".jsonl", "{"),
-            ("make shiviz", ".shiviz.txt", ""),
-            ("make chrome", ".chrome.json", ""),
-            ("make history", ".edn", "{"),
-            ("make svg", ".svg", "<svg"),
-            ("make test", ".rs", "//!"),
-        ] {
-            presses(page, does);
-            let text = String::from_utf8(downloaded(&folder, suffix)).unwrap();
-            assert!(text.starts_with(begins) && text.len() > 200, "{does}: {text:.200}");
-        }
-        presses(page, "make png");
-        assert!(downloaded(&folder, ".png").starts_with(b"\x89PNG"));
-        shown = look(page, now_us(page) - 300_000);
-        presses(page, "make file");
-        kept = downloaded(&folder, ".ftqr");
-        let _ = std::fs::remove_dir_all(&folder);
+    let slider = "[role=slider][aria-label=Timeline]";
+    let value = |name: &str| {
+        page.eval(&format!(
+            "return document.querySelector('{slider}').getAttribute('{name}')"
+        ))
+    };
+    let drag = |from: f64, to: f64| {
+        page.eval(&format!(
+            "const canvas = document.querySelector('.timeline-view canvas');
+             const box = canvas.getBoundingClientRect();
+             const send = (type, part) => canvas.dispatchEvent(new PointerEvent(type, {{ bubbles: true, pointerId: 1, button: type == 'pointermove' ? -1 : 0,
+               clientX: box.left + box.width * part, clientY: box.top + 120 }}));
+             canvas.setPointerCapture = () => {{}};
+             send('pointerdown', {from}); send('pointermove', ({from} + {to}) / 2); send('pointermove', {to}); send('pointerup', {to});"
+        ));
+    };
+    // The target must lie after the election, so the election must be more than a seventh of the visible time ago.
+    eventually(20.0, "some time under a leader", || {
+        (now_us(page) > led_us + 6_000_000).then_some(())
     });
-    // Another page opens the saved run.
-    drive("?nodes=1", |page| {
-        page.leader_within(5.0);
-        eventually(10.0, "the recorder", || {
-            (!page.text(".time-panel").is_empty()).then_some(())
-        });
-        opens(page, "run.ftqr", &kept);
-        let again = eventually(20.0, "the run", || {
-            Some(past(page)).filter(|past| past["at_us"] == shown["at_us"])
-        });
-        assert_eq!(again["hash"], shown["hash"]);
+    drag(0.95, 0.85);
+    let shown = eventually(5.0, "an instant", || Some(past(page)).filter(|past| !past.is_null()));
+    let said = eventually(5.0, "a spoken value", || {
+        let text = value("aria-valuetext");
+        Some(text).filter(|text| text.as_str().is_some_and(|text| text.contains("leads")))
     });
+    assert!(said.as_str().unwrap().contains("term"), "{said}");
+    page.eval(&format!("document.querySelector('{slider}').focus()"));
+    // Waits after each key until its effect is visible.
+    let mut earlier = shown;
+    for _ in 0..2 {
+        page.press(",");
+        earlier = eventually(5.0, "the mark before", || {
+            Some(past(page)).filter(|past| past["at_us"].as_u64() < earlier["at_us"].as_u64())
+        });
+    }
+    page.press(".");
+    eventually(5.0, "the mark after", || {
+        Some(past(page)).filter(|past| past["at_us"].as_u64() > earlier["at_us"].as_u64())
+    });
+    assert!(
+        !page.text(".inspector").is_empty(),
+        "the inspector explains the selection"
+    );
+    // Votes may have been split, so the first leader's term need not be 1.
+    let elected = format!("elected in term {}", page.status().term);
+    says(page, "search", &elected);
+    page.eval(&format!("document.querySelector('{slider}').focus()"));
+    page.press("n");
+    eventually(5.0, "the search result", || {
+        page.text(".inspector").contains(&elected).then_some(())
+    });
+    page.eval("const axis = document.querySelector('[data-say=axis]'); axis.value = 'warped'; axis.dispatchEvent(new Event('change', { bubbles: true }));");
+    eventually(5.0, "warped time", || {
+        (page.eval("return document.querySelector('[data-say=axis]').value") == "warped").then_some(())
+    });
+    page.eval(&format!("document.querySelector('{slider}').focus()"));
+    page.press("\u{e010}"); // End
+    eventually(5.0, "the present", || past(page).is_null().then_some(()));
 }
