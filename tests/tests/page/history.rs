@@ -4,6 +4,7 @@ use tests::{Page, drive, eventually};
 
 use crate::learning::says;
 use crate::opening::recorder_is_there;
+use crate::shared_page::back_to_live;
 use crate::time::{look, makes_link, now_us, presses};
 
 fn shows(page: &Page, what: &str) {
@@ -11,78 +12,76 @@ fn shows(page: &Page, what: &str) {
 }
 
 #[test]
-fn back_and_forward_go_among_what_was_shown() {
+fn the_address_and_its_history_follow_what_is_shown() {
     drive("?nodes=3", |page| {
-        page.leader_within(10.0);
         recorder_is_there(page);
-        let at = now_us(page) - 200_000;
-        look(page, at);
-        shows(page, "Past");
-        says(page, ".runs [aria-pressed=true]", "its past");
-        page.choose(1, "Crash");
-        shows(page, "Branch 1");
-        let steps = page.eval("return history.length");
-        let goes = |by: i32| page.eval(&format!("history.go({by})"));
-        goes(-1);
-        shows(page, "Past");
-        goes(-1);
-        shows(page, "Live");
-        goes(2);
-        shows(page, "Branch 1");
-        assert_eq!(
-            page.eval("return history.length"),
-            steps,
-            "to go among them makes no step"
-        );
+        back_and_forward_go_among_what_was_shown(page);
+        a_link_that_was_copied_is_not_what_a_reload_shows(page);
+        a_link_opens_in_the_tab_that_has_the_page(page);
     });
 }
 
-#[test]
-fn a_link_opens_in_the_tab_that_has_the_page() {
-    drive("?nodes=3", |page| {
-        let leader = page.leader_within(10.0);
-        recorder_is_there(page);
-        page.value_of("create_queue 7");
-        // The playhead's flag rounds to the nearest millisecond, and so must the clock.
-        let ms = now_us(page) / 1_000 - 100;
-        look(page, ms * 1_000 - 400);
-        says(page, ".bar .time", &format!("{}.{:03} s", ms / 1_000, ms % 1_000));
-        let link = makes_link(page);
-        presses(page, "now");
-        shows(page, "Live");
-        let (_, hash) = link.split_once('#').expect("a link has the run behind it");
-        page.eval(&format!(
-            "history.replaceState(null, '', '?nodes=3'); location.hash = '{hash}'"
-        ));
-        eventually(20.0, "the run of the link", || {
-            page.eval("return (await ftqueue.past())?.run ?? 0")
-                .as_u64()
-                .filter(|run| *run > 0)
-        });
-        assert_eq!(page.status().leader, Some(leader), "the page's own cluster runs on");
+fn back_and_forward_go_among_what_was_shown(page: &Page) {
+    let at = now_us(page) - 200_000;
+    look(page, at);
+    shows(page, "Past");
+    says(page, ".runs [aria-pressed=true]", "its past");
+    page.choose(1, "Crash");
+    shows(page, "Branch 1");
+    let steps = page.eval("return history.length");
+    let goes = |by: i32| page.eval(&format!("history.go({by})"));
+    goes(-1);
+    shows(page, "Past");
+    goes(-1);
+    shows(page, "Live");
+    goes(2);
+    shows(page, "Branch 1");
+    assert_eq!(
+        page.eval("return history.length"),
+        steps,
+        "to go among them makes no step"
+    );
+    back_to_live(page);
+}
+
+fn a_link_opens_in_the_tab_that_has_the_page(page: &Page) {
+    let leader = page.leader_within(10.0);
+    recorder_is_there(page);
+    // The playhead's flag rounds to the nearest millisecond, and so must the clock.
+    let ms = now_us(page) / 1_000 - 100;
+    look(page, ms * 1_000 - 400);
+    says(page, ".bar .time", &format!("{}.{:03} s", ms / 1_000, ms % 1_000));
+    let link = makes_link(page);
+    presses(page, "now");
+    shows(page, "Live");
+    let (_, hash) = link.split_once('#').expect("a link has the run behind it");
+    page.eval(&format!(
+        "history.replaceState(null, '', '?nodes=3'); location.hash = '{hash}'"
+    ));
+    eventually(20.0, "the run of the link", || {
+        page.eval("return (await ftqueue.past())?.run ?? 0")
+            .as_u64()
+            .filter(|run| *run > 0)
     });
+    assert_eq!(page.status().leader, Some(leader), "the page's own cluster runs on");
+    back_to_live(page);
 }
 
 /// After copying a link and returning to the present, a reload shows the present, not the instant of the link.
-#[test]
-fn a_link_that_was_copied_is_not_what_a_reload_shows() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        recorder_is_there(page);
-        page.value_of("create_queue 7");
-        look(page, now_us(page) - 100_000);
-        shows(page, "Past");
-        assert!(makes_link(page).contains("#run="));
-        presses(page, "now");
-        shows(page, "Live");
-        eventually(5.0, "an address without it", || {
-            (page.eval("return location.hash") == "").then_some(())
-        });
-        page.reload();
-        page.leader_within(10.0);
-        shows(page, "Live");
-        assert_eq!(page.value_of("get_qid 7"), 1);
+fn a_link_that_was_copied_is_not_what_a_reload_shows(page: &Page) {
+    page.value_of("create_queue 7");
+    look(page, now_us(page) - 100_000);
+    shows(page, "Past");
+    assert!(makes_link(page).contains("#run="));
+    presses(page, "now");
+    shows(page, "Live");
+    eventually(5.0, "an address without it", || {
+        (page.eval("return location.hash") == "").then_some(())
     });
+    page.reload();
+    page.leader_within(10.0);
+    shows(page, "Live");
+    assert_eq!(page.value_of("get_qid 7"), 1);
 }
 
 #[test]

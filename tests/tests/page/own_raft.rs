@@ -137,43 +137,45 @@ fn a_student_pastes_a_red_test_marks_a_line_and_sees_our_run_beside_it() {
 }
 
 #[test]
-fn pasted_logs_add_up_and_a_failed_or_cancelled_reading_loses_nothing() {
+fn lessons_go_to_the_page_and_logs_to_the_view() {
     drive("?nodes=1", |page| {
         wait_for_ways_in(page);
-        page.click("#files summary");
-        page.click("#files [data-do=own-raft]");
-        says(page, "#own-raft .begin", "Drop the logs of your Raft here");
-        paste_file(page, "hashicorp/alpha.log");
-        says(page, HEADLINE, "is the only leader");
-        paste_file(page, "hashicorp/beta.log");
-        says(page, HEADLINE, "no longer heard a majority");
-
-        paste(page, r#"'{"version":9,"node":"a","kind":"start"}\n\n.'"#);
-        says(page, "#own-raft .state-line", "needs a later FTQueue");
-        // The reading cannot end before the click: this Worker gets no files.
-        page.eval("const post = Worker.prototype.postMessage; Worker.prototype.postMessage = function (message, ...rest) { if (!Array.isArray(message)) post.call(this, message, ...rest); }");
-        paste(page, "'raft: 1 became leader at term 9\\n'.repeat(2)");
-        says(page, "#own-raft .state-line", "Reading the files");
-        page.click_text("#own-raft .state-line button", "Cancel");
-        page.click("#own-raft .warnings .source");
-        says(page, CHOSEN_LINE, "heartbeat timeout reached");
+        a_dropped_lesson_still_goes_to_the_page(page);
+        pasted_logs_add_up_and_a_failed_or_cancelled_reading_loses_nothing(page);
     });
 }
 
-#[test]
-fn a_dropped_lesson_still_goes_to_the_page() {
-    drive("?nodes=1", |page| {
-        wait_for_ways_in(page);
-        crate::opening::recorder_is_there(page);
-        gives(
-            page,
-            "mine.txt",
-            b"title: My dropped lesson\nstep: One\nsay: Hello",
-            true,
-        );
-        says(page, "#page", "My dropped lesson");
-        assert_eq!(page.eval("return document.querySelector('#own-raft')"), Value::Null);
-    });
+fn pasted_logs_add_up_and_a_failed_or_cancelled_reading_loses_nothing(page: &Page) {
+    page.click("#files summary");
+    page.click("#files [data-do=own-raft]");
+    says(page, "#own-raft .begin", "Drop the logs of your Raft here");
+    paste_file(page, "hashicorp/alpha.log");
+    says(page, HEADLINE, "is the only leader");
+    paste_file(page, "hashicorp/beta.log");
+    says(page, HEADLINE, "no longer heard a majority");
+
+    paste(page, r#"'{"version":9,"node":"a","kind":"start"}\n\n.'"#);
+    says(page, "#own-raft .state-line", "needs a later FTQueue");
+    // The reading cannot end before the click: this Worker gets no files.
+    page.eval("const post = Worker.prototype.postMessage; Worker.prototype.postMessage = function (message, ...rest) { if (!Array.isArray(message)) post.call(this, message, ...rest); }");
+    paste(page, "'raft: 1 became leader at term 9\\n'.repeat(2)");
+    says(page, "#own-raft .state-line", "Reading the files");
+    page.click_text("#own-raft .state-line button", "Cancel");
+    page.click("#own-raft .warnings .source");
+    says(page, CHOSEN_LINE, "heartbeat timeout reached");
+}
+
+fn a_dropped_lesson_still_goes_to_the_page(page: &Page) {
+    crate::opening::recorder_is_there(page);
+    gives(
+        page,
+        "mine.txt",
+        b"title: My dropped lesson\nstep: One\nsay: Hello",
+        true,
+    );
+    says(page, "#page", "My dropped lesson");
+    assert_eq!(page.eval("return document.querySelector('#own-raft')"), Value::Null);
+    page.click(".lesson .close");
 }
 
 #[test]
