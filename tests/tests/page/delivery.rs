@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use tests::{Page, Site, drive_patiently, drive_site, eventually};
+use tests::{Page, Site, drive_site, eventually};
 
 use crate::learning::says;
 use crate::opening::recorder_is_there;
@@ -33,6 +33,12 @@ fn build_of(page: &Page) -> String {
 fn kept(page: &Page) -> Vec<String> {
     let names = page.eval("return (await caches.keys()).map((name) => name.split(' ').at(-1))");
     serde_json::from_value(names).expect("names")
+}
+
+/// Makes the service worker forget that the host has answered with another page. It gives way to the second such answer in
+/// a row, and the next one must count as the first.
+fn forgets_foreign_answer(page: &Page) {
+    page.eval("for (const name of await caches.keys()) await (await caches.open(name)).delete('replaced')");
 }
 
 fn starts_anew(page: &Page, node: u8) {
@@ -157,11 +163,11 @@ fn what_is_not_the_site_is_not_taken_for_it() {
         }),
         ("hanging", |site| Some(site.hang())),
     ];
-    for (name, trouble) in troubles {
-        let site = Site::copied(&format!("trouble-{name}"));
-        drive_patiently(&site, "?nodes=3", |page| {
-            page.leader_within(10.0);
-            let qid = page.value_of("create_queue 7");
+    let site = Site::copied("trouble");
+    drive_site(&site, "?nodes=3", |page| {
+        page.leader_within(10.0);
+        let qid = page.value_of("create_queue 7");
+        for (name, trouble) in troubles {
             is_kept(page);
             let hangs = trouble(&site);
             let since = Instant::now();
@@ -172,8 +178,9 @@ fn what_is_not_the_site_is_not_taken_for_it() {
             assert_eq!(page.value_of("get_qid 7"), qid, "{name}");
             starts_anew(page, 1);
             drop(hangs);
-        });
-    }
+            forgets_foreign_answer(page);
+        }
+    });
 }
 
 #[test]
@@ -186,10 +193,11 @@ fn a_site_that_is_replaced_or_has_moved_gives_way() {
         says(page, ".notices", "you see a stored copy");
         page.load(page.address());
         assert_eq!(page.text("body"), "Another course");
-    });
-    let site = Site::copied("moved");
-    drive_site(&site, "?nodes=1", |page| {
-        is_kept(page);
+
+        // The service worker still answers, and still has the stored page.
+        let has_page = "return !!navigator.serviceWorker.controller && (await caches.match('./'))?.ok";
+        assert_eq!(page.eval(has_page), true);
+        forgets_foreign_answer(page);
         let new = serve_text("<p>The new address</p>".to_owned());
         answer_all(
             site.hang(),
