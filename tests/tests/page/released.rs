@@ -1,5 +1,6 @@
 //! The page opens what people stored with earlier releases, and runs scripts and addresses that were written for them.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -178,27 +179,61 @@ fn addresses_for_each_release_open_with_their_settings() {
         settings.filter(|setting| notices.contains(setting)).collect()
     }
 
-    visit("?nodes=1&start=none", |page| {
-        // Otherwise, this test would not notice a refusal.
-        let unknown = "?nodes=1&heartbeats=50";
-        page.go(unknown);
+    // Otherwise, this test would not notice a refusal.
+    let unknown = "?nodes=1&heartbeats=50";
+    visit(unknown, |page| {
         eventually(SECONDS_MAX, "a notice", || {
             (refused(page, unknown) == ["heartbeats=50"]).then_some(())
         });
 
-        for program in RELEASES.map(|release| read(release, "programs/addresses.js")) {
-            let addresses = page.eval(&format!("{program}\nreturn addresses.map(([address]) => address);"));
-            for (place, address) in addresses.as_array().unwrap().iter().enumerate() {
-                let address = address.as_str().unwrap();
-                // That script recognizes lost messages by rising terms, which pre-vote prevents.
-                let more = if address.contains("loss=100") { "&prevote=0" } else { "" };
-                page.go(&format!("{address}{more}"));
-                assert_eq!(refused(page, address), Vec::<&str>::new());
-                eventually(SECONDS_MAX, address, || {
-                    let takes_effect = page.eval(&format!("{program}\nreturn await addresses[{place}][1]();"));
-                    (takes_effect == true).then_some(())
-                });
+        for group in addresses_in_groups(page) {
+            let mut settings = BTreeSet::new();
+            for Address { query, .. } in &group {
+                settings.extend(query.trim_start_matches('?').split('&'));
+            }
+            // That script recognizes lost messages by rising terms, which pre-vote prevents.
+            if settings.contains("loss=100") {
+                settings.insert("prevote=0");
+            }
+            page.go(&format!("?{}", Vec::from_iter(settings).join("&")));
+            for Address { query, check } in &group {
+                assert_eq!(refused(page, query), Vec::<&str>::new());
+                eventually(SECONDS_MAX, query, || (page.eval(check) == true).then_some(()));
             }
         }
     });
+}
+
+/// An address of a release.
+struct Address {
+    query: String,
+    /// A script that reports whether the settings took effect.
+    check: String,
+}
+
+/// Returns the addresses of all releases. The settings of one group do not disturb each other, so one page can have them all.
+fn addresses_in_groups(page: &Page) -> Vec<Vec<Address>> {
+    /// Each word stands for the address that contains it. Any other address is a group of its own.
+    const GROUPS: [&[&str]; 4] = [
+        &["speed=0.5", "snapshot=1", "theme=light", "prevote=off"],
+        &["record=no", "theme=dark", "embed=cluster"],
+        &["theme=auto", "hall=on"],
+        &["delay=100.5", "priorities="],
+    ];
+    let mut groups = Vec::from(GROUPS.map(|_| Vec::new()));
+    for program in RELEASES.map(|release| read(release, "programs/addresses.js")) {
+        let queries = page.eval(&format!("{program}\nreturn addresses.map(([address]) => address);"));
+        for (place, query) in queries.as_array().unwrap().iter().enumerate() {
+            let query = query.as_str().unwrap().to_owned();
+            let group = GROUPS
+                .iter()
+                .position(|words| words.iter().any(|word| query.contains(word)));
+            let check = format!("{program}\nreturn await addresses[{place}][1]();");
+            match group {
+                Some(group) => groups[group].push(Address { query, check }),
+                None => groups.push(vec![Address { query, check }]),
+            }
+        }
+    }
+    groups
 }
