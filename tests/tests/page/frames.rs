@@ -4,11 +4,12 @@ use tests::{Site, drive, drive_site, drive_without_site_data, eventually};
 
 use crate::learning::says;
 use crate::policy::serve_text;
+use crate::shared_page::IDLE;
 use crate::time::presses;
 
 #[test]
 fn a_frame_with_the_smallest_sandbox_searches_and_leaves_the_history_alone() {
-    drive("?nodes=1", |page| {
+    drive(IDLE, |page| {
         let frame = |more: &str| {
             serve_text(format!(
                 "<iframe sandbox='allow-scripts allow-same-origin {more}' width=1200 height=780

@@ -1,9 +1,10 @@
 //! The installed program, in an empty home and without anything of Rust.
 
-use std::io::{BufRead, BufReader};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use tests::drive_address;
+
+use crate::program::Program;
 
 /// `cargo xtask test --only package` runs it with the program of the archive, `--only install` with that of `cargo install`.
 #[test]
@@ -12,26 +13,19 @@ fn an_installed_program_shows_a_leader() {
     let program = std::env::var_os("FTQUEUE_INSTALLED").expect("it names the installed ftq");
     let home = std::env::temp_dir().join(format!("ftqueue-home-{}", std::process::id()));
     std::fs::create_dir_all(&home).expect("a folder for temporary files");
-    let mut ftq = Command::new(program)
-        .args(["open", "--no-browser", "--port", "0"])
-        .env_clear()
-        .env("HOME", &home)
-        .current_dir(&home)
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("the installed program starts");
-    let mut address = String::new();
-    let output = ftq.stdout.take().expect("it is piped");
-    BufReader::new(output)
-        .read_line(&mut address)
-        .expect("it prints an address");
-    drive_address(address.trim(), |page| {
+    let (mut ftq, address) = Program::serving(
+        Command::new(program)
+            .args(["open", "--no-browser", "--port", "0"])
+            .env_clear()
+            .env("HOME", &home)
+            .current_dir(&home),
+    );
+    drive_address(&address, |page| {
         page.leader_within(30.0);
         page.submit("create_queue 7");
         page.submit("push 1 42");
         assert_eq!(page.value_of("top 1"), 42);
     });
-    let _ = ftq.kill();
-    let _ = ftq.wait();
+    ftq.kill();
     let _ = std::fs::remove_dir_all(home);
 }

@@ -1,27 +1,22 @@
 //! The page does no more work, and fetches no more code, than the moment needs.
 
-use tests::{Site, drive, drive_site, eventually};
+use tests::{Page, Site, drive, drive_site, eventually};
 
 use crate::learning::says;
 
-#[test]
-fn a_flood_of_operations_shares_one_timer_and_ends_with_a_full_list() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        let qid = page.value_of("create_queue 7");
-        let seen = page.eval(&format!(
-            "const set = setTimeout;
-             let timers = 0;
-             window.setTimeout = (...timer) => {{ timers += 1; return set(...timer); }};
-             const answers = Array.from({{ length: 2000 }}, (_, item) => ftqueue.submit(`push {qid} ${{item}}`));
-             window.setTimeout = set;
-             return [timers, (await Promise.all(answers)).filter(({{ ok }}) => ok).length];"
-        ));
-        assert!(seen[0].as_u64().is_some_and(|timers| timers <= 1), "{seen}");
-        assert_eq!(seen[1], 2000);
-        eventually(10.0, "the last 500 results", || {
-            (page.eval("return document.querySelectorAll('.res-line.ok').length") == 500).then_some(())
-        });
+fn a_flood_of_operations_shares_one_timer_and_ends_with_a_full_list(page: &Page, qid: i64) {
+    let seen = page.eval(&format!(
+        "const set = setTimeout;
+         let timers = 0;
+         window.setTimeout = (...timer) => {{ timers += 1; return set(...timer); }};
+         const answers = Array.from({{ length: 2000 }}, (_, item) => ftqueue.submit(`push {qid} ${{item}}`));
+         window.setTimeout = set;
+         return [timers, (await Promise.all(answers)).filter(({{ ok }}) => ok).length];"
+    ));
+    assert!(seen[0].as_u64().is_some_and(|timers| timers <= 1), "{seen}");
+    assert_eq!(seen[1], 2000);
+    eventually(10.0, "the last 500 results", || {
+        (page.eval("return document.querySelectorAll('.res-line.ok').length") == 500).then_some(())
     });
 }
 
@@ -35,6 +30,7 @@ fn nodes_elect_serve_and_restart_without_the_code_for_their_whole_state() {
         page.restart(follower);
         assert_eq!(page.value_of("get_qid 7"), qid);
         assert_eq!(page.status().up().count(), 3);
+        a_flood_of_operations_shares_one_timer_and_ends_with_a_full_list(page, qid);
     });
 }
 

@@ -5,6 +5,7 @@ use tests::{Page, Site, drive, drive_patiently, eventually};
 use xtask::engines::Engine;
 
 use crate::opening::recorder_is_there;
+use crate::shared_page::pops_everything;
 use crate::time::is_judged_safe;
 
 /// Starts the page's own load with so many operations per second.
@@ -59,7 +60,7 @@ pub(crate) fn end_clients(page: &Page) {
     );
     assert_eq!(bad, serde_json::json!([]), "no operation failed, or has been given up");
     let pushed = page.eval("return window.asked").as_i64().unwrap();
-    let mut items = page.pop_all(1);
+    let mut items = pops_everything(page);
     items.sort_unstable();
     assert_eq!(items, (1..=pushed).collect::<Vec<_>>());
 }
@@ -83,41 +84,46 @@ fn time_never_went_back(page: &Page) {
     assert_eq!(page.eval("return window.wentBack"), serde_json::json!([]));
 }
 
-/// The browser may have cached the page, or may load it again. In both cases the person returns to the same cluster.
 #[test]
-fn who_goes_away_and_comes_back_has_their_cluster_again() {
+fn a_tab_is_left_and_visited_again() {
     drive("?nodes=3", |page| {
-        page.leader_within(10.0);
         recorder_is_there(page);
         let qid = page.value_of("create_queue 7");
-        page.value_of(&format!("push {qid} 42"));
-        for away in [elsewhere(page), "about:blank".to_owned()] {
-            page.eval(
-                "window.addEventListener('pageshow', ({ persisted }) => { window.persisted = persisted; });
-                 window.pending = Promise.all(Array.from({ length: 8 }, () => ftqueue.submit('qsize 1')));",
-            );
-            watch_time(page);
-            page.load(&away);
-            // In this time, a frozen page misses many elections.
-            std::thread::sleep(std::time::Duration::from_secs(2));
-            page.back();
-            page.wait();
-            let kept = page.eval("return window.persisted === true") == true;
-            let why = page.eval("return performance.getEntriesByType('navigation')[0].notRestoredReasons?.reasons?.map(({ reason }) => reason) ?? null");
-            println!("after {away}: the page was cached: {kept}; why not: {why}");
-            page.leader_within(20.0);
-            assert_eq!(page.status().cluster, "cluster-0-n3");
-            if kept {
-                let sizes = page.eval("return (await window.pending).map(({ ok, value }) => ok && value)");
-                assert_eq!(sizes, serde_json::json!([1, 1, 1, 1, 1, 1, 1, 1]));
-                time_never_went_back(page);
-            }
-            is_judged_safe(page);
-            assert_eq!(page.text(".notices"), "");
-        }
-        page.value_of(&format!("push {qid} 43"));
-        assert_eq!(page.pop_all(qid), [42, 43]);
+        who_goes_away_and_comes_back_has_their_cluster_again(page, qid);
+        the_page_before_in_the_same_tab_gives_its_cluster_up(page, qid);
+        a_cluster_that_another_tab_has_taken_meanwhile_is_named(page, qid);
     });
+}
+
+/// The browser may have cached the page, or may load it again. In both cases the person returns to the same cluster.
+fn who_goes_away_and_comes_back_has_their_cluster_again(page: &Page, qid: i64) {
+    page.value_of(&format!("push {qid} 42"));
+    for away in [elsewhere(page), "about:blank".to_owned()] {
+        page.eval(
+            "window.addEventListener('pageshow', ({ persisted }) => { window.persisted = persisted; });
+             window.pending = Promise.all(Array.from({ length: 8 }, () => ftqueue.submit('qsize 1')));",
+        );
+        watch_time(page);
+        page.load(&away);
+        // In this time, a frozen page misses many elections.
+        std::thread::sleep(std::time::Duration::from_secs(2));
+        page.back();
+        page.wait();
+        let kept = page.eval("return window.persisted === true") == true;
+        let why = page.eval("return performance.getEntriesByType('navigation')[0].notRestoredReasons?.reasons?.map(({ reason }) => reason) ?? null");
+        println!("after {away}: the page was cached: {kept}; why not: {why}");
+        page.leader_within(20.0);
+        assert_eq!(page.status().cluster, "cluster-0-n3");
+        if kept {
+            let sizes = page.eval("return (await window.pending).map(({ ok, value }) => ok && value)");
+            assert_eq!(sizes, serde_json::json!([1, 1, 1, 1, 1, 1, 1, 1]));
+            time_never_went_back(page);
+        }
+        is_judged_safe(page);
+        assert_eq!(page.text(".notices"), "");
+    }
+    page.value_of(&format!("push {qid} 43"));
+    assert_eq!(page.pop_all(qid), [42, 43]);
 }
 
 /// A person who leaves the page early, perhaps for another process of the browser, has closed it normally.
@@ -132,72 +138,69 @@ fn who_leaves_at_once_and_comes_again_is_told_nothing() {
     });
 }
 
-/// If a page ended without being closed, the next page in the tab says so, once.
 #[test]
-fn a_page_that_ended_without_being_left_is_told_of() {
+fn the_next_page_says_how_the_last_one_ended() {
     drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        // The page does not store that it was closed. It had one unsaved run.
-        page.eval("addEventListener('pagehide', () => sessionStorage.setItem('ftqueue-page', '4'))");
-        page.reload();
-        page.leader_within(20.0);
-        let said = page.text(".notices");
-        assert!(said.contains("did not close normally"), "{said}");
-        assert!(
-            said.contains("continues from its disks") && said.contains("1 other run was not saved yet"),
-            "{said}"
-        );
-        page.reload();
-        page.leader_within(20.0);
-        assert_eq!(page.text(".notices"), "");
+        a_page_that_ended_without_being_left_is_told_of(page);
+        a_tab_that_was_discarded_has_its_cluster_again_and_says_what_is_gone(page);
     });
+}
+
+/// If a page ended without being closed, the next page in the tab says so, once.
+fn a_page_that_ended_without_being_left_is_told_of(page: &Page) {
+    page.leader_within(10.0);
+    // The page does not store that it was closed. It had one unsaved run.
+    page.eval("addEventListener('pagehide', () => sessionStorage.setItem('ftqueue-page', '4'))");
+    page.reload();
+    page.leader_within(20.0);
+    let said = page.text(".notices");
+    assert!(said.contains("did not close normally"), "{said}");
+    assert!(
+        said.contains("continues from its disks") && said.contains("1 other run was not saved yet"),
+        "{said}"
+    );
+    page.reload();
+    page.leader_within(20.0);
+    assert_eq!(page.text(".notices"), "");
 }
 
 /// A cached page releases its cluster. If another tab takes it, the page says so when the person returns.
-#[test]
-fn a_cluster_that_another_tab_has_taken_meanwhile_is_named() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        let qid = page.value_of("create_queue 7");
-        page.load(&elsewhere(page));
-        let first = page.tab();
-        let second = page.open_tab(&format!("{}?nodes=3", page.address()));
-        page.wait();
-        page.leader_within(10.0);
-        assert_eq!(page.status().cluster, "cluster-0-n3", "no other tab has it open");
-        assert_eq!(page.value_of("get_qid 7"), qid);
-        page.look_at(&first);
-        page.back();
-        page.wait();
-        page.leader_within(10.0);
-        assert_eq!(page.status().cluster, "cluster-1-n3");
-        let said = page.text(".notices");
-        assert!(said.contains("cluster 1 is now open in another tab"), "{said}");
-        page.value_of("create_queue 8");
-        page.look_at(&second);
-        page.close_tab(&first);
-    });
+fn a_cluster_that_another_tab_has_taken_meanwhile_is_named(page: &Page, qid: i64) {
+    page.load(&elsewhere(page));
+    let first = page.tab();
+    let second = page.open_tab(&format!("{}?nodes=3", page.address()));
+    page.wait();
+    page.leader_within(10.0);
+    assert_eq!(page.status().cluster, "cluster-0-n3", "no other tab has it open");
+    assert_eq!(page.value_of("get_qid 7"), qid);
+    page.look_at(&first);
+    page.back();
+    page.wait();
+    page.leader_within(10.0);
+    assert_eq!(page.status().cluster, "cluster-1-n3");
+    let said = page.text(".notices");
+    assert!(said.contains("cluster 1 is now open in another tab"), "{said}");
+    page.value_of("create_queue 8");
+    page.look_at(&second);
+    page.close_tab(&first);
 }
 
 /// A cached page does not block the next page of its tab.
-#[test]
-fn the_page_before_in_the_same_tab_gives_its_cluster_up() {
-    drive("?nodes=3", |page| {
+fn the_page_before_in_the_same_tab_gives_its_cluster_up(page: &Page, qid: i64) {
+    for query in ["?nodes=3&theme=dark", "?nodes=3&theme=light"] {
+        page.load(&elsewhere(page));
+        page.go(query);
         page.leader_within(10.0);
-        let qid = page.value_of("create_queue 7");
-        for query in ["?nodes=3&theme=dark", "?nodes=3&theme=light"] {
-            page.load(&elsewhere(page));
-            page.go(query);
-            page.leader_within(10.0);
-            assert_eq!(page.status().cluster, "cluster-0-n3");
-            assert_eq!(page.value_of("get_qid 7"), qid);
-            assert_eq!(page.text(".notices"), "");
-        }
-    });
+        assert_eq!(page.status().cluster, "cluster-0-n3");
+        assert_eq!(page.value_of("get_qid 7"), qid);
+        assert_eq!(page.text(".notices"), "");
+    }
 }
 
-/// Freezes the page several times while it works. Everything continues.
-fn is_frozen_at_work(times: u32, seconds: u64) {
+/// Freezes the page several times while it works. Everything continues. The last time is longer than the page waits for an
+/// answer, but the page must not report a missing answer.
+#[test]
+fn a_page_that_was_frozen_at_work_goes_on() {
     if Engine::of_environment() != Engine::Chromium {
         return;
     }
@@ -207,29 +210,19 @@ fn is_frozen_at_work(times: u32, seconds: u64) {
         page.value_of("create_queue 7");
         watch_time(page);
         begin_clients(page, 8);
-        for _ in 0..times {
+        for seconds in [3, 3, 3, 35] {
             page.set_frozen(true);
             std::thread::sleep(std::time::Duration::from_secs(seconds));
             page.set_frozen(false);
             page.leader_within(10.0);
             answers_go_on(page);
+            assert_eq!(page.text(".notices"), "");
         }
         end_clients(page);
         time_never_went_back(page);
         is_judged_safe(page);
         assert_eq!(page.text(".notices"), "");
     });
-}
-
-#[test]
-fn a_page_that_was_frozen_at_work_goes_on() {
-    is_frozen_at_work(3, 3);
-}
-
-/// This is longer than the page waits for an answer. It must not report a missing answer.
-#[test]
-fn a_page_that_was_frozen_for_long_says_nothing_false() {
-    is_frozen_at_work(1, 35);
 }
 
 /// A frozen page cannot say that it uses its cluster. Another tab must not wait for it.
@@ -268,8 +261,7 @@ fn another_tab_does_not_wait_for_one_that_is_frozen() {
 
 /// After the browser has discarded the tab, the cluster continues from its disks, and saved branches are restored. The
 /// page says what was lost.
-#[test]
-fn a_tab_that_was_discarded_has_its_cluster_again_and_says_what_is_gone() {
+fn a_tab_that_was_discarded_has_its_cluster_again_and_says_what_is_gone(page: &Page) {
     if Engine::of_environment() != Engine::Chromium {
         return;
     }
@@ -284,32 +276,30 @@ fn a_tab_that_was_discarded_has_its_cluster_again_and_says_what_is_gone() {
         opened.document.querySelector('[data-node]').click();
         await until(async () => (await opened.ftqueue.past())?.run > 0);
         await until(() => opened.document.querySelector('.kept')?.textContent.includes('saved'));";
-    drive("?nodes=3", |page| {
-        page.discard("?nodes=3", BRANCHES);
-        page.wait();
-        assert_eq!(page.eval("return document.wasDiscarded"), true);
-        page.leader_within(20.0);
-        assert_eq!(page.status().cluster, "cluster-0-n3");
-        assert_eq!(page.pop_all(1), [42]);
-        let said = page.text(".notices");
-        assert!(
-            said.contains("discarded this tab") && said.contains("continues from its disks"),
-            "{said}"
-        );
-        assert!(
-            said.contains("except for saved branches") && !said.contains("not saved yet"),
-            "{said}"
-        );
-        assert!(said.contains("The page shows the present"), "{said}");
-        eventually(20.0, "the branch is restored", || {
-            page.text("[aria-label=Runs]").contains("Branch 1").then_some(())
-        });
-        is_judged_safe(page);
-        // It is said once.
-        page.reload();
-        page.leader_within(20.0);
-        assert_eq!(page.text(".notices"), "");
+    page.discard("?nodes=3", BRANCHES);
+    page.wait();
+    assert_eq!(page.eval("return document.wasDiscarded"), true);
+    page.leader_within(20.0);
+    assert_eq!(page.status().cluster, "cluster-0-n3");
+    assert_eq!(page.pop_all(1), [42]);
+    let said = page.text(".notices");
+    assert!(
+        said.contains("discarded this tab") && said.contains("continues from its disks"),
+        "{said}"
+    );
+    assert!(
+        said.contains("except for saved branches") && !said.contains("not saved yet"),
+        "{said}"
+    );
+    assert!(said.contains("The page shows the present"), "{said}");
+    eventually(20.0, "the branch is restored", || {
+        page.text("[aria-label=Runs]").contains("Branch 1").then_some(())
     });
+    is_judged_safe(page);
+    // It is said once.
+    page.reload();
+    page.leader_within(20.0);
+    assert_eq!(page.text(".notices"), "");
 }
 
 /// Only the page may stand still, for example in a dialog of the browser or in a script. The nodes continue, and must

@@ -41,6 +41,7 @@ mod paper;
 mod pictures;
 mod policy;
 mod processes;
+mod program;
 mod promises;
 mod released;
 mod reload;

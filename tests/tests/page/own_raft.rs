@@ -1,7 +1,7 @@
 //! The view *Your own Raft*.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use serde_json::Value;
 use tests::{Page, drive, drive_address, eventually};
@@ -9,6 +9,7 @@ use thirtyfour::Key;
 
 use crate::learning::says;
 use crate::opening::gives;
+use crate::program::Program;
 
 pub(crate) const HEADLINE: &str = "#own-raft .first-answer";
 const CHOSEN_LINE: &str = "#own-raft .file-lines .chosen";
@@ -187,12 +188,7 @@ fn ftq_check_opens_the_files_on_the_page() {
         .arg(sample("course"))
         .args(["--open", "--no-browser", "--port", "0", "--site"])
         .arg(variable("FTQUEUE_SITE"));
-    let mut check = check.stdout(Stdio::piped()).spawn().unwrap();
-    let mut lines = std::io::BufRead::lines(std::io::BufReader::new(check.stdout.take().unwrap())).map(Result::unwrap);
-    let address = lines.find(|line| line.starts_with("http://"));
-    let shown = std::panic::catch_unwind(|| {
-        drive_address(&address.unwrap(), |page| says(page, HEADLINE, "Leader Append-Only"))
-    });
-    Command::new("kill").arg(check.id().to_string()).status().unwrap();
-    assert_eq!((check.wait().unwrap().code(), shown.is_ok()), (Some(1), true));
+    let (mut check, address) = Program::serving(&mut check);
+    drive_address(&address, |page| says(page, HEADLINE, "Leader Append-Only"));
+    assert_eq!(check.terminate().code(), Some(1));
 }

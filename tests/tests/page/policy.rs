@@ -2,10 +2,13 @@
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpListener};
+use std::time::Instant;
 
 use serde_json::{Value, json};
 use tests::{Page, Site, drive, drive_patiently, drive_site, eventually};
 
+use crate::shared_page::IDLE;
+use crate::site::a_part_that_does_not_come_is_asked_for_once;
 use crate::time::{back_to_now, look, makes_link, now_us, opens, past, presses, says};
 
 /// Collects every violation of the policy, in the document and in all Workers.
@@ -154,34 +157,41 @@ fn a_script_that_is_put_into_the_page_does_not_run() {
     });
 }
 
-/// If the script that starts the page is missing, the document itself says so, without any script.
 #[test]
-fn a_page_whose_first_script_is_missing_says_so() {
-    let site = Site::without("no-start", "start.js");
-    drive_patiently(&Site::built(), "?nodes=3", |page| {
-        page.leader_within(20.0);
-        page.load(&site.address());
-        let said = |page: &Page| page.text("#starting");
-        assert!(said(page).contains("being started"), "{}", said(page));
-        eventually(15.0, "advice", || said(page).contains("reload the page").then_some(()));
-        assert_eq!(page.eval("return typeof ftqueue"), Value::from("undefined"));
+fn a_page_that_cannot_start_says_why() {
+    drive_patiently(&Site::built(), IDLE, |page| {
+        a_part_that_does_not_come_is_asked_for_once(page);
+        a_page_whose_first_script_is_missing_says_so(page, || a_frame_without_an_origin_says_what_it_wants(page));
     });
 }
 
+/// If the script that starts the page is missing, the document itself says so, without any script. The advice appears after
+/// ten seconds, so `meanwhile` runs in another tab.
+fn a_page_whose_first_script_is_missing_says_so(page: &Page, meanwhile: impl FnOnce()) {
+    let site = Site::without("no-start", "start.js");
+    page.load(&site.address());
+    let said = || page.text("#starting");
+    assert!(said().contains("being started"), "{}", said());
+    let since = Instant::now();
+    page.in_another_tab("about:blank", meanwhile);
+    let seconds_left = 15.0 - since.elapsed().as_secs_f64();
+    eventually(seconds_left, "advice", || {
+        said().contains("reload the page").then_some(())
+    });
+    assert_eq!(page.eval("return typeof ftqueue"), Value::from("undefined"));
+}
+
 /// Other pages may show this page in a frame. Without an origin it cannot run, but it says what it needs.
-#[test]
-fn a_frame_without_an_origin_says_what_it_wants() {
-    drive("?nodes=3", |page| {
-        let frame = format!(
-            "<iframe sandbox='allow-scripts' src='{}?nodes=3'></iframe>",
-            page.address()
-        );
-        page.load(&serve_text(frame));
-        eventually(15.0, "advice", || {
-            page.in_frame(|| page.text("#starting"))
-                .contains("allow-same-origin")
-                .then_some(())
-        });
+fn a_frame_without_an_origin_says_what_it_wants(page: &Page) {
+    let frame = format!(
+        "<iframe sandbox='allow-scripts' src='{}?nodes=3'></iframe>",
+        page.address()
+    );
+    page.load(&serve_text(frame));
+    eventually(15.0, "advice", || {
+        page.in_frame(|| page.text("#starting"))
+            .contains("allow-same-origin")
+            .then_some(())
     });
 }
 

@@ -129,27 +129,25 @@ fn where_no_node_runs_for_good_a_script_is_told_so() {
         eventually(10.0, "the operation is carried out", || {
             page.submit("get_qid 7").ok.then_some(())
         });
+        a_node_that_dies_when_it_is_asked_answers_nobody_and_that_is_said(page);
     });
 }
 
-#[test]
-fn a_node_that_dies_when_it_is_asked_answers_nobody_and_that_is_said() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        // Each call has its own answer.
-        let both = page.eval("return await Promise.all([1, 2, 3].map((id) => ftqueue.reconstruct(id)))");
-        for answer in both.as_array().unwrap() {
-            assert_eq!(answer["said"], answer["again"], "{both}");
-        }
-        let why = page
-            .try_eval("const asked = ftqueue.reconstruct(1); ftqueue.crash(1); return await asked;")
-            .expect_err("its Worker is gone");
-        assert!(why.contains("Node 1 has stopped"), "{why}");
-        let why = settles(page, "reconstruct(1)").expect_err("it is down");
-        assert!(why.contains("Node 1 does not run"), "{why}");
-        let why = page
-            .try_eval("const started = ftqueue.restart(1); ftqueue.crash(1); return await started;")
-            .expect_err("it has not booted");
-        assert!(why.contains("Node 1 was crashed before it had booted"), "{why}");
-    });
+fn a_node_that_dies_when_it_is_asked_answers_nobody_and_that_is_said(page: &Page) {
+    page.leader_within(5.0);
+    // Each call has its own answer.
+    let both = page.eval("return await Promise.all([1, 2, 3].map((id) => ftqueue.reconstruct(id)))");
+    for answer in both.as_array().unwrap() {
+        assert_eq!(answer["said"], answer["again"], "{both}");
+    }
+    let why = page
+        .try_eval("const asked = ftqueue.reconstruct(1); ftqueue.crash(1); return await asked;")
+        .expect_err("its Worker is gone");
+    assert!(why.contains("Node 1 has stopped"), "{why}");
+    let why = settles(page, "reconstruct(1)").expect_err("it is down");
+    assert!(why.contains("Node 1 does not run"), "{why}");
+    let why = page
+        .try_eval("const started = ftqueue.restart(1); ftqueue.crash(1); return await started;")
+        .expect_err("it has not booted");
+    assert!(why.contains("Node 1 was crashed before it had booted"), "{why}");
 }

@@ -111,22 +111,16 @@ fn the_cluster_is_rolled_back_and_goes_on() {
 
 /// A rollback replaces all clients. Otherwise the cluster could mistake a new write for a repetition of one in undone
 /// history.
-#[test]
-fn two_pushes_at_once_after_going_back_are_two() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        page.value_of("create_queue 7");
-        recorder_runs(page);
-        let then = instant(page);
-        assert_eq!(pushes(page, 1..=2), [true, true]);
-        goes_back(page, then);
-        page.value_of("push 1 10");
-        assert_eq!(pushes(page, [20, 30].into_iter()), [true, true]);
-        let popped = page.pop_all(1);
-        assert_eq!(popped[0], 10);
-        assert_eq!(popped.iter().copied().collect::<BTreeSet<_>>(), [10, 20, 30].into());
-        assert_eq!(popped.len(), 3);
-    });
+fn two_pushes_at_once_after_going_back_are_two(page: &Page) {
+    let then = instant(page);
+    assert_eq!(pushes(page, 1..=2), [true, true]);
+    goes_back(page, then);
+    page.value_of("push 1 10");
+    assert_eq!(pushes(page, [20, 30].into_iter()), [true, true]);
+    let popped = page.pop_all(1);
+    assert_eq!(popped[0], 10);
+    assert_eq!(popped.iter().copied().collect::<BTreeSet<_>>(), [10, 20, 30].into());
+    assert_eq!(popped.len(), 3);
 }
 
 /// Operations in progress are answered: no client waits for undone history.
@@ -232,8 +226,7 @@ fn what_was_before_an_undone_step_can_be_gone_back_to(page: &Page) {
 fn a_tab_that_closes_in_the_middle_leaves_one_epoch_or_the_other() {
     let site = Site::with_recorder_script("closing", INTERFERE);
     drive_site(&site, "?nodes=3", |page| {
-        page.leader_within(10.0);
-        page.value_of("create_queue 7");
+        prepare(page);
         for (mode, went) in [("before the record", false), ("after the record", true)] {
             recorder_runs(page);
             let (before, then) = (epoch(page), instant(page));
@@ -246,6 +239,8 @@ fn a_tab_that_closes_in_the_middle_leaves_one_epoch_or_the_other() {
             assert_eq!(epoch(page), before + u64::from(went), "{mode}");
             assert_eq!(page.pop_all(1), if went { Vec::new() } else { vec![5] }, "{mode}");
         }
+        recorder_runs(page);
+        two_pushes_at_once_after_going_back_are_two(page);
     });
 }
 

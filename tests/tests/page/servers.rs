@@ -1,9 +1,8 @@
 //! The page attached to server processes on this machine. A click on a node kills its process.
 
 use std::fs::File;
-use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU8, Ordering};
 
 use recorder::ReplayedRun;
@@ -12,6 +11,8 @@ use tests::{Page, drive, eventually};
 use crate::learning::says;
 use crate::members::{becomes, shows};
 use crate::opening::recorder_is_there;
+use crate::program::Program;
+use crate::shared_page::{IDLE, back_to_live};
 use crate::slow_motion::is_slow;
 use crate::time::is_judged_safe;
 
@@ -21,9 +22,9 @@ const FIRST_PORT: u16 = 7101;
 /// A cluster of processes with its page.
 pub(crate) struct Servers {
     /// The process that serves the page. `ftq cluster` also starts the nodes.
-    page: Child,
+    page: Program,
     /// Nodes that the test has started itself.
-    nodes: Vec<Child>,
+    nodes: Vec<Program>,
     folder: PathBuf,
     /// The host of all nodes.
     host: String,
@@ -45,20 +46,9 @@ fn ftq() -> Command {
 }
 
 /// Makes `ftq` serve the page, and returns the address.
-fn serve(command: &mut Command) -> (Child, String) {
+fn serve(command: &mut Command) -> (Program, String) {
     let site = std::env::var_os("FTQUEUE_SITE").expect("the site is built, too");
-    let mut page = command
-        .arg("--site")
-        .arg(site)
-        .stdout(Stdio::piped())
-        .spawn()
-        .expect("ftq was built");
-    let said = BufReader::new(page.stdout.take().expect("it is piped"));
-    let mut lines = said.lines().map_while(Result::ok);
-    let address = lines.find_map(|line| Some(line.split_once("http")?.1.trim().to_owned()));
-    // Reads the rest of its output, because a full pipe would block it.
-    std::thread::spawn(move || lines.for_each(drop));
-    (page, format!("http{}", address.expect("it says where the page is")))
+    Program::serving(command.arg("--site").arg(site))
 }
 
 impl Servers {
@@ -67,13 +57,15 @@ impl Servers {
         let folder = std::env::temp_dir().join(format!("ftqueue-{name}-{}", std::process::id()));
         let host = own_host();
         std::fs::create_dir_all(&folder).expect("the folder can be created");
-        let configured = ftq()
-            .args(["configure", "--config"])
-            .arg(folder.join("cluster.toml"))
-            .args((FIRST_PORT..).take(nodes.into()).map(|port| format!("{host}:{port}")))
-            .output()
-            .expect("ftq was built");
-        assert!(configured.status.success(), "{configured:?}");
+        let configured = Program::start(
+            ftq()
+                .args(["configure", "--config"])
+                .arg(folder.join("cluster.toml"))
+                .args((FIRST_PORT..).take(nodes.into()).map(|port| format!("{host}:{port}")))
+                .stdout(Stdio::null()),
+        )
+        .end();
+        assert!(configured.success(), "{configured}");
         let (page, address) = serve(ftq().args(["cluster", "--port", "0", "--dir"]).arg(&folder));
         Servers {
             page,
@@ -91,8 +83,7 @@ impl Servers {
             let state = servers.folder.join(format!("state/node-{id}.json"));
             eventually(20.0, "it has run", || state.exists().then_some(()));
         }
-        let _ = servers.page.kill();
-        let _ = servers.page.wait();
+        servers.page.kill();
         servers.nodes = (1..=nodes).map(|id| servers.node(id)).collect();
         let mut page = ftq();
         page.args(["page", "--listen", "127.0.0.1:0", "--config"])
@@ -103,11 +94,7 @@ impl Servers {
 
     /// Ends the cluster with SIGTERM, and checks that its recorded run violates no guarantee.
     fn is_kept_and_safe(&mut self) {
-        let told = Command::new("kill")
-            .args(["-TERM", &self.page.id().to_string()])
-            .status();
-        assert!(told.is_ok_and(|told| told.success()));
-        let ended = self.page.wait().expect("it was started");
+        let ended = self.page.terminate();
         assert!(ended.success(), "{ended}");
         let run = std::fs::read(self.folder.join("run.ftq")).expect("the run is saved");
         let repeated = ReplayedRun::of(&run).expect("it opens");
@@ -130,24 +117,23 @@ impl Servers {
     }
 
     /// Starts a node as soon as its previous process has released its folder.
-    fn node(&self, id: u8) -> Child {
+    fn node(&self, id: u8) -> Program {
         let lock = File::open(self.folder.join(format!("node-{id}/lock"))).expect("it has run");
         eventually(20.0, "its process before has ended", || lock.try_lock().ok());
         drop(lock);
-        ftq()
-            .args(["node", "--id", &id.to_string(), "--config"])
-            .arg(self.file())
-            .stderr(File::create(self.log(id)).expect("the folder can be written"))
-            .spawn()
-            .expect("ftq was built")
+        Program::start(
+            ftq()
+                .args(["node", "--id", &id.to_string(), "--config"])
+                .arg(self.file())
+                .stderr(File::create(self.log(id)).expect("the folder can be written")),
+        )
     }
 }
 
 impl Drop for Servers {
     fn drop(&mut self) {
         for process in [&mut self.page].into_iter().chain(&mut self.nodes) {
-            let _ = process.kill();
-            let _ = process.wait();
+            process.kill();
         }
         if std::thread::panicking() {
             for (id, _) in (1..).zip(&self.nodes) {
@@ -165,151 +151,150 @@ pub(crate) fn attached(page: &Page, servers: &Servers) {
 }
 
 #[test]
-fn a_click_kills_a_process_and_what_was_acknowledged_is_there() {
-    drive("?start=none", |page| {
-        let mut servers = Servers::start("kills", 5);
+fn the_page_controls_the_processes_of_a_cluster() {
+    drive(IDLE, |page| {
+        a_click_kills_a_process_and_what_was_acknowledged_is_there(page);
+        let servers = Servers::start("members", 3);
         attached(page, &servers);
-        assert_eq!(page.status().storage, "process");
-        assert!(page.text("header").contains("real processes"));
-        recorder_is_there(page);
-        let qid = page.value_of("create_queue 7");
-        for item in 1..=5 {
-            page.value_of(&format!("push {qid} {item}"));
-        }
-        let leader = page.leader_within(10.0);
-        page.crash(leader);
-        let next = page.other_leader_within(30.0, leader);
-        page.value_of(&format!("push {qid} 6"));
-        page.restart(leader);
-        eventually(30.0, "it follows", || {
-            (page.status().node(leader).commit_index == page.status().node(next).commit_index).then_some(())
-        });
-        is_judged_safe(page);
-        // A page that opens later shows the same cluster, and starts no node by itself.
-        page.crash(next);
-        attached(page, &servers);
-        assert_eq!(page.status().node(next).role, "crashed");
-        page.restart(next);
-        assert_eq!(page.value_of("get_qid 7"), qid);
-        assert_eq!(page.pop_all(qid), [1, 2, 3, 4, 5, 6]);
-        // The recorder of this page counts the steps of a node from the moment when it attached.
-        recorder_is_there(page);
-        for node in 1..=5 {
-            let states = page.eval(&format!("return await ftqueue.reconstruct({node})"));
-            assert_eq!(states["said"], states["again"], "node {node}: {states}");
-        }
-        // The recorded run has the same verdict, although pages came and went.
-        page.load("about:blank");
-        servers.is_kept_and_safe();
+        the_past_of_processes_is_looked_at_and_branches(page);
+        a_process_is_made_leader_and_another_is_removed(page);
     });
 }
 
 #[test]
-fn a_process_is_made_leader_and_another_is_removed() {
-    drive("?start=none", |page| {
-        let servers = Servers::start("members", 3);
-        attached(page, &servers);
-        let first = page.leader_within(30.0);
-        crate::extensions::make_leader(page, first % 3 + 1);
-        page.choose(first, "Remove");
-        becomes(page, first, "removed");
-        page.value_of("create_queue 7");
-        page.click("[data-do=add-node]");
-        shows(page, ".notices", "ftq node --join");
+fn the_page_shows_nodes_without_a_supervisor_and_many_nodes() {
+    drive(IDLE, |page| {
+        nodes_that_others_have_started_are_shown_and_crashed(page);
+        sixteen_nodes_are_dots(page);
     });
+}
+
+fn a_click_kills_a_process_and_what_was_acknowledged_is_there(page: &Page) {
+    let mut servers = Servers::start("kills", 5);
+    attached(page, &servers);
+    assert_eq!(page.status().storage, "process");
+    assert!(page.text("header").contains("real processes"));
+    recorder_is_there(page);
+    let qid = page.value_of("create_queue 7");
+    for item in 1..=5 {
+        page.value_of(&format!("push {qid} {item}"));
+    }
+    let leader = page.leader_within(10.0);
+    page.crash(leader);
+    let next = page.other_leader_within(30.0, leader);
+    page.value_of(&format!("push {qid} 6"));
+    page.restart(leader);
+    eventually(30.0, "it follows", || {
+        (page.status().node(leader).commit_index == page.status().node(next).commit_index).then_some(())
+    });
+    is_judged_safe(page);
+    // A page that opens later shows the same cluster, and starts no node by itself.
+    page.crash(next);
+    attached(page, &servers);
+    assert_eq!(page.status().node(next).role, "crashed");
+    page.restart(next);
+    assert_eq!(page.value_of("get_qid 7"), qid);
+    assert_eq!(page.pop_all(qid), [1, 2, 3, 4, 5, 6]);
+    // The recorder of this page counts the steps of a node from the moment when it attached.
+    recorder_is_there(page);
+    for node in 1..=5 {
+        let states = page.eval(&format!("return await ftqueue.reconstruct({node})"));
+        assert_eq!(states["said"], states["again"], "node {node}: {states}");
+    }
+    // The recorded run has the same verdict, although pages came and went.
+    page.load("about:blank");
+    servers.is_kept_and_safe();
+}
+
+fn a_process_is_made_leader_and_another_is_removed(page: &Page) {
+    let first = page.leader_within(30.0);
+    crate::extensions::make_leader(page, first % 3 + 1);
+    page.choose(first, "Remove");
+    becomes(page, first, "removed");
+    page.value_of("create_queue 8");
+    page.click("[data-do=add-node]");
+    shows(page, ".notices", "ftq node --join");
 }
 
 /// The past of server processes can be shown, and branches can start from it.
-#[test]
-fn the_past_of_processes_is_looked_at_and_branches() {
-    drive("?start=none", |page| {
-        let servers = Servers::start("branches", 3);
-        attached(page, &servers);
-        recorder_is_there(page);
-        let qid = page.value_of("create_queue 7");
-        page.value_of(&format!("push {qid} 1"));
-        let before = page.status();
-        page.value_of(&format!("push {qid} 2"));
-        let can_be_wiped = || {
-            page.eval(
-                "const items = [...document.querySelectorAll('#menu-1 [role=menuitem]')];
-                 return !items.find((item) => item.textContent.includes('Wipe')).disabled;",
-            )
-        };
-        assert_eq!(can_be_wiped(), false, "the page cannot delete the files of a process");
-        let hint = page.eval("return document.querySelector('[data-node=\"1\"]').title");
-        assert!(
-            hint.as_str().is_some_and(|hint| hint.starts_with("Click to crash it")),
-            "{hint}"
-        );
-        assert!(!hint.to_string().contains("Worker"), "it is a process: {hint}");
-        page.eval(&format!("await ftqueue.look({})", before.now_ms));
-        let past = eventually(20.0, "the instant", || {
-            let past = page.eval("return await ftqueue.past()");
-            (!past.is_null()).then_some(past)
-        });
-        assert_eq!(past["leader"].as_u64(), before.leader.map(u64::from));
-        let is_off = page.eval("return document.querySelector(\"[data-do='go-live']\").disabled");
-        assert_eq!(is_off, true, "processes cannot be rolled back");
-        eventually(5.0, "a disk can be wiped in a branch", || {
-            (can_be_wiped() == true).then_some(())
-        });
-        page.click("[aria-label^='Node 1,']");
-        eventually(20.0, "a branch", || {
-            (page.eval("return (await ftqueue.past())?.run ?? 0").as_u64() > Some(0)).then_some(())
-        });
-        page.eval("await ftqueue.look()");
-        assert_eq!(
-            page.value_of(&format!("qsize {qid}")),
-            2,
-            "the processes are not affected"
-        );
+fn the_past_of_processes_is_looked_at_and_branches(page: &Page) {
+    recorder_is_there(page);
+    let qid = page.value_of("create_queue 7");
+    page.value_of(&format!("push {qid} 1"));
+    let before = page.status();
+    page.value_of(&format!("push {qid} 2"));
+    let can_be_wiped = || {
+        page.eval(
+            "const items = [...document.querySelectorAll('#menu-1 [role=menuitem]')];
+             return !items.find((item) => item.textContent.includes('Wipe')).disabled;",
+        )
+    };
+    assert_eq!(can_be_wiped(), false, "the page cannot delete the files of a process");
+    let hint = page.eval("return document.querySelector('[data-node=\"1\"]').title");
+    assert!(
+        hint.as_str().is_some_and(|hint| hint.starts_with("Click to crash it")),
+        "{hint}"
+    );
+    assert!(!hint.to_string().contains("Worker"), "it is a process: {hint}");
+    page.eval(&format!("await ftqueue.look({})", before.now_ms));
+    let past = eventually(20.0, "the instant", || {
+        let past = page.eval("return await ftqueue.past()");
+        (!past.is_null()).then_some(past)
     });
+    assert_eq!(past["leader"].as_u64(), before.leader.map(u64::from));
+    let is_off = page.eval("return document.querySelector(\"[data-do='go-live']\").disabled");
+    assert_eq!(is_off, true, "processes cannot be rolled back");
+    eventually(5.0, "a disk can be wiped in a branch", || {
+        (can_be_wiped() == true).then_some(())
+    });
+    page.click("[aria-label^='Node 1,']");
+    eventually(20.0, "a branch", || {
+        (page.eval("return (await ftqueue.past())?.run ?? 0").as_u64() > Some(0)).then_some(())
+    });
+    page.eval("await ftqueue.look()");
+    assert_eq!(
+        page.value_of(&format!("qsize {qid}")),
+        2,
+        "the processes are not affected"
+    );
+    back_to_live(page);
 }
 
 /// The page also shows nodes without a common supervisor. A click ends one. When it is started again elsewhere, the
 /// page finds it.
-#[test]
-fn nodes_that_others_have_started_are_shown_and_crashed() {
-    drive("?start=none", |page| {
-        let mut servers = Servers::start_by_hand("elsewhere", 3);
-        attached(page, &servers);
-        recorder_is_there(page);
-        let qid = page.value_of("create_queue 7");
-        page.value_of(&format!("push {qid} 1"));
-        let leader = page.leader_within(10.0);
-        page.crash(leader);
-        let place = usize::from(leader) - 1;
-        eventually(20.0, "its process has ended", || {
-            servers.nodes[place].try_wait().ok()?
-        });
-        let next = page.other_leader_within(30.0, leader);
-        page.value_of(&format!("push {qid} 2"));
-        // The page finds it by itself.
-        servers.nodes[place] = servers.node(leader);
-        eventually(30.0, "it follows", || {
-            (page.status().node(leader).commit_index == page.status().node(next).commit_index).then_some(())
-        });
-        is_judged_safe(page);
-        assert_eq!(page.pop_all(qid), [1, 2]);
+fn nodes_that_others_have_started_are_shown_and_crashed(page: &Page) {
+    let mut servers = Servers::start_by_hand("elsewhere", 3);
+    attached(page, &servers);
+    recorder_is_there(page);
+    let qid = page.value_of("create_queue 7");
+    page.value_of(&format!("push {qid} 1"));
+    let leader = page.leader_within(10.0);
+    page.crash(leader);
+    let place = usize::from(leader) - 1;
+    eventually(20.0, "its process has ended", || servers.nodes[place].status());
+    let next = page.other_leader_within(30.0, leader);
+    page.value_of(&format!("push {qid} 2"));
+    // The page finds it by itself.
+    servers.nodes[place] = servers.node(leader);
+    eventually(30.0, "it follows", || {
+        (page.status().node(leader).commit_index == page.status().node(next).commit_index).then_some(())
     });
+    is_judged_safe(page);
+    assert_eq!(page.pop_all(qid), [1, 2]);
 }
 
 /// There can be more server processes than Workers. Each is then a dot without links, and a click crashes it as usual.
-#[test]
-fn sixteen_nodes_are_dots() {
-    drive("?start=none", |page| {
-        let servers = Servers::start("many", 16);
-        attached(page, &servers);
-        recorder_is_there(page);
-        let drawn =
-            "return [document.querySelectorAll('.dot [data-node]').length, document.querySelectorAll('.link').length]";
-        assert_eq!(page.eval(drawn), serde_json::json!([16, 0]));
-        page.crash(16);
-        let qid = page.value_of("create_queue 7");
-        page.value_of(&format!("push {qid} 1"));
-        is_judged_safe(page);
-    });
+fn sixteen_nodes_are_dots(page: &Page) {
+    let servers = Servers::start("many", 16);
+    attached(page, &servers);
+    recorder_is_there(page);
+    let drawn =
+        "return [document.querySelectorAll('.dot [data-node]').length, document.querySelectorAll('.link').length]";
+    assert_eq!(page.eval(drawn), serde_json::json!([16, 0]));
+    page.crash(16);
+    let qid = page.value_of("create_queue 7");
+    page.value_of(&format!("push {qid} 1"));
+    is_judged_safe(page);
 }
 
 #[test]

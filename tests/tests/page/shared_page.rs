@@ -6,6 +6,9 @@ use tests::{Page, eventually};
 
 use crate::time::{back_to_now, presses};
 
+/// The address of the cheapest page, for a test that only needs a browser and loads other addresses.
+pub(crate) const IDLE: &str = "?nodes=1&start=none&record=no";
+
 /// Creates a queue with a label that no step has used, and returns its id.
 pub(crate) fn new_queue(page: &Page) -> i64 {
     static LABEL: AtomicI64 = AtomicI64::new(1_000_000);

@@ -1,6 +1,6 @@
 //! The site itself: where it works, what it fetches, and what happens without a network.
 
-use tests::{Page, Site, drive, drive_site, eventually, throughout};
+use tests::{Page, Site, drive_site, eventually, throughout};
 
 pub(crate) fn nothing_comes_from_another_origin(page: &Page) {
     let elsewhere = page.eval(
@@ -28,26 +28,6 @@ fn a_sub_path_and_then_no_network() {
         // Another query is the same page.
         page.go("?nodes=3");
         page.leader_within(10.0);
-    });
-}
-
-#[test]
-fn two_tabs_have_a_cluster_each() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        let first = page.status().cluster;
-        let qid = page.value_of("create_queue 7");
-        let address = format!("{}?nodes=3", page.address());
-        page.in_another_tab(&address, || {
-            page.wait();
-            page.leader_within(5.0);
-            assert_ne!(page.status().cluster, first);
-            assert!(!page.submit("get_qid 7").ok, "the second tab has queues of its own");
-            let other = page.value_of("create_queue 8");
-            page.value_of(&format!("push {other} 1"));
-        });
-        assert!(!page.submit("get_qid 8").ok);
-        assert_eq!(page.value_of("get_qid 7"), qid);
     });
 }
 
@@ -94,17 +74,14 @@ fn without_private_files_the_logs_are_in_memory_and_the_page_says_so() {
 }
 
 /// The browser may fail to fetch the views. The page says so, and does not request them again.
-#[test]
-fn a_part_that_does_not_come_is_asked_for_once() {
+pub(crate) fn a_part_that_does_not_come_is_asked_for_once(page: &Page) {
     let site = Site::without("no-later", "split_later.wasm");
-    drive("?nodes=3", |page| {
-        page.load(&site.address());
-        eventually(20.0, "a warning", || {
-            page.text("#start-message")
-                .contains("part of the page did not load")
-                .then_some(())
-        });
-        page.eval("window.asked = 0; window.addEventListener('ftqueue-started', () => window.asked++);");
-        throughout(1.0, || assert_eq!(page.eval("return window.asked"), 0));
+    page.load(&site.address());
+    eventually(20.0, "a warning", || {
+        page.text("#start-message")
+            .contains("part of the page did not load")
+            .then_some(())
     });
+    page.eval("window.asked = 0; window.addEventListener('ftqueue-started', () => window.asked++);");
+    throughout(1.0, || assert_eq!(page.eval("return window.asked"), 0));
 }

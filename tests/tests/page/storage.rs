@@ -46,51 +46,53 @@ fn two_crashes_lose_nothing() {
 }
 
 #[test]
-fn restart_all() {
+fn the_queues_survive_the_end_of_all_nodes_and_a_reload() {
     drive("", |page| {
-        page.leader_within(5.0);
-        let (first, second) = (page.value_of("create_queue 1"), page.value_of("create_queue 2"));
-        for item in [10, -20, i64::MAX] {
-            page.value_of(&format!("push {first} {item}"));
-        }
-        page.value_of(&format!("push {second} 5"));
-        page.value_of(&format!("pop {first}"));
-        for id in 1..=5 {
-            page.crash(id);
-        }
-        assert_eq!(page.status().up().count(), 0);
-        for id in 1..=5 {
-            page.restart(id);
-        }
-        page.leader_within(5.0);
-        assert_eq!(page.value_of("get_qid 2"), second);
-        assert_eq!(page.value_of(&format!("pop {second}")), 5);
-        assert_eq!(page.value_of(&format!("pop {first}")), -20);
-        let greatest = page.submit(&format!("pop {first}"));
-        assert_eq!(
-            greatest.value,
-            serde_json::json!(i64::MAX.to_string()),
-            "a number that JavaScript would round is text"
-        );
-        assert_eq!(page.value_of(&format!("qsize {first}")), 0);
+        restart_all(page);
+        reload(page);
     });
 }
 
-#[test]
-fn reload() {
-    drive("", |page| {
-        page.leader_within(5.0);
-        let cluster = page.status().cluster;
-        let qid = page.value_of("create_queue 7");
-        for item in 0..30 {
-            page.value_of(&format!("push {qid} {item}"));
-        }
-        page.reload();
-        page.leader_within(10.0);
-        assert_eq!(page.status().cluster, cluster, "the page comes back to its own cluster");
-        assert_eq!(page.value_of("get_qid 7"), qid);
-        assert_eq!(page.pop_all(qid), (0..30).collect::<Vec<_>>());
-    });
+fn restart_all(page: &Page) {
+    page.leader_within(5.0);
+    let (first, second) = (page.value_of("create_queue 1"), page.value_of("create_queue 2"));
+    for item in [10, -20, i64::MAX] {
+        page.value_of(&format!("push {first} {item}"));
+    }
+    page.value_of(&format!("push {second} 5"));
+    page.value_of(&format!("pop {first}"));
+    for id in 1..=5 {
+        page.crash(id);
+    }
+    assert_eq!(page.status().up().count(), 0);
+    for id in 1..=5 {
+        page.restart(id);
+    }
+    page.leader_within(5.0);
+    assert_eq!(page.value_of("get_qid 2"), second);
+    assert_eq!(page.value_of(&format!("pop {second}")), 5);
+    assert_eq!(page.value_of(&format!("pop {first}")), -20);
+    let greatest = page.submit(&format!("pop {first}"));
+    assert_eq!(
+        greatest.value,
+        serde_json::json!(i64::MAX.to_string()),
+        "a number that JavaScript would round is text"
+    );
+    assert_eq!(page.value_of(&format!("qsize {first}")), 0);
+}
+
+fn reload(page: &Page) {
+    page.leader_within(5.0);
+    let cluster = page.status().cluster;
+    let qid = page.value_of("create_queue 7");
+    for item in 0..30 {
+        page.value_of(&format!("push {qid} {item}"));
+    }
+    page.reload();
+    page.leader_within(10.0);
+    assert_eq!(page.status().cluster, cluster, "the page comes back to its own cluster");
+    assert_eq!(page.value_of("get_qid 7"), qid);
+    assert_eq!(page.pop_all(qid), (0..30).collect::<Vec<_>>());
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use tests::{Page, Site, drive, drive_site, drive_without_site_data, eventually, throughout};
 use xtask::engines::Engine;
 
+use crate::shared_page::pops_everything;
 use crate::time::is_judged_safe;
 
 /// The browser refuses locks, files and local storage. The cluster must start anyway, and the page must say why it is
@@ -215,7 +216,7 @@ fn without_room_all_live_on_and_what_was_asked_is_done_when_there_is_some() {
             page.restart(id);
         }
         page.leader_within(20.0);
-        let mut items = page.pop_all(1);
+        let mut items = pops_everything(page);
         items.sort_unstable();
         let pushed = i64::try_from(acknowledged()).unwrap();
         assert_eq!(items, (0..pushed).collect::<Vec<_>>(), "every one, once");
@@ -310,42 +311,45 @@ fn a_node_that_finds_no_room_waits_for_it_and_other_clusters_can_be_deleted() {
     });
 }
 
-/// The page must report deleted files, and the verdict must not blame the cluster.
 #[test]
-fn site_data_that_is_cleared_while_the_cluster_runs_is_missed() {
+fn the_page_asks_to_keep_its_data_and_misses_it() {
+    drive("?nodes=3", |page| {
+        the_first_push_has_the_browser_asked_to_keep_the_data(page);
+        site_data_that_is_cleared_while_the_cluster_runs_is_missed(page);
+    });
+}
+
+/// The page must report deleted files, and the verdict must not blame the cluster.
+fn site_data_that_is_cleared_while_the_cluster_runs_is_missed(page: &Page) {
     if Engine::of_environment() != Engine::Chromium {
         return;
     }
-    drive("?nodes=3", |page| {
-        page.leader_within(20.0);
-        page.value_of("create_queue 7");
-        page.value_of("push 1 42");
-        page.clear_site_data();
-        eventually(20.0, "a notice that names all nodes", || {
-            let said = page.text(".notices");
-            (said.contains("cleared while the cluster ran") && said.contains("Node 1, Node 2 and Node 3")).then_some(())
-        });
-        page.value_of("push 1 43");
-        for id in 1..=3 {
-            page.crash(id);
-            page.restart(id);
-            eventually(20.0, "the node has caught up", || {
-                let status = page.status();
-                let same = |node: &tests::Node| node.commit_index == status.commit_index && status.leader.is_some();
-                status.nodes.iter().all(same).then_some(())
-            });
-            let forgot = format!("Node {id} has lost its files");
-            assert!(page.text(".notices").contains(&forgot), "{forgot}");
-            is_not_blamed(page);
-        }
-        eventually(20.0, "all have files again", || {
-            (!page.text(".notices").contains("cleared while the cluster ran")).then_some(())
-        });
-        // The new files survive a reload.
-        page.reload();
-        page.leader_within(20.0);
-        assert_eq!(page.pop_all(1), [42, 43]);
+    page.value_of("push 1 42");
+    page.clear_site_data();
+    eventually(20.0, "a notice that names all nodes", || {
+        let said = page.text(".notices");
+        (said.contains("cleared while the cluster ran") && said.contains("Node 1, Node 2 and Node 3")).then_some(())
     });
+    page.value_of("push 1 43");
+    for id in 1..=3 {
+        page.crash(id);
+        page.restart(id);
+        eventually(20.0, "the node has caught up", || {
+            let status = page.status();
+            let same = |node: &tests::Node| node.commit_index == status.commit_index && status.leader.is_some();
+            status.nodes.iter().all(same).then_some(())
+        });
+        let forgot = format!("Node {id} has lost its files");
+        assert!(page.text(".notices").contains(&forgot), "{forgot}");
+        is_not_blamed(page);
+    }
+    eventually(20.0, "all have files again", || {
+        (!page.text(".notices").contains("cleared while the cluster ran")).then_some(())
+    });
+    // The new files survive a reload.
+    page.reload();
+    page.leader_within(20.0);
+    assert_eq!(page.pop_all(1), [42, 43]);
 }
 
 fn is_not_blamed(page: &Page) {
@@ -355,19 +359,15 @@ fn is_not_blamed(page: &Page) {
 
 /// After the first push there is something to lose, so the page asks the browser to keep its data. Firefox would ask
 /// the person on every visit, so the page does not do it there.
-#[test]
-fn the_first_push_has_the_browser_asked_to_keep_the_data() {
-    drive("?nodes=1", |page| {
-        page.leader_within(20.0);
-        page.eval(
-            "window.asked = 0; StorageManager.prototype.persist = async () => { window.asked += 1; return false; };",
-        );
-        page.value_of("create_queue 7");
-        assert_eq!(page.eval("return window.asked"), 0);
-        for item in 0..3 {
-            page.value_of(&format!("push 1 {item}"));
-        }
-        let expected = u32::from(Engine::of_environment() != Engine::Firefox);
-        assert_eq!(page.eval("return window.asked"), expected);
-    });
+fn the_first_push_has_the_browser_asked_to_keep_the_data(page: &Page) {
+    page.leader_within(20.0);
+    page.eval("window.asked = 0; StorageManager.prototype.persist = async () => { window.asked += 1; return false; };");
+    page.value_of("create_queue 7");
+    assert_eq!(page.eval("return window.asked"), 0);
+    for item in 0..3 {
+        page.value_of(&format!("push 1 {item}"));
+    }
+    let expected = u32::from(Engine::of_environment() != Engine::Firefox);
+    assert_eq!(page.eval("return window.asked"), expected);
+    assert_eq!(page.pop_all(1), [0, 1, 2]);
 }

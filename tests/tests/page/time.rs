@@ -10,6 +10,9 @@ use tests::{Page, Site, drive, drive_site, eventually};
 use trace::UserAction;
 use trace::protocol::{FromRecorder, Request, Shown, ShownNode, ToRecorder};
 
+use crate::opening::recorder_is_there;
+use crate::shared_page::back_to_live;
+
 /// Returns the shown instant, or `null` for the present.
 pub(crate) fn past(page: &Page) -> Value {
     page.eval("return await ftqueue.past()")
@@ -80,21 +83,24 @@ pub(crate) fn opens(page: &Page, name: &str, bytes: &[u8]) {
     ));
 }
 
-/// Runs two minutes of load, crashes and restarts at four times real time. Again and again, each node reports the
+/// Runs two minutes of load, crashes and restarts at eight times real time. Again and again, each node reports the
 /// checksum of its state, and the recorder must rebuild exactly this state.
 #[test]
 fn any_instant_is_made_again() {
+    /// A slow machine takes longer, but causes no fewer faults than these turns have.
+    const TURNS_MIN: u32 = 60;
     drive("", |page| {
         page.leader_within(10.0);
         let qid = page.value_of("create_queue 7");
         page.eval(
-            "const speed = document.querySelector('[aria-label=Speed]'); speed.value = Math.log10(4);
+            "const speed = document.querySelector('[aria-label=Speed]'); speed.value = Math.log10(8);
              speed.dispatchEvent(new Event('input', { bubbles: true }));",
         );
         let mut compared = 0;
-        let mut turn = 0_u8;
-        while now_us(page) < 120_000_000 {
-            turn = (turn + 1) % 60;
+        let mut turns = 0_u32;
+        while turns < TURNS_MIN || now_us(page) < 120_000_000 {
+            turns += 1;
+            let turn = (turns % 60) as u8;
             page.eval(&format!(
                 "for (let item = 0; item < 15; item++) ftqueue.submit('push {qid} ' + item);"
             ));
@@ -104,18 +110,22 @@ fn any_instant_is_made_again() {
                 4 => page.restart((turn - 2) % 5 + 1),
                 _ => {}
             }
-            for node in page.status().up().map(|node| node.id).collect::<Vec<_>>() {
-                let Ok(states) = page.try_eval(&format!("return await ftqueue.reconstruct({node})")) else {
-                    continue; // The node crashed meanwhile.
-                };
+            // A node that has crashed meanwhile reports nothing.
+            let reported = page.eval(
+                "const up = (await ftqueue.status()).nodes.filter(({ up }) => up);
+                 const ask = ({ id }) => ftqueue.reconstruct(id).then((states) => [{ ...states, id }], () => []);
+                 return (await Promise.all(up.map(ask))).flat();",
+            );
+            for states in reported.as_array().unwrap() {
                 assert_eq!(
                     states["said"], states["again"],
-                    "node {node} after {} steps",
-                    states["steps"]
+                    "node {} after {} steps",
+                    states["id"], states["steps"]
                 );
                 compared += 1;
             }
         }
+        println!("{turns} turns, {compared} states");
         assert!(compared > 60, "{compared} states were compared");
         is_judged_safe(page);
     });
@@ -287,74 +297,77 @@ fn decided_in(scenario: &Scenario) -> Option<Decided> {
     None
 }
 
-/// Returns to an election, drops one message, and another node wins. Both histories are kept.
 #[test]
-fn an_election_goes_otherwise_with_one_message_dropped() {
+fn simulated_runs_are_opened_changed_and_compared() {
     let decided = decided_by_one_message();
-    let Decided { winner, asked, .. } = decided;
     drive("?nodes=3", |page| {
         page.leader_within(5.0);
-        eventually(10.0, "the recorder", || {
-            (!page.text(".time-panel").is_empty()).then_some(())
-        });
-        let run_is = |than: u64| {
-            eventually(30.0, "another run", || {
-                let run = past(page)["run"].as_u64();
-                run.filter(|run| *run > than)
-            })
-        };
-        opens(page, "election.ftq", &decided.file);
-        let opened = run_is(0);
-        look(page, decided.crash.0);
-        let leader = decided.leader.0;
-        page.eval(&format!("document.querySelector('[data-node=\"{leader}\"]').click()"));
-        let run = run_is(opened);
-        // `E` shows the start of the election.
-        look(page, decided.crash.0 + 1_000);
-        page.eval("document.querySelector('[role=slider][aria-label=Timeline]').focus()");
-        page.press("e");
-        let shown = eventually(5.0, "the election", || {
-            Some(past(page)).filter(|shown| shown["at_us"].as_u64() > Some(decided.crash.0 + 1_000))
-        });
-        let nodes = shown["nodes"].as_array().unwrap();
-        assert!(nodes.iter().any(|node| node["role"] == "candidate"), "{shown}");
-        let shown = look(page, decided.stands.0);
-        assert_eq!(
-            shown["nodes"][usize::from(winner.0) - 1]["role"],
-            "candidate",
-            "{shown}"
-        );
-        let kept = look(page, asked.0)["hash"].clone();
-        let (to, message) = (decided.to.0, decided.message);
-        presses(
-            page,
-            &format!("grab {to} {} {} {}", message.from.0, message.boot, message.number),
-        );
-        presses(page, "operate drop");
-        let branch = run_is(run);
-        let end_us = past(page)["end_us"].as_u64().unwrap();
-        assert!(end_us >= asked.0 + 1_500_000, "the branch continues by itself");
-        let there = leader_of(&look(page, end_us));
-        assert!(there.is_some() && there != Some(u64::from(winner.0)), "{there:?} leads");
-        // The earlier run is unchanged.
-        presses(page, &format!("show {run}"));
-        assert_eq!(look(page, asked.0)["hash"], kept);
-        presses(page, &format!("show {branch}"));
-        look(page, end_us);
-        // Compares both runs.
-        presses(page, &format!("compare {run}"));
-        let table = eventually(5.0, "the comparison", || {
-            Some(page.text(".comparison")).filter(|text| text.contains("role"))
-        });
-        assert!(table.contains("leader"), "{table}");
-        says(page, "name", "One vote lost");
-        eventually(5.0, "its name", || {
-            page.text(".runs").contains("One vote lost").then_some(())
-        });
-        presses(page, &format!("delete {branch}"));
-        eventually(5.0, "it is gone", || {
-            (!page.text(".runs").contains("One vote")).then_some(())
-        });
+        recorder_is_there(page);
+        a_kept_run_opens_on_its_failure(page);
+        an_election_goes_otherwise_with_one_message_dropped(page, &decided);
+    });
+}
+
+/// Returns to an election, drops one message, and another node wins. Both histories are kept.
+fn an_election_goes_otherwise_with_one_message_dropped(page: &Page, decided: &Decided) {
+    let Decided { winner, asked, .. } = *decided;
+    let run_is = |than: u64| {
+        eventually(30.0, "another run", || {
+            let run = past(page)["run"].as_u64();
+            run.filter(|run| *run > than)
+        })
+    };
+    opens(page, "election.ftq", &decided.file);
+    let opened = run_is(0);
+    look(page, decided.crash.0);
+    let leader = decided.leader.0;
+    page.eval(&format!("document.querySelector('[data-node=\"{leader}\"]').click()"));
+    let run = run_is(opened);
+    // `E` shows the start of the election.
+    look(page, decided.crash.0 + 1_000);
+    page.eval("document.querySelector('[role=slider][aria-label=Timeline]').focus()");
+    page.press("e");
+    let shown = eventually(5.0, "the election", || {
+        Some(past(page)).filter(|shown| shown["at_us"].as_u64() > Some(decided.crash.0 + 1_000))
+    });
+    let nodes = shown["nodes"].as_array().unwrap();
+    assert!(nodes.iter().any(|node| node["role"] == "candidate"), "{shown}");
+    let shown = look(page, decided.stands.0);
+    assert_eq!(
+        shown["nodes"][usize::from(winner.0) - 1]["role"],
+        "candidate",
+        "{shown}"
+    );
+    let kept = look(page, asked.0)["hash"].clone();
+    let (to, message) = (decided.to.0, decided.message);
+    presses(
+        page,
+        &format!("grab {to} {} {} {}", message.from.0, message.boot, message.number),
+    );
+    presses(page, "operate drop");
+    let branch = run_is(run);
+    let end_us = past(page)["end_us"].as_u64().unwrap();
+    assert!(end_us >= asked.0 + 1_500_000, "the branch continues by itself");
+    let there = leader_of(&look(page, end_us));
+    assert!(there.is_some() && there != Some(u64::from(winner.0)), "{there:?} leads");
+    // The earlier run is unchanged.
+    presses(page, &format!("show {run}"));
+    assert_eq!(look(page, asked.0)["hash"], kept);
+    presses(page, &format!("show {branch}"));
+    look(page, end_us);
+    // Compares both runs.
+    presses(page, &format!("compare {run}"));
+    let table = eventually(5.0, "the comparison", || {
+        Some(page.text(".comparison")).filter(|text| text.contains("role"))
+    });
+    assert!(table.contains("leader"), "{table}");
+    says(page, "name", "One vote lost");
+    eventually(5.0, "its name", || {
+        page.text(".runs").contains("One vote lost").then_some(())
+    });
+    presses(page, &format!("delete {branch}"));
+    eventually(5.0, "it is gone", || {
+        (!page.text(".runs").contains("One vote")).then_some(())
     });
 }
 
@@ -375,30 +388,21 @@ pub(crate) fn shows_instant_of(page: &Page, shown: &Value) -> Value {
 }
 
 /// A run that `ftq fuzz` saved opens at its violation.
-#[test]
-fn a_kept_run_opens_on_its_failure() {
+fn a_kept_run_opens_on_its_failure(page: &Page) {
     let (scenario, violation) = failing();
     let bytes = file::write(&scenario).unwrap();
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        eventually(10.0, "the recorder", || {
-            (!page.text(".time-panel").is_empty()).then_some(())
-        });
-        opens(page, "failure.ftq", &bytes);
-        let shown = eventually(30.0, "the failure", || {
-            Some(past(page)).filter(|past| past["run"].as_u64() > Some(0))
-        });
-        assert_eq!(shown["at_us"], violation.at.0);
-        let verdict = eventually(5.0, "the verdict", || {
-            Some(page.text(".verdict.bad")).filter(|text| !text.is_empty())
-        });
-        assert!(verdict.contains(violation.property.name()), "{verdict}");
-        crate::fitting::is_whole(page, ".verdict.bad");
-        // A person can return from there to the live run.
-        presses(page, "show 0");
-        back_to_now(page);
-        eventually(5.0, "the present", || past(page).is_null().then_some(()));
+    opens(page, "failure.ftq", &bytes);
+    let shown = eventually(30.0, "the failure", || {
+        Some(past(page)).filter(|past| past["run"].as_u64() > Some(0))
     });
+    assert_eq!(shown["at_us"], violation.at.0);
+    let verdict = eventually(5.0, "the verdict", || {
+        Some(page.text(".verdict.bad")).filter(|text| !text.is_empty())
+    });
+    assert!(verdict.contains(violation.property.name()), "{verdict}");
+    crate::fitting::is_whole(page, ".verdict.bad");
+    // A person can return from there to the live run.
+    back_to_live(page);
 }
 
 fn failing() -> (Scenario, sim::check::Violation) {
