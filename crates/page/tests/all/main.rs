@@ -3,4 +3,5 @@
 mod citations;
 mod claims;
 mod colours;
+mod situations;
 mod story;
