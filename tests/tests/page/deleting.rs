@@ -1,8 +1,9 @@
 //! Deletes runs and restores them. No other button may appear under the pointer.
 
-use tests::{Page, drive, eventually};
+use tests::{Page, eventually};
 
-use crate::time::{look, now_us, past};
+use crate::tidying::new_queue;
+use crate::time::{back_to_now, look, now_us, past, presses};
 
 /// Returns the names of the runs.
 fn runs(page: &Page) -> String {
@@ -25,37 +26,37 @@ fn stays_under_the_pointer(page: &Page, button: &str, act: impl FnOnce()) {
     assert_eq!(pressed, does, "another button is now in the place of {button}");
 }
 
-#[test]
-fn a_click_twice_deletes_no_branch_and_what_is_deleted_comes_back() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        page.value_of("create_queue 7");
-        let then = now_us(page);
-        look(page, then);
-        page.choose(1, "Crash");
-        eventually(10.0, "a branch", || runs(page).contains("Branch 1").then_some(()));
-        // The list has the branch before the page shows it, and a click on a disabled button is lost.
-        eventually(10.0, "the buttons of the branch", || {
-            (page.text("[data-do='compare 0']:enabled") == "Compare").then_some(())
-        });
-        let shown = past(page);
-        stays_under_the_pointer(page, "[data-do='compare 0']", || {
-            page.click("[data-do='compare 0']");
-            eventually(10.0, "a comparison", || {
-                (!page.text(".comparison").is_empty()).then_some(())
-            });
-        });
-        page.click("[data-do='compare 0']");
-        assert!(runs(page).contains("Branch 1"));
-
-        page.click("[data-do='delete 1']");
-        let said = eventually(10.0, "a notice", || {
-            Some(page.text(".offers")).filter(|said| said.contains("Deleted: the branch from"))
-        });
-        assert!(!runs(page).contains("Branch 1"), "{said}");
-        page.click("[data-do=undelete]");
-        eventually(10.0, "the branch", || runs(page).contains("Branch 1").then_some(()));
-        let again = eventually(10.0, "its instant", || Some(past(page)).filter(|past| !past.is_null()));
-        assert_eq!((&again["hash"], &again["run"]), (&shown["hash"], &shown["run"]));
+/// Needs a page without branches.
+pub(crate) fn a_click_twice_deletes_no_branch_and_what_is_deleted_comes_back(page: &Page) {
+    page.leader_within(5.0);
+    new_queue(page);
+    let then = now_us(page);
+    look(page, then);
+    page.choose(1, "Crash");
+    eventually(10.0, "a branch", || runs(page).contains("Branch 1").then_some(()));
+    // The list has the branch before the page shows it, and a click on a disabled button is lost.
+    eventually(10.0, "the buttons of the branch", || {
+        (page.text("[data-do='compare 0']:enabled") == "Compare").then_some(())
     });
+    let shown = past(page);
+    stays_under_the_pointer(page, "[data-do='compare 0']", || {
+        page.click("[data-do='compare 0']");
+        eventually(10.0, "a comparison", || {
+            (!page.text(".comparison").is_empty()).then_some(())
+        });
+    });
+    page.click("[data-do='compare 0']");
+    assert!(runs(page).contains("Branch 1"));
+
+    page.click("[data-do='delete 1']");
+    let said = eventually(10.0, "a notice", || {
+        Some(page.text(".offers")).filter(|said| said.contains("Deleted: the branch from"))
+    });
+    assert!(!runs(page).contains("Branch 1"), "{said}");
+    page.click("[data-do=undelete]");
+    eventually(10.0, "the branch", || runs(page).contains("Branch 1").then_some(()));
+    let again = eventually(10.0, "its instant", || Some(past(page)).filter(|past| !past.is_null()));
+    assert_eq!((&again["hash"], &again["run"]), (&shown["hash"], &shown["run"]));
+    presses(page, "show 0");
+    back_to_now(page);
 }

@@ -2,33 +2,42 @@
 
 use tests::{Page, Site, drive, drive_site, eventually, throughout};
 
+use crate::controls::a_load_that_cannot_start_stops_and_restores_the_loss;
+use crate::tidying::{close_dialog, new_queue};
+
 /// The longest time for an election. At real time, a timeout is 150 to 300 ms, so this allows several split votes.
 const ELECTION_SECONDS_MAX: f64 = 5.0;
 
 #[test]
-fn staged_start() {
+fn only_a_majority_elects_a_leader_and_answers_reads() {
     drive("?nodes=5&start=none", |page| {
-        assert_eq!(page.status().up().count(), 0);
-        page.restart(1);
-        candidates_but_no_leader(page);
-        page.restart(2);
-        candidates_but_no_leader(page);
-        page.restart(3);
-        let leader = page.leader_within(ELECTION_SECONDS_MAX);
-        let term = page.status().term;
-        for late in [4, 5] {
-            page.restart(late);
-            eventually(5.0, "the late one follows", || {
-                let status = page.status();
-                let node = status.node(late);
-                (node.role == "follower" && node.term == status.term && node.commit_index == status.commit_index)
-                    .then_some(())
-            });
-        }
-        throughout(1.0, || {
+        a_load_that_cannot_start_stops_and_restores_the_loss(page);
+        staged_start(page);
+        isolated_leader_serves_no_stale_read(page);
+    });
+}
+
+fn staged_start(page: &Page) {
+    assert_eq!(page.status().up().count(), 0);
+    page.restart(1);
+    candidates_but_no_leader(page);
+    page.restart(2);
+    candidates_but_no_leader(page);
+    page.restart(3);
+    let leader = page.leader_within(ELECTION_SECONDS_MAX);
+    let term = page.status().term;
+    for late in [4, 5] {
+        page.restart(late);
+        eventually(5.0, "the late one follows", || {
             let status = page.status();
-            assert_eq!((status.leader, status.term), (Some(leader), term), "the leader stays");
+            let node = status.node(late);
+            (node.role == "follower" && node.term == status.term && node.commit_index == status.commit_index)
+                .then_some(())
         });
+    }
+    throughout(1.0, || {
+        let status = page.status();
+        assert_eq!((status.leader, status.term), (Some(leader), term), "the leader stays");
     });
 }
 
@@ -92,66 +101,66 @@ fn hidden_tab() {
     });
 }
 
-#[test]
-fn isolated_leader_serves_no_stale_read() {
+fn isolated_leader_serves_no_stale_read(page: &Page) {
     // With check-quorum, the old leader would step down before the reads.
-    drive("?check_quorum=0", |page| {
-        let old = page.leader_within(ELECTION_SECONDS_MAX);
-        let qid = page.value_of("create_queue 7");
-        page.value_of(&format!("push {qid} 1"));
-        page.choose(old, "Isolate");
-        // Submitted before the old leader knows that it is deposed and before the others have elected. The answer may
-        // be late and may include a later push, but it must not come from the old leader's copy alone.
-        page.eval(&format!(
-            "window.early = ftqueue.submit('qsize {qid}'); window.early.then((o) => window.earlyDone = o)"
+    page.click_text("button", "Settings");
+    page.click("[data-feature=check_quorum]");
+    close_dialog(page);
+    let old = page.leader_within(ELECTION_SECONDS_MAX);
+    let qid = new_queue(page);
+    page.value_of(&format!("push {qid} 1"));
+    page.choose(old, "Isolate");
+    // Submitted before the old leader knows that it is deposed and before the others have elected. The answer may
+    // be late and may include a later push, but it must not come from the old leader's copy alone.
+    page.eval(&format!(
+        "window.early = ftqueue.submit('qsize {qid}'); window.early.then((o) => window.earlyDone = o)"
+    ));
+    let new = page.other_leader_within(ELECTION_SECONDS_MAX, old);
+    assert_eq!(
+        page.status().node(old).role,
+        "leader",
+        "the old leader does not know that it has been deposed"
+    );
+    assert!(page.status().node(old).isolated);
+    page.value_of(&format!("push {qid} 2"));
+    for _ in 0..5 {
+        let sizes = page.eval(&format!(
+            "const reads = Array.from({{ length: 8 }}, () => ftqueue.submit('qsize {qid}'));
+             return (await Promise.all(reads)).map((read) => read.ok && read.value)"
         ));
-        let new = page.other_leader_within(ELECTION_SECONDS_MAX, old);
         assert_eq!(
-            page.status().node(old).role,
-            "leader",
-            "the old leader does not know that it has been deposed"
+            sizes,
+            serde_json::json!([2, 2, 2, 2, 2, 2, 2, 2]),
+            "every read sees the second push"
         );
-        assert!(page.status().node(old).isolated);
-        page.value_of(&format!("push {qid} 2"));
-        for _ in 0..5 {
-            let sizes = page.eval(&format!(
-                "const reads = Array.from({{ length: 8 }}, () => ftqueue.submit('qsize {qid}'));
-                 return (await Promise.all(reads)).map((read) => read.ok && read.value)"
-            ));
-            assert_eq!(
-                sizes,
-                serde_json::json!([2, 2, 2, 2, 2, 2, 2, 2]),
-                "every read sees the second push"
-            );
-        }
-        assert_eq!(page.value_of(&format!("top {qid}")), 1);
-        let early = page.eval("return await window.early");
-        assert!(
-            early["ok"] == true
-                && !early["leaders"]
-                    .as_array()
-                    .unwrap()
-                    .last()
-                    .is_some_and(|last| *last == old),
-            "{early}"
-        );
-        let stale = page
-            .status()
-            .node(old)
-            .queues
-            .iter()
-            .map(|queue| queue.size)
-            .sum::<u64>();
-        assert_eq!(
-            stale, 1,
-            "the old leader's copy is stale, so a read from it would have shown"
-        );
+    }
+    assert_eq!(page.value_of(&format!("top {qid}")), 1);
+    let early = page.eval("return await window.early");
+    assert!(
+        early["ok"] == true
+            && !early["leaders"]
+                .as_array()
+                .unwrap()
+                .last()
+                .is_some_and(|last| *last == old),
+        "{early}"
+    );
+    let stale = page
+        .status()
+        .node(old)
+        .queues
+        .iter()
+        .map(|queue| queue.size)
+        .sum::<u64>();
+    assert_eq!(
+        stale, 1,
+        "the old leader's copy is stale, so a read from it would have shown"
+    );
 
-        page.choose(old, "Rejoin");
-        eventually(ELECTION_SECONDS_MAX, "the old leader follows the new one", || {
-            let status = page.status();
-            (status.node(old).role == "follower" && status.node(old).queues == status.node(new).queues).then_some(())
-        });
+    page.choose(old, "Rejoin");
+    eventually(ELECTION_SECONDS_MAX, "the old leader follows the new one", || {
+        let status = page.status();
+        (status.node(old).role == "follower" && status.node(old).queues == status.node(new).queues).then_some(())
     });
 }
 

@@ -3,7 +3,11 @@
 use serde_json::Value;
 use tests::{Page, drive, eventually, throughout};
 
+use crate::tidying::{close_dialog, new_queue};
 use crate::time::{back_to_now, look, now_us, past, presses, says};
+use crate::typing::a_number_is_typed_digit_by_digit_while_time_runs;
+
+const ESCAPE: &str = "\u{e00c}";
 
 /// Moves the focus to the panel *Cluster*.
 fn in_cluster(page: &Page) {
@@ -30,6 +34,18 @@ fn nothing_happens(page: &Page, before: &[u32]) {
         assert!(status.nodes.iter().all(|node| node.role != "crashed"), "{status:?}");
     });
     assert_eq!(boots(page), before);
+}
+
+/// Firefox runs this test too, so its steps use no command that only Chromium has.
+#[test]
+fn a_key_acts_only_where_the_focus_is() {
+    drive("?nodes=3", |page| {
+        digits_crash_nobody_from_elsewhere(page);
+        enter_and_escape_that_end_a_composition_are_the_input_methods(page);
+        a_tooltips_key_works_where_the_tooltip_is(page);
+        a_key_is_what_it_types_and_acts_once(page);
+        a_number_is_typed_digit_by_digit_while_time_runs(page);
+    });
 }
 
 #[test]
@@ -69,107 +85,104 @@ fn keys_do_what_the_mouse_does() {
 }
 
 /// Digits that are typed elsewhere do not affect the nodes.
-#[test]
-fn digits_crash_nobody_from_elsewhere() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        let before = boots(page);
-        page.press("push 1 1");
-        page.click("#command-hint");
-        page.press("push 1 2");
-        page.click("[aria-label=Command]");
-        page.press("push 1 3");
-        nothing_happens(page, &before);
-        assert_eq!(
-            page.eval("return document.querySelector('[aria-label=Command]').value"),
-            "push 1 3"
-        );
-        // Digits in a menu do nothing either.
-        page.click_named("Menu of Node 1");
-        page.press("2");
-        nothing_happens(page, &before);
-    });
+fn digits_crash_nobody_from_elsewhere(page: &Page) {
+    page.leader_within(5.0);
+    let before = boots(page);
+    page.press("push 1 1");
+    page.click("#command-hint");
+    page.press("push 1 2");
+    page.click("[aria-label=Command]");
+    page.press("push 1 3");
+    nothing_happens(page, &before);
+    assert_eq!(
+        page.eval("return document.querySelector('[aria-label=Command]').value"),
+        "push 1 3"
+    );
+    // Digits in a menu do nothing either.
+    page.click_named("Menu of Node 1");
+    page.press("2");
+    nothing_happens(page, &before);
+    page.press(ESCAPE); // This closes the menu.
+    page.click("[aria-label=Command]");
+    page.press(ESCAPE); // This empties the command line.
 }
 
-#[test]
-fn a_key_is_what_it_types_and_acts_once() {
-    drive("", |page| {
-        page.leader_within(5.0);
-        in_cluster(page);
-        let before = boots(page);
-        // The keys of 3 and 6 on a French keyboard, without Shift.
-        goes_down(page, "key: '\"', code: 'Digit3'");
-        goes_down(page, "key: '-', code: 'Digit6'");
-        nothing_happens(page, &before);
-        let slower = page.status().rate;
-        assert!(slower < 1.0, "- is slower: {slower}");
-        goes_down(page, "key: '0', code: 'Digit0'");
-        assert_eq!(page.status().rate, 1.0);
-        // A digit of the numeric pad, which is then held.
-        goes_down(page, "key: '4', code: 'Numpad4'");
-        eventually(2.0, "4 crashes Node 4", || {
-            (page.status().node(4).role == "crashed").then_some(())
-        });
-        for _ in 0..5 {
-            goes_down(page, "key: '4', code: 'Numpad4', repeat: true");
-        }
-        throughout(0.5, || assert_eq!(page.status().node(4).role, "crashed"));
-        // Caps Lock is on.
-        let theme = || page.eval("return document.querySelector('#theme-button').getAttribute('aria-label')");
-        let shown = theme();
-        goes_down(page, "key: 'T', code: 'KeyT'");
-        eventually(2.0, "another theme", || (theme() != shown).then_some(()));
-        // Shift and 7 on a German keyboard.
-        goes_down(page, "key: '/', code: 'Digit7', shiftKey: true");
-        let name = "return document.activeElement.getAttribute('aria-label')";
-        assert_eq!(page.eval(name), "Command");
-        // The held key types nothing in the command line, but other keys do.
-        let typed = |fields: &str| {
-            page.eval(&format!(
-                "return document.activeElement.dispatchEvent(new KeyboardEvent('keydown', {{ bubbles: true, cancelable: true, {fields} }}));"
-            ))
-        };
-        assert_eq!(typed("key: '/', code: 'Digit7', shiftKey: true, repeat: true"), false);
-        assert_eq!(typed("key: 'p'"), true);
-        assert_eq!(typed("key: 'p', repeat: true"), true);
-        // Enter opens a dialog once. While it is held, it does not press the button that has the focus there.
-        page.eval(
-            "[...document.querySelectorAll('header button')].find((button) => button.innerText === 'Settings').focus()",
-        );
-        assert_eq!(typed("key: 'Enter'"), true, "the browser presses it");
-        page.eval("document.activeElement.click()");
-        assert!(page.text("dialog[open]").starts_with("Settings"));
-        assert_eq!(
-            page.eval("return document.activeElement.id"),
-            "settings-title",
-            "the focus is on the title"
-        );
-        page.eval("document.querySelector('dialog[open] .dialog-buttons button').focus()");
-        assert_eq!(typed("key: 'Enter', repeat: true"), false);
+fn a_key_is_what_it_types_and_acts_once(page: &Page) {
+    page.leader_within(5.0);
+    in_cluster(page);
+    let before = boots(page);
+    // The keys of 3 and 6 on a French keyboard, without Shift.
+    goes_down(page, "key: '\"', code: 'Digit3'");
+    goes_down(page, "key: '-', code: 'Digit6'");
+    nothing_happens(page, &before);
+    let slower = page.status().rate;
+    assert!(slower < 1.0, "- is slower: {slower}");
+    goes_down(page, "key: '0', code: 'Digit0'");
+    assert_eq!(page.status().rate, 1.0);
+    // A digit of the numeric pad, which is then held.
+    goes_down(page, "key: '3', code: 'Numpad3'");
+    eventually(2.0, "3 crashes Node 3", || {
+        (page.status().node(3).role == "crashed").then_some(())
     });
+    for _ in 0..5 {
+        goes_down(page, "key: '3', code: 'Numpad3', repeat: true");
+    }
+    throughout(0.5, || assert_eq!(page.status().node(3).role, "crashed"));
+    // Caps Lock is on.
+    let theme = || page.eval("return document.querySelector('#theme-button').getAttribute('aria-label')");
+    let shown = theme();
+    goes_down(page, "key: 'T', code: 'KeyT'");
+    eventually(2.0, "another theme", || (theme() != shown).then_some(()));
+    // Shift and 7 on a German keyboard.
+    goes_down(page, "key: '/', code: 'Digit7', shiftKey: true");
+    let name = "return document.activeElement.getAttribute('aria-label')";
+    assert_eq!(page.eval(name), "Command");
+    // The held key types nothing in the command line, but other keys do.
+    let typed = |fields: &str| {
+        page.eval(&format!(
+            "return document.activeElement.dispatchEvent(new KeyboardEvent('keydown', {{ bubbles: true, cancelable: true, {fields} }}));"
+        ))
+    };
+    assert_eq!(typed("key: '/', code: 'Digit7', shiftKey: true, repeat: true"), false);
+    assert_eq!(typed("key: 'p'"), true);
+    assert_eq!(typed("key: 'p', repeat: true"), true);
+    // Enter opens a dialog once. While it is held, it does not press the button that has the focus there.
+    page.eval(
+        "[...document.querySelectorAll('header button')].find((button) => button.innerText === 'Settings').focus()",
+    );
+    assert_eq!(typed("key: 'Enter'"), true, "the browser presses it");
+    page.eval("document.activeElement.click()");
+    assert!(page.text("dialog[open]").starts_with("Settings"));
+    assert_eq!(
+        page.eval("return document.activeElement.id"),
+        "settings-title",
+        "the focus is on the title"
+    );
+    page.eval("document.querySelector('dialog[open] .dialog-buttons button').focus()");
+    assert_eq!(typed("key: 'Enter', repeat: true"), false);
+    close_dialog(page);
+    page.restart(3);
 }
 
-#[test]
-fn enter_and_escape_that_end_a_composition_are_the_input_methods() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        let line = || page.eval("return document.querySelector('[aria-label=Command]').value");
-        page.type_into("[aria-label=Command]", "create_queue 7");
-        for key in ["Enter", "Escape"] {
-            goes_down(page, &format!("key: '{key}', isComposing: true"));
-            goes_down(page, &format!("key: '{key}', keyCode: 229"));
-            assert_eq!(line(), "create_queue 7", "{key}");
-        }
-        assert!(
-            page.text("[aria-label=Results]")
-                .starts_with("This is a real Raft cluster")
-        );
-        goes_down(page, "key: 'Enter'");
-        eventually(10.0, "an answer", || {
-            page.text("[aria-label=Results]").contains("queue 1").then_some(())
-        });
-        assert_eq!(line(), "");
+/// Needs a console without results, and a cluster without queues.
+fn enter_and_escape_that_end_a_composition_are_the_input_methods(page: &Page) {
+    page.leader_within(5.0);
+    let line = || page.eval("return document.querySelector('[aria-label=Command]').value");
+    page.type_into("[aria-label=Command]", "create_queue 7");
+    for key in ["Enter", "Escape"] {
+        goes_down(page, &format!("key: '{key}', isComposing: true"));
+        goes_down(page, &format!("key: '{key}', keyCode: 229"));
+        assert_eq!(line(), "create_queue 7", "{key}");
+    }
+    assert!(
+        page.text("[aria-label=Results]")
+            .starts_with("This is a real Raft cluster")
+    );
+    goes_down(page, "key: 'Enter'");
+    eventually(10.0, "an answer", || {
+        page.text("[aria-label=Results]").contains("queue 1").then_some(())
     });
+    assert_eq!(line(), "");
 }
 
 #[test]
@@ -203,31 +216,30 @@ fn one_switch_turns_single_keys_off() {
 }
 
 /// After a click on a button of the timeline, the keys of the panel work. Escape closes an open list.
-#[test]
-fn a_tooltips_key_works_where_the_tooltip_is() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        page.value_of("create_queue 7");
-        recorder_runs(page);
-        says(page, "goal", "2");
-        page.click("[data-do='go before']");
-        let committed = eventually(5.0, "a commit", || Some(past(page)).filter(|past| !past.is_null()));
-        goes_down(page, "key: 'E', shiftKey: true");
-        eventually(5.0, "the election before", || {
-            (past(page)["at_us"].as_u64() < committed["at_us"].as_u64()).then_some(())
-        });
-        assert_eq!(page.text("dialog[open]"), "", "E does not open the settings");
-        page.click("[data-do=now]");
-        eventually(5.0, "the present", || past(page).is_null().then_some(()));
-        page.eval("document.querySelector('[role=slider][aria-label=Timeline]').focus()");
-        page.press("e");
-        eventually(5.0, "an election", || (!past(page).is_null()).then_some(()));
-        page.click(".filters summary");
-        page.press("\u{e00c}"); // Escape
-        assert_eq!(page.eval("return document.querySelector('.filters').open"), false);
-        page.press("o");
-        assert!(page.text("dialog[open]").starts_with("Settings"));
+fn a_tooltips_key_works_where_the_tooltip_is(page: &Page) {
+    page.leader_within(5.0);
+    new_queue(page);
+    recorder_runs(page);
+    says(page, "goal", "2");
+    page.click("[data-do='go before']");
+    let committed = eventually(5.0, "a commit", || Some(past(page)).filter(|past| !past.is_null()));
+    goes_down(page, "key: 'E', shiftKey: true");
+    eventually(5.0, "the election before", || {
+        (past(page)["at_us"].as_u64() < committed["at_us"].as_u64()).then_some(())
     });
+    assert_eq!(page.text("dialog[open]"), "", "E does not open the settings");
+    page.click("[data-do=now]");
+    eventually(5.0, "the present", || past(page).is_null().then_some(()));
+    page.eval("document.querySelector('[role=slider][aria-label=Timeline]').focus()");
+    page.press("e");
+    eventually(5.0, "an election", || (!past(page).is_null()).then_some(()));
+    page.click(".filters summary");
+    page.press(ESCAPE);
+    assert_eq!(page.eval("return document.querySelector('.filters').open"), false);
+    page.press("o");
+    assert!(page.text("dialog[open]").starts_with("Settings"));
+    close_dialog(page);
+    back_to_now(page);
 }
 
 #[test]

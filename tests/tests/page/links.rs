@@ -1,7 +1,7 @@
 //! Cuts several links at once: by choosing a partition, or by drawing a line around nodes.
 
 use serde_json::json;
-use tests::{Page, drive, eventually};
+use tests::{Page, eventually};
 
 /// Returns the links that are cut both ways, by the numbers of their nodes.
 fn cut(page: &Page) -> Vec<(u8, u8)> {
@@ -35,40 +35,38 @@ fn draw_around(page: &Page, nodes: &[u8]) {
     ));
 }
 
-#[test]
-fn a_partition_is_chosen_by_its_name_or_drawn() {
-    drive("", |page| {
-        let leader = page.leader_within(10.0);
-        let choose = |name: &str| {
-            page.click("details.partitions summary");
-            page.click_text("details.partitions button", name);
-        };
-        choose("Split 3–2, leader in the smaller part");
-        let split = eventually(5.0, "six links are cut", || {
-            Some(cut(page)).filter(|cut| cut.len() == 6)
-        });
-        // The leader reaches one other node.
-        let others = split.iter().filter(|(one, other)| *one == leader || *other == leader);
-        assert_eq!(others.count(), 3, "{split:?}, led by Node {leader}");
-        page.other_leader_within(20.0, leader);
-        choose("All reach all");
-        eventually(5.0, "no link is cut", || cut(page).is_empty().then_some(()));
-        choose("Chain");
-        eventually(5.0, "a chain", || {
-            (cut(page) == [(1, 3), (1, 4), (1, 5), (2, 4), (2, 5), (3, 5)]).then_some(())
-        });
-        choose("All reach all");
-        eventually(5.0, "no link is cut", || cut(page).is_empty().then_some(()));
-
-        draw_around(page, &[2, 3]);
-        let around = [(1, 2), (1, 3), (2, 4), (2, 5), (3, 4), (3, 5)];
-        eventually(5.0, "the crossed links are cut", || (cut(page) == around).then_some(()));
-        assert_eq!(page.status().up().count(), 5, "the line ends on no button");
-        draw_around(page, &[2, 3]);
-        eventually(5.0, "and mended", || cut(page).is_empty().then_some(()));
-        assert_eq!(
-            page.eval("return document.querySelector('.lasso polygon').getAttribute('points')"),
-            json!("")
-        );
+/// Needs five running nodes.
+pub(crate) fn a_partition_is_chosen_by_its_name_or_drawn(page: &Page) {
+    let leader = page.leader_within(10.0);
+    let choose = |name: &str| {
+        page.click("details.partitions summary");
+        page.click_text("details.partitions button", name);
+    };
+    choose("Split 3–2, leader in the smaller part");
+    let split = eventually(5.0, "six links are cut", || {
+        Some(cut(page)).filter(|cut| cut.len() == 6)
     });
+    // The leader reaches one other node.
+    let others = split.iter().filter(|(one, other)| *one == leader || *other == leader);
+    assert_eq!(others.count(), 3, "{split:?}, led by Node {leader}");
+    page.other_leader_within(20.0, leader);
+    choose("All reach all");
+    eventually(5.0, "no link is cut", || cut(page).is_empty().then_some(()));
+    choose("Chain");
+    eventually(5.0, "a chain", || {
+        (cut(page) == [(1, 3), (1, 4), (1, 5), (2, 4), (2, 5), (3, 5)]).then_some(())
+    });
+    choose("All reach all");
+    eventually(5.0, "no link is cut", || cut(page).is_empty().then_some(()));
+
+    draw_around(page, &[2, 3]);
+    let around = [(1, 2), (1, 3), (2, 4), (2, 5), (3, 4), (3, 5)];
+    eventually(5.0, "the crossed links are cut", || (cut(page) == around).then_some(()));
+    assert_eq!(page.status().up().count(), 5, "the line ends on no button");
+    draw_around(page, &[2, 3]);
+    eventually(5.0, "and mended", || cut(page).is_empty().then_some(()));
+    assert_eq!(
+        page.eval("return document.querySelector('.lasso polygon').getAttribute('points')"),
+        json!("")
+    );
 }

@@ -61,6 +61,7 @@ mod storage_quota;
 mod tab_order;
 mod tabs;
 mod teaching;
+mod tidying;
 mod time;
 mod translated;
 mod typed_logs;

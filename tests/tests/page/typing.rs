@@ -32,22 +32,19 @@ fn time_runs(page: &Page) {
     });
 }
 
-#[test]
-fn a_number_is_typed_digit_by_digit_while_time_runs() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        page.click("details.load summary");
-        for (name, before) in [("Operations per second", "100"), ("Batch", "1")] {
-            assert_eq!(value_of(page, name), before);
-            type_slowly(page, name);
-        }
-        page.click_text("button", "Settings");
-        let names = page.names("dialog[open] > label > input[type=number]");
-        assert_eq!(names.len(), 7, "{names:?}");
-        for name in &names {
-            type_slowly(page, name);
-        }
-    });
+pub(crate) fn a_number_is_typed_digit_by_digit_while_time_runs(page: &Page) {
+    page.leader_within(5.0);
+    page.click("details.load summary");
+    for (name, before) in [("Operations per second", "100"), ("Batch", "1")] {
+        assert_eq!(value_of(page, name), before);
+        type_slowly(page, name);
+    }
+    page.click_text("button", "Settings");
+    let names = page.names("dialog[open] > label > input[type=number]");
+    assert_eq!(names.len(), 7, "{names:?}");
+    for name in &names {
+        type_slowly(page, name);
+    }
 }
 
 /// Types "250" and leaves the field.

@@ -24,7 +24,7 @@ fn receives(page: &Page, event: &str, field: &str, text: &str) -> bool {
     handled == true
 }
 
-fn command_line(page: &Page) -> Value {
+pub(crate) fn command_line(page: &Page) -> Value {
     page.eval("return document.querySelector('[aria-label=Command]').value")
 }
 
@@ -34,40 +34,6 @@ fn focused(page: &Page) -> String {
         "const { dataset, ariaLabel, tagName } = document.activeElement; return dataset.do || ariaLabel || tagName;",
     );
     focused.as_str().unwrap_or_default().to_owned()
-}
-
-#[test]
-fn response_times_are_in_the_time_of_the_cluster() {
-    drive("?nodes=3&speed=0.1", |page| {
-        page.leader_within(60.0);
-        let answer = page.eval("return ftqueue.submit('create_queue 7')");
-        let virtual_ms = answer["virtual_ms"].as_f64().expect("a number");
-        assert!(answer["wall_ms"].as_f64() > Some(3.0 * virtual_ms), "{answer}");
-        let shown = eventually(5.0, "a response time", || {
-            Some(page.text(".results .meta")).filter(|text| text.ends_with("ms"))
-        });
-        assert_eq!(shown, format!("{virtual_ms:.1} ms"));
-
-        page.click_text("summary", "Load");
-        let before = page.status().commit_index;
-        page.click_text(".load button", "Start load");
-        eventually(60.0, "the load is committed", || {
-            (page.status().commit_index > before + 40).then_some(())
-        });
-        page.click_text(".load button", "Stop load");
-        let median_ms = eventually(5.0, "a row", || {
-            page.eval("return parseFloat(document.querySelector('.outcomes td:nth-child(4)')?.textContent)")
-                .as_f64()
-        });
-        assert!(
-            median_ms < 4.0 * virtual_ms,
-            "{median_ms} ms, and one alone took {virtual_ms} ms"
-        );
-        // The queue of the load is not among a person's own.
-        assert!(page.text(".queues").contains("Load's queue"));
-        page.click_text(".op-buttons button", "push");
-        assert_eq!(command_line(page), json!("push 1 42"));
-    });
 }
 
 #[test]
