@@ -157,6 +157,19 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
         page.tap(".node[data-node='3']");
         says(page, ".reply", "Right.");
         assert_eq!(page.eval("return document.documentElement.scrollWidth"), 380);
+
+        // `tests/all/situations.rs` of the crate `page` checks the steps of this situation.
+        page.tap(".places .learn");
+        page.tap("[data-lesson=bug-etcd-stale-leader]");
+        says(page, ".lesson", "In 2014");
+        assert_eq!(
+            page.eval("return document.querySelector('.lesson-tools a').href"),
+            "https://github.com/etcd-io/etcd/issues/741"
+        );
+        assert_eq!(
+            page.eval("return document.querySelector('.lesson-features .warn').hidden"),
+            true
+        );
     });
 }
 
@@ -216,33 +229,6 @@ fn a_situation_goes_on_in_workers_with_its_roles_cuts_and_rules() {
 }
 
 #[test]
-fn a_situation_grows_from_three_nodes_to_five() {
-    drive("?nodes=3&learn=three-to-five", |page| {
-        let ring_has = |count: usize| {
-            eventually(30.0, &format!("{count} nodes on the ring"), || {
-                (page.names(".node[data-node]").len() == count).then_some(())
-            })
-        };
-        says(page, ".lesson-features", "all extensions");
-        ring_has(3);
-        for text in [
-            "is the plan",
-            "appended the joint configuration",
-            "Is a push still answered?",
-        ] {
-            page.click("[data-do=lesson-next]");
-            says(page, ".lesson", text);
-            ring_has(5);
-        }
-        page.click_text(".answers button", "Yes");
-        says(page, ".reply", "Right.");
-        says(page, ".availability", "3 of 5 run");
-        page.click(".lesson .close");
-        ring_has(3);
-    });
-}
-
-#[test]
 fn a_task_switches_pre_vote_off_until_the_lesson_is_closed() {
     drive("?nodes=3&learn=terms-and-votes", |page| {
         says(
@@ -250,35 +236,27 @@ fn a_task_switches_pre_vote_off_until_the_lesson_is_closed() {
             ".lesson-features",
             "the nodes run without “store the vote on disk”",
         );
+        let ring_has = |count: usize| {
+            eventually(30.0, &format!("{count} nodes on the ring"), || {
+                (page.names(".node[data-node]").len() == count).then_some(())
+            })
+        };
+        ring_has(5);
+        eventually(30.0, "the label", || {
+            is_visible(page, ".lesson-features .warn").then_some(())
+        });
         while !page.text(".lesson-features").contains("without “pre-vote”") {
             let before = page.text(".lesson");
             page.click("[data-do=lesson-next]");
             eventually(30.0, "the next text", || (page.text(".lesson") != before).then_some(()));
         }
         says(page, ".mode", "Live");
+        ring_has(3);
         (1..=3).for_each(|id| page.crash(id));
         page.restart(1);
         let becomes = |role: &str| eventually(30.0, role, || (page.status().node(1).role == role).then_some(()));
         becomes("candidate");
         page.click(".lesson .close");
         becomes("pre-candidate");
-    });
-}
-
-#[test]
-fn a_real_bug_has_its_source_and_loses_its_rule_only_in_the_later_step() {
-    drive("?learn=bug-etcd-stale-leader", |page| {
-        says(page, ".lesson", "In 2014");
-        assert_eq!(
-            page.eval("return document.querySelector('.lesson-tools a').href"),
-            "https://github.com/etcd-io/etcd/issues/741"
-        );
-        assert!(!is_visible(page, ".lesson-features .warn"));
-        page.click("[data-do=lesson-next]");
-        says(page, ".lesson", "answered that it has 1");
-        eventually(30.0, "the label", || {
-            is_visible(page, ".lesson-features .warn").then_some(())
-        });
-        says(page, ".verdicts", "Linearizable violated");
     });
 }
