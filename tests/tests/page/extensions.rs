@@ -18,8 +18,9 @@ pub(crate) fn make_leader(page: &Page, id: u8) {
     });
 }
 
+/// The simulator's test `a_deaf_follower_deposes_nobody` keeps a node deaf for ten seconds.
 #[test]
-fn a_node_that_is_deaf_for_ten_seconds_deposes_nobody() {
+fn a_deaf_node_deposes_nobody_until_pre_vote_is_off() {
     // With these timers, a busy machine causes no election of its own.
     drive(
         "?nodes=3&election_min=1000&election_max=1500&priorities=3:100",
@@ -30,8 +31,8 @@ fn a_node_that_is_deaf_for_ten_seconds_deposes_nobody() {
             page.choose(deaf, "Make deaf");
             let before = page.status();
             becomes(page, deaf, "pre-candidate");
-            eventually(60.0, "ten seconds", || {
-                (page.status().now_ms > before.now_ms + 10_000.0).then_some(())
+            eventually(60.0, "two of the longest election timeouts", || {
+                (page.status().now_ms > before.now_ms + 3_000.0).then_some(())
             });
             page.choose(deaf, "Let it hear again");
             becomes(page, deaf, "follower");

@@ -86,6 +86,7 @@ fn a_message_on_its_way_is_held_where_it_is_clicked_on_the_timeline() {
     drive("?nodes=3&speed=0.1&delay=60", |page| {
         page.leader_within(30.0);
         recorder_is_there(page);
+        page.click(".speed-value"); // At the slow speed, the operation would take several seconds.
         page.value_of("create_queue 7");
         page.eval("const speed = document.querySelector('[aria-label=Speed]'); speed.value = -1.7; speed.dispatchEvent(new Event('input', { bubbles: true }))");
         // On a busy machine, a message can be far on its way before time has stopped. Then another one is sent.
