@@ -141,12 +141,33 @@ fn after_a_reload_the_headline_and_the_story_say_why_the_cluster_waits() {
 }
 
 #[test]
-fn after_a_reload_a_cluster_that_waits_is_not_called_safe() {
+fn the_workbench_says_that_a_cluster_waits_for_a_recovery() {
     drive("?nodes=3", |page| {
         lose_majority(page);
-        page.reload();
-        says(page, ".verdicts", "not judged: most voters have lost their disks");
+        escape_closes_the_question_before_a_recovery(page);
+        the_buttons_of_the_top_line_share_one_row_on_a_phone_while_the_cluster_waits(page);
+        after_a_reload_a_cluster_that_waits_is_not_called_safe(page);
     });
+}
+
+fn after_a_reload_a_cluster_that_waits_is_not_called_safe(page: &Page) {
+    page.reload();
+    says(page, ".verdicts", "not judged: most voters have lost their disks");
+}
+
+fn escape_closes_the_question_before_a_recovery(page: &Page) {
+    page.click("[data-do=recover]");
+    says(page, ".offers", "Members afterwards: Nodes 1, 2, 3.");
+    page.press("\u{e00c}"); // Escape
+    says(page, ".offers", "Voters without their data: 2 of 3");
+}
+
+fn the_buttons_of_the_top_line_share_one_row_on_a_phone_while_the_cluster_waits(page: &Page) {
+    says(page, ".verdicts", "not judged");
+    page.become_phone();
+    let top = |selector: &str| page.eval(&format!("return document.querySelector('{selector}').offsetTop"));
+    assert_eq!(top(".layout-button"), top(".gear"));
+    page.resize(1440, 900);
 }
 
 #[test]
@@ -158,28 +179,6 @@ fn a_reload_does_not_hide_that_all_disks_were_wiped() {
         says(page, ".notices", "No log was left");
         page.leader_within(20.0);
         says(page, ".verdicts", "not judged: the cluster was recovered");
-    });
-}
-
-#[test]
-fn escape_closes_the_question_before_a_recovery() {
-    drive("?nodes=3", |page| {
-        lose_majority(page);
-        page.click("[data-do=recover]");
-        says(page, ".offers", "Members afterwards: Nodes 1, 2, 3.");
-        page.press("\u{e00c}"); // Escape
-        says(page, ".offers", "Voters without their data: 2 of 3");
-    });
-}
-
-#[test]
-fn the_buttons_of_the_top_line_share_one_row_on_a_phone_while_the_cluster_waits() {
-    drive("?nodes=3", |page| {
-        lose_majority(page);
-        says(page, ".verdicts", "not judged");
-        page.become_phone();
-        let top = |selector: &str| page.eval(&format!("return document.querySelector('{selector}').offsetTop"));
-        assert_eq!(top(".layout-button"), top(".gear"));
     });
 }
 
