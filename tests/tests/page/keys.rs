@@ -36,6 +36,16 @@ fn nothing_happens(page: &Page, before: &[u32]) {
     assert_eq!(boots(page), before);
 }
 
+#[test]
+fn keys_control_the_nodes_now_and_in_the_past_until_they_are_switched_off() {
+    drive("?nodes=3", |page| {
+        keys_do_what_the_mouse_does(page);
+        an_instant_that_is_none_is_refused(page);
+        the_past_is_paused_and_resumed_by_key_and_a_script_is_told_where_it_asked(page);
+        one_switch_turns_single_keys_off(page);
+    });
+}
+
 /// Firefox runs this test too, so its steps use no command that only Chromium has.
 #[test]
 fn a_key_acts_only_where_the_focus_is() {
@@ -48,40 +58,38 @@ fn a_key_acts_only_where_the_focus_is() {
     });
 }
 
-#[test]
-fn keys_do_what_the_mouse_does() {
-    drive("", |page| {
-        page.leader_within(5.0);
-        in_cluster(page);
-        page.press("2");
-        eventually(2.0, "2 crashes Node 2", || {
-            (page.status().node(2).role == "crashed").then_some(())
-        });
-        page.press("2");
-        eventually(5.0, "2 starts Node 2", || {
-            (page.status().node(2).role != "crashed").then_some(())
-        });
-        page.press("p");
-        eventually(2.0, "P pauses the node that has the focus", || {
-            page.status().node(2).paused.then_some(())
-        });
-        page.press("p");
-        page.press("i");
-        eventually(2.0, "I isolates it", || page.status().node(2).isolated.then_some(()));
-        page.press("i");
-        eventually(2.0, "and lets it rejoin", || {
-            (!page.status().node(2).isolated).then_some(())
-        });
-        page.press("/");
-        assert_eq!(
-            page.eval("return document.activeElement.getAttribute('aria-label')"),
-            "Command"
-        );
-        page.eval("document.activeElement.blur()");
-        page.press("?");
-        let help = page.text("dialog[open]");
-        assert!(help.contains("Keys"), "{help}");
+fn keys_do_what_the_mouse_does(page: &Page) {
+    page.leader_within(5.0);
+    in_cluster(page);
+    page.press("2");
+    eventually(2.0, "2 crashes Node 2", || {
+        (page.status().node(2).role == "crashed").then_some(())
     });
+    page.press("2");
+    eventually(5.0, "2 starts Node 2", || {
+        (page.status().node(2).role != "crashed").then_some(())
+    });
+    page.press("p");
+    eventually(2.0, "P pauses the node that has the focus", || {
+        page.status().node(2).paused.then_some(())
+    });
+    page.press("p");
+    page.press("i");
+    eventually(2.0, "I isolates it", || page.status().node(2).isolated.then_some(()));
+    page.press("i");
+    eventually(2.0, "and lets it rejoin", || {
+        (!page.status().node(2).isolated).then_some(())
+    });
+    page.press("/");
+    assert_eq!(
+        page.eval("return document.activeElement.getAttribute('aria-label')"),
+        "Command"
+    );
+    page.eval("document.activeElement.blur()");
+    page.press("?");
+    let help = page.text("dialog[open]");
+    assert!(help.contains("Keys"), "{help}");
+    close_dialog(page);
 }
 
 /// Digits that are typed elsewhere do not affect the nodes.
@@ -185,33 +193,30 @@ fn enter_and_escape_that_end_a_composition_are_the_input_methods(page: &Page) {
     assert_eq!(line(), "");
 }
 
-#[test]
-fn one_switch_turns_single_keys_off() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        page.click_text("button", "Settings");
-        page.click_named("Single-letter keys");
-        page.click_text("dialog[open] button", "Close");
-        let off = |page: &Page| {
-            let before = boots(page);
-            in_cluster(page);
-            page.press("1l?");
-            nothing_happens(page, &before);
-            assert_eq!(page.text("dialog[open]"), "");
-        };
-        off(page);
-        // The setting is stored for the next visit.
-        page.go("?nodes=3");
-        page.leader_within(5.0);
-        off(page);
-        page.click_text("button", "Settings");
-        page.click_named("Single-letter keys");
-        page.click_text("dialog[open] button", "Close");
+fn one_switch_turns_single_keys_off(page: &Page) {
+    page.leader_within(5.0);
+    page.click_text("button", "Settings");
+    page.click_named("Single-letter keys");
+    page.click_text("dialog[open] button", "Close");
+    let off = |page: &Page| {
+        let before = boots(page);
         in_cluster(page);
-        page.press("1");
-        eventually(2.0, "1 crashes Node 1", || {
-            (page.status().node(1).role == "crashed").then_some(())
-        });
+        page.press("1l?");
+        nothing_happens(page, &before);
+        assert_eq!(page.text("dialog[open]"), "");
+    };
+    off(page);
+    // The setting is stored for the next visit.
+    page.go("?nodes=3");
+    page.leader_within(5.0);
+    off(page);
+    page.click_text("button", "Settings");
+    page.click_named("Single-letter keys");
+    page.click_text("dialog[open] button", "Close");
+    in_cluster(page);
+    page.press("1");
+    eventually(2.0, "1 crashes Node 1", || {
+        (page.status().node(1).role == "crashed").then_some(())
     });
 }
 
@@ -242,65 +247,59 @@ fn a_tooltips_key_works_where_the_tooltip_is(page: &Page) {
     back_to_now(page);
 }
 
-#[test]
-fn the_past_is_paused_and_resumed_by_key_and_a_script_is_told_where_it_asked() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        page.value_of("create_queue 7");
-        recorder_runs(page);
-        let then = now_us(page);
-        eventually(10.0, "a little time", || (now_us(page) > then + 300_000).then_some(()));
-        look(page, then);
-        let outcome = page.submit("push 1 5");
-        assert!(!outcome.ok && outcome.value.is_null(), "{outcome:?}");
-        assert!(outcome.text.contains("Live is shown at"), "{outcome:?}");
-        let branch = eventually(10.0, "a branch", || {
-            Some(past(page)).filter(|past| past["run"].as_u64() > Some(0))
-        });
-        let outcome = page.submit("push 1 6");
-        let named = format!("Branch {} is shown at", branch["run"]);
-        assert!(!outcome.ok && outcome.text.contains(&named), "{outcome:?}");
-
-        let is_paused = |shown: &Value| shown["nodes"][1]["paused"] == true;
-        page.eval("document.querySelector('[data-node=\"2\"]').focus()");
-        for paused in [true, false, true] {
-            page.press("p");
-            eventually(10.0, "P pauses it, or resumes it", || {
-                (is_paused(&past(page)) == paused).then_some(())
-            });
-        }
-        assert!(!page.status().node(2).paused, "the live node is not affected");
-        presses(page, "show 0");
-        back_to_now(page);
-        assert_eq!(page.value_of("qsize 1"), 0, "the present is not affected");
+fn the_past_is_paused_and_resumed_by_key_and_a_script_is_told_where_it_asked(page: &Page) {
+    page.leader_within(5.0);
+    let qid = new_queue(page);
+    recorder_runs(page);
+    let then = now_us(page);
+    eventually(10.0, "a little time", || (now_us(page) > then + 300_000).then_some(()));
+    look(page, then);
+    let outcome = page.submit(&format!("push {qid} 5"));
+    assert!(!outcome.ok && outcome.value.is_null(), "{outcome:?}");
+    assert!(outcome.text.contains("Live is shown at"), "{outcome:?}");
+    let branch = eventually(10.0, "a branch", || {
+        Some(past(page)).filter(|past| past["run"].as_u64() > Some(0))
     });
+    let outcome = page.submit(&format!("push {qid} 6"));
+    let named = format!("Branch {} is shown at", branch["run"]);
+    assert!(!outcome.ok && outcome.text.contains(&named), "{outcome:?}");
+
+    let is_paused = |shown: &Value| shown["nodes"][1]["paused"] == true;
+    page.eval("document.querySelector('[data-node=\"2\"]').focus()");
+    for paused in [true, false, true] {
+        page.press("p");
+        eventually(10.0, "P pauses it, or resumes it", || {
+            (is_paused(&past(page)) == paused).then_some(())
+        });
+    }
+    assert!(!page.status().node(2).paused, "the live node is not affected");
+    presses(page, "show 0");
+    back_to_now(page);
+    assert_eq!(page.value_of(&format!("qsize {qid}")), 0, "the present is not affected");
 }
 
-#[test]
-fn an_instant_that_is_none_is_refused() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        recorder_runs(page);
-        let then = now_us(page);
-        eventually(10.0, "a little time", || (now_us(page) > then + 300_000).then_some(()));
-        page.eval(&format!("await ftqueue.look(' {} ')", then as f64 / 1000.0));
-        eventually(5.0, "the instant", || (past(page)["at_us"] == then).then_some(()));
-        for what in ["'soon'", "''", "' '", "'12 s'", "NaN", "Infinity", "{}", "[]", "true"] {
-            let error = page.try_eval(&format!("await ftqueue.look({what})")).unwrap_err();
-            assert!(error.contains("milliseconds of virtual time"), "{what}: {error}");
-        }
-        assert_eq!(past(page)["at_us"], then, "nothing else is shown");
-        let error = page.try_eval("await ftqueue.look(3600000)").unwrap_err();
-        assert!(
-            error.contains("3600.000000 s has not come yet: it is "),
-            "the message has the current time: {error}"
-        );
-        // The page waits for an instant that comes soon.
-        let soon = now_us(page) + 500_000;
-        look(page, soon);
-        page.eval("await ftqueue.look(null)");
-        eventually(5.0, "the present", || past(page).is_null().then_some(()));
-    });
+fn an_instant_that_is_none_is_refused(page: &Page) {
+    page.leader_within(5.0);
+    recorder_runs(page);
+    let then = now_us(page);
+    eventually(10.0, "a little time", || (now_us(page) > then + 300_000).then_some(()));
+    page.eval(&format!("await ftqueue.look(' {} ')", then as f64 / 1000.0));
+    eventually(5.0, "the instant", || (past(page)["at_us"] == then).then_some(()));
+    for what in ["'soon'", "''", "' '", "'12 s'", "NaN", "Infinity", "{}", "[]", "true"] {
+        let error = page.try_eval(&format!("await ftqueue.look({what})")).unwrap_err();
+        assert!(error.contains("milliseconds of virtual time"), "{what}: {error}");
+    }
+    assert_eq!(past(page)["at_us"], then, "nothing else is shown");
+    let error = page.try_eval("await ftqueue.look(3600000)").unwrap_err();
+    assert!(
+        error.contains("3600.000000 s has not come yet: it is "),
+        "the message has the current time: {error}"
+    );
+    // The page waits for an instant that comes soon.
+    let soon = now_us(page) + 500_000;
+    look(page, soon);
+    page.eval("await ftqueue.look(null)");
+    eventually(5.0, "the present", || past(page).is_null().then_some(()));
 }
 
 fn recorder_runs(page: &Page) {

@@ -4,7 +4,8 @@ use serde_json::{Value, json};
 use tests::{Page, drive, eventually};
 
 use crate::opening::recorder_is_there;
-use crate::time::{look, now_us};
+use crate::tidying::new_queue;
+use crate::time::{back_to_now, look, now_us};
 
 /// The usable controls in the order of the document. In a group with arrow keys, only one control is a stop.
 const CONTROLS: &str = "
@@ -13,34 +14,41 @@ const CONTROLS: &str = "
     const name = (element) => `${element.tagName} ${element.getAttribute('aria-label') ?? element.textContent.trim().slice(0, 40)}`;";
 
 #[test]
-fn tab_goes_through_every_control_in_the_order_of_reading() {
+fn the_tab_key_and_a_finger_reach_every_control() {
     drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        recorder_is_there(page);
-        page.value_of("create_queue 7");
-        // In the past, no control appears or disappears meanwhile.
-        look(page, now_us(page) - 100_000);
-        eventually(5.0, "the past", || {
-            (page.text(".mode").contains("Past") && page.text(".verdicts").contains("safe")).then_some(())
-        });
-        let controls = page.eval(&format!(
-            "{CONTROLS} window.controls = controls; return controls.map(name);"
-        ));
-        let controls: Vec<String> = serde_json::from_value(controls).unwrap();
-        page.eval("document.activeElement.blur()");
-        let mut walked = Vec::new();
-        for _ in 0..controls.len() {
-            page.press("\u{e004}");
-            let here = page.eval(
-                "const { left, top, right, bottom } = document.activeElement.getBoundingClientRect();
-                 const isSeen = right > 0 && bottom > 0 && left < innerWidth && top < innerHeight && right > left && bottom > top;
-                 return [window.controls.indexOf(document.activeElement), isSeen];",
-            );
-            walked.push(here);
-        }
-        let all: Vec<Value> = (0..controls.len()).map(|place| json!([place, true])).collect();
-        assert_eq!(walked, all, "{controls:#?}");
+        tab_goes_through_every_control_in_the_order_of_reading(page);
+        a_finger_reaches_every_control_of_a_phone(page);
+        what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page);
     });
+}
+
+fn tab_goes_through_every_control_in_the_order_of_reading(page: &Page) {
+    page.leader_within(5.0);
+    recorder_is_there(page);
+    new_queue(page);
+    // In the past, no control appears or disappears meanwhile.
+    look(page, now_us(page) - 100_000);
+    eventually(5.0, "the past", || {
+        (page.text(".mode").contains("Past") && page.text(".verdicts").contains("safe")).then_some(())
+    });
+    let controls = page.eval(&format!(
+        "{CONTROLS} window.controls = controls; return controls.map(name);"
+    ));
+    let controls: Vec<String> = serde_json::from_value(controls).unwrap();
+    page.eval("document.activeElement.blur()");
+    let mut walked = Vec::new();
+    for _ in 0..controls.len() {
+        page.press("\u{e004}");
+        let here = page.eval(
+            "const { left, top, right, bottom } = document.activeElement.getBoundingClientRect();
+             const isSeen = right > 0 && bottom > 0 && left < innerWidth && top < innerHeight && right > left && bottom > top;
+             return [window.controls.indexOf(document.activeElement), isSeen];",
+        );
+        walked.push(here);
+    }
+    let all: Vec<Value> = (0..controls.len()).map(|place| json!([place, true])).collect();
+    assert_eq!(walked, all, "{controls:#?}");
+    back_to_now(page);
 }
 
 /// Returns the controls that a finger would miss: lower than 44 pixels, outside the window, or covered by something
@@ -65,50 +73,45 @@ fn missed(page: &Page, place: &str) -> Value {
     ))
 }
 
-#[test]
-fn a_finger_reaches_every_control_of_a_phone() {
-    drive("?nodes=3", |page| {
-        page.become_phone();
-        page.leader_within(5.0);
-        recorder_is_there(page);
-        page.value_of("create_queue 7");
-        page.click_text(".places button", "Console");
-        page.click_text("summary", "Load");
-        for place in ["Cluster", "Logs", "Console", "Time"] {
-            page.click_text(".places button", place);
-            assert_eq!(missed(page, place), json!([]), "{place}");
-        }
-    });
+fn a_finger_reaches_every_control_of_a_phone(page: &Page) {
+    page.become_phone();
+    page.leader_within(5.0);
+    recorder_is_there(page);
+    new_queue(page);
+    page.click_text(".places button", "Console");
+    page.click_text("summary", "Load");
+    for place in ["Cluster", "Logs", "Console", "Time"] {
+        page.click_text(".places button", place);
+        assert_eq!(missed(page, place), json!([]), "{place}");
+    }
+    page.click_text(".places button", "Cluster");
 }
 
 /// On a phone, the actions on the selection are below the shown panel, because the inspector has no room there.
-#[test]
-fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen() {
-    drive("?nodes=3", |page| {
-        page.become_phone();
-        page.leader_within(5.0);
-        assert!(page.text(".sheet").contains("Try next"));
-        page.choose(2, "Inspect");
-        eventually(5.0, "the node is named", || {
-            page.text(".sheet").contains("Node 2, ").then_some(())
-        });
-        page.click_text(".sheet button", "Crash");
-        eventually(5.0, "it is crashed", || {
-            (page.status().node(2).role == "crashed").then_some(())
-        });
-        page.click_text(".sheet button", "More");
-        eventually(5.0, "the inspector", || {
-            page.text(".inspector").contains("Durable").then_some(())
-        });
-        let has_term = |half: &str| page.text(half).lines().any(|line| line == "term");
-        assert!(
-            has_term(".inspector .durable") && !has_term(".inspector .volatile"),
-            "a crash keeps the term"
-        );
-        page.click_text(".places button", "Time");
-        page.click("[aria-label='Choose nothing']");
-        eventually(5.0, "nothing is chosen", || {
-            page.text(".sheet").contains("Things to try").then_some(())
-        });
+fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page: &Page) {
+    page.become_phone();
+    page.leader_within(5.0);
+    assert!(page.text(".sheet").contains("Try next"));
+    page.choose(2, "Inspect");
+    eventually(5.0, "the node is named", || {
+        page.text(".sheet").contains("Node 2, ").then_some(())
+    });
+    page.click_text(".sheet button", "Crash");
+    eventually(5.0, "it is crashed", || {
+        (page.status().node(2).role == "crashed").then_some(())
+    });
+    page.click_text(".sheet button", "More");
+    eventually(5.0, "the inspector", || {
+        page.text(".inspector").contains("Durable").then_some(())
+    });
+    let has_term = |half: &str| page.text(half).lines().any(|line| line == "term");
+    assert!(
+        has_term(".inspector .durable") && !has_term(".inspector .volatile"),
+        "a crash keeps the term"
+    );
+    page.click_text(".places button", "Time");
+    page.click("[aria-label='Choose nothing']");
+    eventually(5.0, "nothing is chosen", || {
+        page.text(".sheet").contains("Things to try").then_some(())
     });
 }

@@ -2,6 +2,8 @@
 
 use tests::{Page, drive, eventually};
 
+use crate::tidying::restore_defaults;
+
 const ENTER: char = '\u{e007}';
 const TAB: char = '\u{e004}';
 
@@ -29,6 +31,17 @@ fn time_runs(page: &Page) {
     let before = page.status().now_ms;
     eventually(5.0, "time runs", || {
         (page.status().now_ms > before + 120.0).then_some(())
+    });
+}
+
+#[test]
+fn settings_are_checked_in_the_address_and_while_a_person_types() {
+    let query = "?nodes=0&speed=1e99&election_min=500&election_max=100&cluster=mine";
+    drive(query, |page| {
+        an_address_that_asks_for_too_much_is_told_what_holds(page);
+        valid_settings_cause_no_notice(page);
+        a_number_that_is_refused_is_named_with_its_range(page);
+        the_command_line_and_the_speed_are_left_to_who_is_in_them(page);
     });
 }
 
@@ -66,106 +79,99 @@ fn type_slowly(page: &Page, name: &str) {
     assert_eq!(value_of(page, name), holds, "{name}");
 }
 
-#[test]
-fn a_number_that_is_refused_is_named_with_its_range() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        page.click_text("button", "Settings");
-        let refused = || page.text("dialog[open] .refused:not([hidden])");
-        for (typed, name, why) in [
-            (
-                "2",
-                "Shortest election timeout",
-                "2 is not possible: Shortest election timeout must be a whole number from 10 to 60000 ms. It stays 150.",
-            ),
-            (
-                "150",
-                "Loss",
-                "150 is not possible: Loss must be a number from 0 to 100 %. It stays 0.",
-            ),
-            (
-                "0",
-                "Snapshot after",
-                "0 is not possible: Snapshot after must be a whole number from 1 to 1000000 entries. It stays 4096.",
-            ),
-        ] {
-            let held = value_of(page, name);
-            enter_field(page, name);
-            page.press(format!("{typed}{ENTER}"));
-            assert_eq!(
-                eventually(2.0, "a reason", || Some(refused()).filter(|said| !said.is_empty())),
-                why
-            );
-            page.press(TAB.to_string());
-            assert_eq!(value_of(page, name), held, "the field shows the current value");
-            enter_field(page, name);
-            page.press(format!("20{TAB}"));
-            eventually(2.0, "the reason is gone", || refused().is_empty().then_some(()));
-            assert_eq!(value_of(page, name), "20");
-        }
-        for typed in ["2,5", "1,000"] {
-            enter_field(page, "Delay");
-            page.press(format!("{typed}{TAB}"));
-            assert_eq!(value_of(page, "Delay"), "2.5", "{typed}");
-        }
-        eventually(2.0, "a reason", || {
-            refused().contains("1.000 can mean two numbers").then_some(())
-        });
+fn a_number_that_is_refused_is_named_with_its_range(page: &Page) {
+    page.leader_within(5.0);
+    page.click_text("button", "Settings");
+    let refused = || page.text("dialog[open] .refused:not([hidden])");
+    for (typed, name, why) in [
+        (
+            "2",
+            "Shortest election timeout",
+            "2 is not possible: Shortest election timeout must be a whole number from 10 to 60000 ms. It stays 150.",
+        ),
+        (
+            "150",
+            "Loss",
+            "150 is not possible: Loss must be a number from 0 to 100 %. It stays 0.",
+        ),
+        (
+            "0",
+            "Snapshot after",
+            "0 is not possible: Snapshot after must be a whole number from 1 to 1000000 entries. It stays 4096.",
+        ),
+    ] {
+        let held = value_of(page, name);
+        enter_field(page, name);
+        page.press(format!("{typed}{ENTER}"));
+        assert_eq!(
+            eventually(2.0, "a reason", || Some(refused()).filter(|said| !said.is_empty())),
+            why
+        );
+        page.press(TAB.to_string());
+        assert_eq!(value_of(page, name), held, "the field shows the current value");
+        enter_field(page, name);
+        page.press(format!("20{TAB}"));
+        eventually(2.0, "the reason is gone", || refused().is_empty().then_some(()));
+        assert_eq!(value_of(page, name), "20");
+    }
+    for typed in ["2,5", "1,000"] {
+        enter_field(page, "Delay");
+        page.press(format!("{typed}{TAB}"));
+        assert_eq!(value_of(page, "Delay"), "2.5", "{typed}");
+    }
+    eventually(2.0, "a reason", || {
+        refused().contains("1.000 can mean two numbers").then_some(())
     });
+    restore_defaults(page);
 }
 
 /// The page does not change the command line while a person types, or the slider while a person moves it.
-#[test]
-fn the_command_line_and_the_speed_are_left_to_who_is_in_them() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        // Changing the text of a field would end the composition of an input method.
-        page.eval(
-            "window.written = [];
-             const value = Object.getOwnPropertyDescriptor(HTMLInputElement.prototype, 'value');
-             Object.defineProperty(HTMLInputElement.prototype, 'value', { ...value, set(text) {
-               if (document.activeElement === this) window.written.push([this.ariaLabel, text]);
-               value.set.call(this, text);
-             } });",
-        );
-        page.click_named("Command");
-        page.press("push 1 4");
-        time_runs(page);
-        assert_eq!(typed(page), "push 1 4");
-        page.click_named("Speed");
-        page.press("\u{e012}");
-        time_runs(page);
-        assert!(page.status().rate < 1.0);
-        assert_eq!(page.eval("return window.written"), serde_json::json!([]));
-        page.click(".speed-value");
-        eventually(2.0, "the slider follows the speed", || {
-            (value_of(page, "Speed") == "0").then_some(())
-        });
+fn the_command_line_and_the_speed_are_left_to_who_is_in_them(page: &Page) {
+    page.leader_within(5.0);
+    // Changing the text of a field would end the composition of an input method.
+    page.eval(
+        "window.written = [];
+         const value = Object.getOwnPropertyDescriptor(HTMLInputElement.prototype, 'value');
+         Object.defineProperty(HTMLInputElement.prototype, 'value', { ...value, set(text) {
+           if (document.activeElement === this) window.written.push([this.ariaLabel, text]);
+           value.set.call(this, text);
+         } });",
+    );
+    page.click_named("Command");
+    page.press("push 1 4");
+    time_runs(page);
+    assert_eq!(typed(page), "push 1 4");
+    page.click_named("Speed");
+    page.press("\u{e012}");
+    time_runs(page);
+    assert!(page.status().rate < 1.0);
+    assert_eq!(page.eval("return window.written"), serde_json::json!([]));
+    page.click(".speed-value");
+    eventually(2.0, "the slider follows the speed", || {
+        (value_of(page, "Speed") == "0").then_some(())
     });
 }
 
 /// `state::settings` tests the sentences for the other settings.
-#[test]
-fn an_address_that_asks_for_too_much_is_told_what_holds() {
-    let query = "?nodes=0&speed=1e99&election_min=500&election_max=100&cluster=mine";
-    drive(query, |page| {
-        let notice = eventually(5.0, "a notice", || {
-            Some(page.text(".notices")).filter(|text| !text.is_empty())
-        });
-        for said in [
-            "nodes=0: Nodes must be a whole number from 1 to 15; 1 is used.",
-            "speed=1e99: Speed must be a number from 0.001 to 10; 10 is used.",
-            "the longest election timeout, 100 ms, is shorter than the shortest, 500 ms",
-            "500 to 1000 ms",
-            "cluster: this browser has no such cluster, so the page shows your own.",
-        ] {
-            assert!(notice.contains(said), "{said} is not in {notice}");
-        }
-        assert_eq!(page.status().nodes.len(), 1);
-        assert_eq!(page.status().rate, 10.0);
-
-        page.go("?nodes=3&speed=1&election_min=150&election_max=300&heartbeat=50&theme=dark&keys=on&start=all");
-        page.leader_within(10.0);
-        assert_eq!(page.text(".notices"), "", "valid settings cause no notice");
+fn an_address_that_asks_for_too_much_is_told_what_holds(page: &Page) {
+    let notice = eventually(5.0, "a notice", || {
+        Some(page.text(".notices")).filter(|text| !text.is_empty())
     });
+    for said in [
+        "nodes=0: Nodes must be a whole number from 1 to 15; 1 is used.",
+        "speed=1e99: Speed must be a number from 0.001 to 10; 10 is used.",
+        "the longest election timeout, 100 ms, is shorter than the shortest, 500 ms",
+        "500 to 1000 ms",
+        "cluster: this browser has no such cluster, so the page shows your own.",
+    ] {
+        assert!(notice.contains(said), "{said} is not in {notice}");
+    }
+    assert_eq!(page.status().nodes.len(), 1);
+    assert_eq!(page.status().rate, 10.0);
+}
+
+fn valid_settings_cause_no_notice(page: &Page) {
+    page.go("?nodes=3&speed=1&election_min=150&election_max=300&heartbeat=50&theme=dark&keys=on&start=all");
+    page.leader_within(10.0);
+    assert_eq!(page.text(".notices"), "");
 }

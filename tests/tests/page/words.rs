@@ -5,10 +5,13 @@ use std::path::Path;
 use serde_json::{Value, json};
 use tests::{Page, Site, drive, drive_site, eventually};
 
+use crate::homework::a_picture_is_shown_before_it_is_copied;
 use crate::opening::recorder_is_there;
-use crate::time::{look, now_us, presses};
+use crate::tidying::{close_dialog, restart_crashed_nodes};
+use crate::time::{back_to_now, look, now_us, presses};
 
 const ENTER: char = '\u{e007}';
+const ESCAPE: char = '\u{e00c}';
 const TAB: char = '\u{e004}';
 const UP: char = '\u{e013}';
 
@@ -37,68 +40,73 @@ fn focused(page: &Page) -> String {
 }
 
 #[test]
-fn pasted_lines_are_commands_that_follow_each_other() {
+fn text_pictures_and_files_are_pasted_copied_and_dropped() {
     drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        let paste = |text| receives(page, "ClipboardEvent('paste'", "clipboardData", text);
-        assert!(paste("pop 1"), "the browser pastes a single line");
-        assert!(!paste("create_queue 7\npush 1 1\r\n\npush 1 2\npush 1 −3\n"));
-        assert_eq!(
-            command_line(page),
-            json!("create_queue 7 ⏎ push 1 1 ⏎ push 1 2 ⏎ push 1 −3")
-        );
-        page.press(ENTER.to_string());
-        eventually(10.0, "four answers", || {
-            let answers = page.eval("return document.querySelectorAll('.res-line.ok').length");
-            (answers == 4).then_some(())
-        });
-        assert_eq!(page.pop_all(1), [1, 2, -3]);
+        pasted_lines_are_commands_that_follow_each_other(page);
+        text_can_be_dropped_on_the_command_line(page);
+        a_picture_is_shown_before_it_is_copied(page);
+        the_history_has_the_commands_of_all_tabs(page);
+        a_link_that_cannot_be_copied_is_shown(page);
+        dropped_files_open_and_a_folder_gets_advice(page);
+        the_page_as_a_file_asks_for_a_web_server(page);
+    });
+}
+
+/// Needs a console without results, and a cluster without queues.
+fn pasted_lines_are_commands_that_follow_each_other(page: &Page) {
+    page.leader_within(10.0);
+    let paste = |text| receives(page, "ClipboardEvent('paste'", "clipboardData", text);
+    assert!(paste("pop 1"), "the browser pastes a single line");
+    assert!(!paste("create_queue 7\npush 1 1\r\n\npush 1 2\npush 1 −3\n"));
+    assert_eq!(
+        command_line(page),
+        json!("create_queue 7 ⏎ push 1 1 ⏎ push 1 2 ⏎ push 1 −3")
+    );
+    page.press(ENTER.to_string());
+    eventually(10.0, "four answers", || {
+        let answers = page.eval("return document.querySelectorAll('.res-line.ok').length");
+        (answers == 4).then_some(())
+    });
+    assert_eq!(page.pop_all(1), [1, 2, -3]);
+    page.press(UP.to_string());
+    assert_eq!(command_line(page), json!("push 1 −3"), "each line is in the history");
+    page.press(ESCAPE.to_string()); // This empties the command line.
+    let refused = page.submit("push 1 1\u{a0}000");
+    assert!(
+        !refused.ok && refused.text.contains("one number or several"),
+        "{refused:?}"
+    );
+}
+
+fn text_can_be_dropped_on_the_command_line(page: &Page) {
+    recorder_is_there(page);
+    for event in ["DragEvent('dragover'", "DragEvent('drop'"] {
+        assert!(receives(page, event, "dataTransfer", "push 1 1"), "{event}");
+    }
+}
+
+fn the_history_has_the_commands_of_all_tabs(page: &Page) {
+    page.leader_within(10.0);
+    let enter = |command: &str| page.type_into("[aria-label=Command]", format!("{command}{ENTER}"));
+    let first = page.tab();
+    enter("get_qid 1");
+    page.open_tab(&format!("{}?nodes=3", page.address()));
+    page.wait();
+    page.leader_within(10.0);
+    enter("get_qid 2");
+    page.close_tab(&first);
+    enter("get_qid 3");
+    page.reload();
+    page.leader_within(10.0);
+    page.click_named("Command");
+    for command in ["get_qid 3", "get_qid 2", "get_qid 1"] {
         page.press(UP.to_string());
-        assert_eq!(command_line(page), json!("push 1 −3"), "each line is in the history");
-        let refused = page.submit("push 1 1\u{a0}000");
-        assert!(
-            !refused.ok && refused.text.contains("one number or several"),
-            "{refused:?}"
-        );
-    });
+        assert_eq!(command_line(page), json!(command));
+    }
 }
 
 #[test]
-fn text_can_be_dropped_on_the_command_line() {
-    drive("?nodes=3", |page| {
-        recorder_is_there(page);
-        for event in ["DragEvent('dragover'", "DragEvent('drop'"] {
-            assert!(receives(page, event, "dataTransfer", "push 1 1"), "{event}");
-        }
-    });
-}
-
-#[test]
-fn the_history_has_the_commands_of_all_tabs() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        let enter = |command: &str| page.type_into("[aria-label=Command]", format!("{command}{ENTER}"));
-        let first = page.tab();
-        enter("get_qid 1");
-        page.open_tab(&format!("{}?nodes=3", page.address()));
-        page.wait();
-        page.leader_within(10.0);
-        enter("get_qid 2");
-        page.look_at(&first);
-        enter("get_qid 3");
-        page.reload();
-        page.leader_within(10.0);
-        page.click_named("Command");
-        for command in ["get_qid 3", "get_qid 2", "get_qid 1"] {
-            page.press(UP.to_string());
-            assert_eq!(command_line(page), json!(command));
-        }
-    });
-}
-
-/// The system can turn dark while the page shows the past, where nothing else moves.
-#[test]
-fn the_timeline_follows_the_colours_of_the_system() {
+fn the_page_follows_clicks_the_focus_and_the_colours_of_the_system() {
     let script = "
         const system = Object.assign(new EventTarget(), { matches: false });
         const real = matchMedia.bind(window);
@@ -108,185 +116,173 @@ fn the_timeline_follows_the_colours_of_the_system() {
           document.documentElement.style.colorScheme = 'dark';
           system.dispatchEvent(new Event('change'));
         };";
-    drive_site(
-        &Site::with_scripts("system-colours", &[("start.js", script)]),
-        "?nodes=3",
-        |page| {
-            recorder_is_there(page);
-            page.click_named("Pause");
-            look(page, now_us(page) / 2);
-            // The mean of all pixels would not do: it also depends on how much of the picture lies before the playhead.
-            let theme_of_labels = || {
-                page.eval(
-                    "const timeline = document.querySelector('.timeline-view canvas');
-                     const copy = document.createElement('canvas');
-                     [copy.width, copy.height] = [timeline.width, timeline.height];
-                     const context = copy.getContext('2d');
-                     context.drawImage(timeline, 0, 0);
-                     const { data } = context.getImageData(0, 0, copy.width, copy.height);
-                     const count = (colour) => {
-                       let count = 0;
-                       for (let at = 0; at < data.length; at += 4)
-                         count += colour.every((value, channel) => Math.abs(data[at + channel] - value) < 3);
-                       return count;
-                     };
-                     // The two values of `--dim`.
-                     const [light, dark] = [[0x5b, 0x66, 0x72], [0x93, 0xa0, 0xae]].map(count);
-                     return light > 10 * dark + 20 ? 'light' : dark > 10 * light + 20 ? 'dark' : null;",
-                )
-            };
-            eventually(10.0, "a light picture", || (theme_of_labels() == "light").then_some(()));
-            page.eval("window.turnDark()");
-            eventually(5.0, "a dark picture", || (theme_of_labels() == "dark").then_some(()));
-        },
-    );
+    let site = Site::with_scripts("system-colours", &[("start.js", script)]);
+    drive_site(&site, "?nodes=3", |page| {
+        the_timeline_follows_the_colours_of_the_system(page);
+        the_present_is_not_live_while_time_stands_still(page);
+        the_wheel_takes_the_focus_out_of_a_number(page);
+        a_double_click_crashes_a_node_once(page);
+        a_quick_click_on_another_node_is_no_double_click(page);
+        the_focus_stays_near_a_button_that_disables_itself(page);
+    });
 }
 
-#[test]
-fn the_focus_stays_near_a_button_that_disables_itself() {
-    drive("?nodes=3", |page| {
-        recorder_is_there(page);
-        page.crash(2);
-        let press = |button: &str| {
-            // The focus shows only if a key has moved it.
-            page.press(TAB.to_string());
-            eventually(5.0, "the button can be pressed", || {
-                let focused = page.eval(&format!(
-                    "const button = document.querySelector({button:?});
-                     button?.focus();
-                     return document.activeElement === button;"
-                ));
-                (focused == true).then_some(())
-            });
-            page.press(ENTER.to_string());
-        };
-        press(".cluster h2 > button");
-        eventually(5.0, "the panel has the focus", || {
-            (focused(page) == "Cluster").then_some(())
+/// The system can turn dark while the page shows the past, where nothing else moves.
+fn the_timeline_follows_the_colours_of_the_system(page: &Page) {
+    recorder_is_there(page);
+    page.click_named("Pause");
+    look(page, now_us(page) / 2);
+    // The mean of all pixels would not do: it also depends on how much of the picture lies before the playhead.
+    let theme_of_labels = || {
+        page.eval(
+            "const timeline = document.querySelector('.timeline-view canvas');
+             const copy = document.createElement('canvas');
+             [copy.width, copy.height] = [timeline.width, timeline.height];
+             const context = copy.getContext('2d');
+             context.drawImage(timeline, 0, 0);
+             const { data } = context.getImageData(0, 0, copy.width, copy.height);
+             const count = (colour) => {
+               let count = 0;
+               for (let at = 0; at < data.length; at += 4)
+                 count += colour.every((value, channel) => Math.abs(data[at + channel] - value) < 3);
+               return count;
+             };
+             // The two values of `--dim`.
+             const [light, dark] = [[0x5b, 0x66, 0x72], [0x93, 0xa0, 0xae]].map(count);
+             return light > 10 * dark + 20 ? 'light' : dark > 10 * light + 20 ? 'dark' : null;",
+        )
+    };
+    eventually(10.0, "a light picture", || (theme_of_labels() == "light").then_some(()));
+    page.eval("window.turnDark()");
+    eventually(5.0, "a dark picture", || (theme_of_labels() == "dark").then_some(()));
+    back_to_now(page);
+    page.click_named("Play");
+}
+
+fn the_focus_stays_near_a_button_that_disables_itself(page: &Page) {
+    recorder_is_there(page);
+    page.crash(2);
+    let press = |button: &str| {
+        // The focus shows only if a key has moved it.
+        page.press(TAB.to_string());
+        eventually(5.0, "the button can be pressed", || {
+            let focused = page.eval(&format!(
+                "const button = document.querySelector({button:?});
+                 button?.focus();
+                 return document.activeElement === button;"
+            ));
+            (focused == true).then_some(())
         });
-        look(page, now_us(page));
-        page.choose(1, "Crash");
-        eventually(10.0, "a branch", || {
-            page.text("[aria-label=Runs]").contains("Branch 1").then_some(())
-        });
-        eventually(10.0, "the title of the branch", || {
-            (page.eval("return document.title") == json!("Branch 1 · FTQueue")).then_some(())
-        });
-        press("[data-do^=delete]");
-        eventually(5.0, "Undo has the focus", || {
-            (focused(page) == "undelete").then_some(())
-        });
+        page.press(ENTER.to_string());
+    };
+    press(".cluster h2 > button");
+    eventually(5.0, "the panel has the focus", || {
+        (focused(page) == "Cluster").then_some(())
+    });
+    look(page, now_us(page));
+    page.choose(1, "Crash");
+    eventually(10.0, "a branch", || {
+        page.text("[aria-label=Runs]").contains("Branch 1").then_some(())
+    });
+    eventually(10.0, "the title of the branch", || {
+        (page.eval("return document.title") == json!("Branch 1 · FTQueue")).then_some(())
+    });
+    press("[data-do^=delete]");
+    eventually(5.0, "Undo has the focus", || {
+        (focused(page) == "undelete").then_some(())
     });
 }
 
 /// Browsers change a number that has the focus when the wheel turns over it, and do not scroll then.
-#[test]
-fn the_wheel_takes_the_focus_out_of_a_number() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        page.click_text("button", "Settings");
-        page.click("input[aria-label=Delay]");
-        assert_eq!(focused(page), "Delay");
-        page.eval("document.activeElement.dispatchEvent(new WheelEvent('wheel', { deltaY: 100, bubbles: true, cancelable: true }))");
-        eventually(2.0, "the title has the focus", || (focused(page) == "H2").then_some(()));
-    });
+fn the_wheel_takes_the_focus_out_of_a_number(page: &Page) {
+    page.leader_within(10.0);
+    page.click_text("button", "Settings");
+    page.click("input[aria-label=Delay]");
+    assert_eq!(focused(page), "Delay");
+    page.eval("document.activeElement.dispatchEvent(new WheelEvent('wheel', { deltaY: 100, bubbles: true, cancelable: true }))");
+    eventually(2.0, "the title has the focus", || (focused(page) == "H2").then_some(()));
+    close_dialog(page);
 }
 
-#[test]
-fn the_present_is_not_live_while_time_stands_still() {
-    drive("?nodes=3", |page| {
-        page.leader_within(10.0);
-        let mode = |text: &str| eventually(5.0, text, || page.text(".mode").contains(text).then_some(()));
-        mode("Live");
-        page.click_named("Pause");
-        mode("Stopped");
-        page.click_named("Play");
-        mode("Live");
-    });
+fn the_present_is_not_live_while_time_stands_still(page: &Page) {
+    page.leader_within(10.0);
+    let mode = |text: &str| eventually(5.0, text, || page.text(".mode").contains(text).then_some(()));
+    mode("Live");
+    page.click_named("Pause");
+    mode("Stopped");
+    page.click_named("Play");
+    mode("Live");
 }
 
 /// A frame of another site may not use the clipboard, and has no address line.
-#[test]
-fn a_link_that_cannot_be_copied_is_shown() {
-    drive("?nodes=3", |page| {
-        recorder_is_there(page);
-        page.eval("navigator.clipboard.writeText = () => Promise.reject(new Error('not allowed'))");
-        presses(page, "make link");
-        eventually(10.0, "the selected link", || {
-            let selected = page.eval(
-                "const field = document.activeElement;
-                 return field.ariaLabel === 'Link' && field.value.slice(field.selectionStart, field.selectionEnd) === location.href;",
-            );
-            (selected == true).then_some(())
-        });
-        page.eval("navigator.clipboard.writeText = () => Promise.resolve()");
-        presses(page, "make link");
-        eventually(10.0, "a notice", || {
-            page.text(".notices")
-                .contains("in the address line and on the clipboard")
-                .then_some(())
-        });
-        assert_eq!(
-            page.eval("return document.querySelector('[aria-label=Link]').offsetParent"),
-            Value::Null
+fn a_link_that_cannot_be_copied_is_shown(page: &Page) {
+    recorder_is_there(page);
+    page.eval("navigator.clipboard.writeText = () => Promise.reject(new Error('not allowed'))");
+    presses(page, "make link");
+    eventually(10.0, "the selected link", || {
+        let selected = page.eval(
+            "const field = document.activeElement;
+             return field.ariaLabel === 'Link' && field.value.slice(field.selectionStart, field.selectionEnd) === location.href;",
         );
+        (selected == true).then_some(())
     });
+    page.eval("navigator.clipboard.writeText = () => Promise.resolve()");
+    presses(page, "make link");
+    eventually(10.0, "a notice", || {
+        page.text(".notices")
+            .contains("in the address line and on the clipboard")
+            .then_some(())
+    });
+    assert_eq!(
+        page.eval("return document.querySelector('[aria-label=Link]').offsetParent"),
+        Value::Null
+    );
 }
 
-#[test]
-fn a_double_click_crashes_a_node_once() {
-    drive("?nodes=3", |page| {
-        let leader = page.leader_within(20.0);
-        let boot = page.status().node(leader).boot;
-        page.double_click(&format!("[data-node='{leader}']"));
-        page.other_leader_within(20.0, leader);
+fn a_double_click_crashes_a_node_once(page: &Page) {
+    let leader = page.leader_within(20.0);
+    let boot = page.status().node(leader).boot;
+    page.double_click(&format!("[data-node='{leader}']"));
+    page.other_leader_within(20.0, leader);
+    let status = page.status();
+    assert_eq!(
+        (&*status.node(leader).role, status.node(leader).boot),
+        ("crashed", boot)
+    );
+    restart_crashed_nodes(page);
+}
+
+fn a_quick_click_on_another_node_is_no_double_click(page: &Page) {
+    page.leader_within(20.0);
+    page.eval(
+        "for (const id of [1, 2]) document.querySelector(`[data-node='${id}']`)
+           .dispatchEvent(new MouseEvent('click', { detail: id, bubbles: true }));",
+    );
+    eventually(20.0, "two crashed nodes", || {
         let status = page.status();
-        assert_eq!(
-            (&*status.node(leader).role, status.node(leader).boot),
-            ("crashed", boot)
-        );
+        [1, 2].iter().all(|id| status.node(*id).role == "crashed").then_some(())
+    });
+    restart_crashed_nodes(page);
+}
+
+fn dropped_files_open_and_a_folder_gets_advice(page: &Page) {
+    recorder_is_there(page);
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("kept");
+    page.drop_files(&[&folder.join("calm.ftq"), &folder, &folder.join("failure.ftq")]);
+    eventually(60.0, "two runs and a notice", || {
+        let runs = page.text("[aria-label=Runs]");
+        let is_advised = page.text(".notices").contains("kept cannot be read. If it is a folder");
+        (runs.contains("calm.ftq") && runs.contains("failure.ftq") && is_advised).then_some(())
     });
 }
 
-#[test]
-fn a_quick_click_on_another_node_is_no_double_click() {
-    drive("?nodes=3", |page| {
-        page.leader_within(20.0);
-        page.eval(
-            "for (const id of [1, 2]) document.querySelector(`[data-node='${id}']`)
-               .dispatchEvent(new MouseEvent('click', { detail: id, bubbles: true }));",
-        );
-        eventually(20.0, "two crashed nodes", || {
-            let status = page.status();
-            [1, 2].iter().all(|id| status.node(*id).role == "crashed").then_some(())
-        });
-    });
-}
-
-#[test]
-fn dropped_files_open_and_a_folder_gets_advice() {
-    drive("?nodes=1", |page| {
-        recorder_is_there(page);
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("kept");
-        page.drop_files(&[&folder.join("calm.ftq"), &folder, &folder.join("failure.ftq")]);
-        eventually(60.0, "two runs and a notice", || {
-            let runs = page.text("[aria-label=Runs]");
-            let is_advised = page.text(".notices").contains("kept cannot be read. If it is a folder");
-            (runs.contains("calm.ftq") && runs.contains("failure.ftq") && is_advised).then_some(())
-        });
-    });
-}
-
-#[test]
-fn the_page_as_a_file_asks_for_a_web_server() {
-    drive("?nodes=1", |page| {
-        page.load(&Site::file_address());
-        let said = page.text("#start-message");
-        assert!(
-            said.contains("opened as a file") && said.contains("web server"),
-            "{said}"
-        );
-    });
+fn the_page_as_a_file_asks_for_a_web_server(page: &Page) {
+    page.load(&Site::file_address());
+    let said = page.text("#start-message");
+    assert!(
+        said.contains("opened as a file") && said.contains("web server"),
+        "{said}"
+    );
 }
 
 /// Restarts add entries to the log, and make the nodes forget what they have applied.
