@@ -3,6 +3,7 @@
 use tests::{Page, Site, drive, drive_site, eventually, throughout};
 
 use crate::links::a_partition_is_chosen_by_its_name_or_drawn;
+use crate::small_screens::the_command_line_is_always_in_sight;
 use crate::tidying::{new_queue, repair_links, restore_defaults, toggle_load_panel};
 use crate::words::command_line;
 
@@ -42,6 +43,7 @@ fn settings_change_the_timers_and_the_number_of_nodes() {
     drive("?nodes=3&election_min=150&election_max=150", |page| {
         timers_that_never_elect_are_changed_and_doubtful_ones_get_a_warning(page);
         another_number_of_nodes_is_another_cluster(page);
+        the_command_line_is_always_in_sight(page, 1440, 900);
     });
 }
 
@@ -281,20 +283,6 @@ fn timers_that_never_elect_are_changed_and_doubtful_ones_get_a_warning(page: &Pa
     restore_defaults(page);
 }
 
-/// At ten times the speed, a flush of a millisecond takes longer than the shortest possible timer.
-#[test]
-fn disks_that_are_too_slow_for_the_timers_are_told_of_in_a_notice() {
-    drive(
-        "?speed=10&election_min=10&election_max=12&heartbeat=1&delay=0&jitter=0&stretch_timeouts=0",
-        |page| {
-            let notice = eventually(20.0, "a notice", || {
-                Some(page.text(".notices")).filter(|text| text.contains("Disks are too slow for the timers"))
-            });
-            assert!(notice.contains("the shortest election timeout is 10 ms"), "{notice}");
-        },
-    );
-}
-
 /// At ten times the speed, the shortest timers run out again and again while a disk works. The nodes must still receive
 /// the page's messages: back in real time, they run at the right speed, keep reporting, and elect a leader as soon as
 /// the links allow it.
@@ -343,6 +331,11 @@ fn the_shortest_timers_at_the_highest_speed_leave_every_node_able_to_hear() {
             header.contains("timers too short"),
             "a round trip outlives them: {header}"
         );
+
+        let notice = eventually(20.0, "a notice", || {
+            Some(page.text(".notices")).filter(|text| text.contains("Disks are too slow for the timers"))
+        });
+        assert!(notice.contains("the shortest election timeout is 10 ms"), "{notice}");
 
         page.click(".speed-value");
         assert_eq!(page.status().rate, 1.0);

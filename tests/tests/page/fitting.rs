@@ -133,32 +133,30 @@ fn the_lowest_label_of_an_even_ring_is_inside() {
     }
 }
 
-#[test]
-fn a_low_window_shows_all_lanes_and_the_wheel_scrolls() {
+/// Needs five nodes.
+pub(crate) fn a_low_window_shows_all_lanes_and_the_wheel_scrolls(page: &Page) {
     /// The height of the rows below the lanes, in pixels.
     const BELOW_LANES_PX: i64 = 63;
-    drive("", |page| {
-        let hidden_px = || {
-            let px = page.eval(
-                "const body = document.querySelector('.timeline-body'); return body.scrollHeight - body.clientHeight;",
-            );
-            px.as_i64().unwrap()
-        };
-        let zooms = |ctrl: bool| {
-            page.eval(&format!(
-                "return !document.querySelector('.timeline-view canvas').dispatchEvent(
-                   new WheelEvent('wheel', {{ deltaY: 50, ctrlKey: {ctrl}, bubbles: true, cancelable: true }}));"
-            )) == true
-        };
-        page.resize(1366, 641);
-        recorder_is_there(page);
-        eventually(20.0, "only rows below the lanes are hidden", || {
-            (1..=BELOW_LANES_PX).contains(&hidden_px()).then_some(())
-        });
-        assert!(!zooms(false) && zooms(true));
-        page.resize(1440, 900);
-        assert!(zooms(false));
+    let hidden_px = || {
+        let px = page.eval(
+            "const body = document.querySelector('.timeline-body'); return body.scrollHeight - body.clientHeight;",
+        );
+        px.as_i64().unwrap()
+    };
+    let zooms = |ctrl: bool| {
+        page.eval(&format!(
+            "return !document.querySelector('.timeline-view canvas').dispatchEvent(
+               new WheelEvent('wheel', {{ deltaY: 50, ctrlKey: {ctrl}, bubbles: true, cancelable: true }}));"
+        )) == true
+    };
+    page.resize(1366, 641);
+    recorder_is_there(page);
+    eventually(20.0, "only rows below the lanes are hidden", || {
+        (1..=BELOW_LANES_PX).contains(&hidden_px()).then_some(())
     });
+    assert!(!zooms(false) && zooms(true));
+    page.resize(1440, 900);
+    assert!(zooms(false));
 }
 
 #[test]

@@ -2,76 +2,80 @@
 
 use std::path::PathBuf;
 
-use tests::{drive, eventually};
+use tests::{Page, drive, eventually};
+
+use crate::fitting::a_low_window_shows_all_lanes_and_the_wheel_scrolls;
+use crate::tidying::{await_frames, toggle_load_panel};
 
 #[test]
-fn usable_at_380_pixels() {
+fn the_page_is_usable_in_low_and_narrow_windows() {
     drive("", |page| {
-        page.resize(380, 800);
-        page.leader_within(5.0);
-        for place in ["Logs", "Console", "Time", "Cluster"] {
-            page.click_text(".places button", place);
-            let over = page.eval("return document.documentElement.scrollWidth - document.documentElement.clientWidth");
-            assert_eq!(over, 0, "{place} needs no horizontal scrolling");
-        }
-        page.click("[data-node=\"2\"]");
-        eventually(2.0, "a node can be clicked", || {
-            (page.status().node(2).role == "crashed").then_some(())
-        });
-        page.click_text(".places button", "Console");
-        page.type_into("[aria-label=Command]", "create_queue 7\u{e007}");
-        eventually(5.0, "a command can be typed", || {
-            page.text("[aria-label=Results]").contains("queue 1").then_some(())
-        });
+        a_low_window_shows_all_lanes_and_the_wheel_scrolls(page);
+        the_command_line_is_always_in_sight(page, 1280, 720);
+        results_follow_what_comes_unless_older_ones_are_read(page);
+        usable_at_380_pixels(page);
     });
 }
 
-#[test]
-fn the_command_line_is_always_in_sight() {
-    for (query, width, height) in [("?nodes=9", 1440, 900), ("", 1280, 720)] {
-        drive(query, |page| {
-            page.resize(width, height);
-            page.leader_within(5.0);
-            for number in 0..12 {
-                page.submit(&format!("push 99 {number}"));
-            }
-            page.click_text("summary", "Load");
-            let hidden_px = page.eval(
-                "const bottom = (name) => document.querySelector(name).getBoundingClientRect().bottom;
-                 return Math.max(bottom('#command-hint') - bottom('.commands'), bottom('.commands') - innerHeight);",
-            );
-            let hidden_px = hidden_px.as_f64().unwrap();
-            assert!(hidden_px <= 0.5, "{hidden_px} px out of sight at {width} × {height}");
-        });
+fn usable_at_380_pixels(page: &Page) {
+    page.resize(380, 800);
+    page.leader_within(5.0);
+    for place in ["Logs", "Console", "Time", "Cluster"] {
+        page.click_text(".places button", place);
+        let over = page.eval("return document.documentElement.scrollWidth - document.documentElement.clientWidth");
+        assert_eq!(over, 0, "{place} needs no horizontal scrolling");
     }
+    page.click("[data-node=\"2\"]");
+    eventually(2.0, "a node can be clicked", || {
+        (page.status().node(2).role == "crashed").then_some(())
+    });
+    page.click_text(".places button", "Console");
+    page.type_into("[aria-label=Command]", "create_queue 7\u{e007}");
+    eventually(5.0, "a command can be typed", || {
+        page.text("[aria-label=Results]").contains("queue 1").then_some(())
+    });
 }
 
-#[test]
-fn results_follow_what_comes_unless_older_ones_are_read() {
-    drive("", |page| {
-        page.leader_within(5.0);
-        let from_end_px = || {
-            let px = page.eval(
-                "const list = document.querySelector('.results');
-                 return list.scrollHeight - list.scrollTop - list.clientHeight;",
-            );
-            px.as_f64().unwrap()
-        };
-        let ask = |count| {
-            for label in 0..count {
-                page.submit(&format!("get_qid {label}"));
-            }
-        };
-        ask(30);
-        eventually(2.0, "the newest is in sight", || (from_end_px() < 2.0).then_some(()));
-        page.eval("document.querySelector('.results').scrollTop = 40");
-        page.eval("await new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))");
-        ask(5);
-        eventually(2.0, "five more lines below", || (from_end_px() > 100.0).then_some(()));
-        assert_eq!(page.eval("return document.querySelector('.results').scrollTop"), 40);
-        page.type_into("[aria-label=Command]", "get_qid 1\u{e007}");
-        eventually(2.0, "back at the end", || (from_end_px() < 2.0).then_some(()));
-    });
+pub(crate) fn the_command_line_is_always_in_sight(page: &Page, width: u32, height: u32) {
+    page.resize(width, height);
+    page.leader_within(5.0);
+    for number in 0..12 {
+        page.submit(&format!("push 99 {number}"));
+    }
+    toggle_load_panel(page);
+    let hidden_px = page.eval(
+        "const bottom = (name) => document.querySelector(name).getBoundingClientRect().bottom;
+         return Math.max(bottom('#command-hint') - bottom('.commands'), bottom('.commands') - innerHeight);",
+    );
+    let hidden_px = hidden_px.as_f64().unwrap();
+    assert!(hidden_px <= 0.5, "{hidden_px} px out of sight at {width} × {height}");
+    toggle_load_panel(page);
+}
+
+fn results_follow_what_comes_unless_older_ones_are_read(page: &Page) {
+    page.resize(1440, 900);
+    page.leader_within(5.0);
+    let from_end_px = || {
+        let px = page.eval(
+            "const list = document.querySelector('.results');
+             return list.scrollHeight - list.scrollTop - list.clientHeight;",
+        );
+        px.as_f64().unwrap()
+    };
+    let ask = |count| {
+        for label in 0..count {
+            page.submit(&format!("get_qid {label}"));
+        }
+    };
+    ask(30);
+    eventually(2.0, "the newest is in sight", || (from_end_px() < 2.0).then_some(()));
+    page.eval("document.querySelector('.results').scrollTop = 40");
+    await_frames(page);
+    ask(5);
+    eventually(2.0, "five more lines below", || (from_end_px() > 100.0).then_some(()));
+    assert_eq!(page.eval("return document.querySelector('.results').scrollTop"), 40);
+    page.type_into("[aria-label=Command]", "get_qid 1\u{e007}");
+    eventually(2.0, "back at the end", || (from_end_px() < 2.0).then_some(()));
 }
 
 #[test]

@@ -50,3 +50,9 @@ pub(crate) fn repair_links(page: &Page) {
 pub(crate) fn toggle_load_panel(page: &Page) {
     page.click("details.load summary");
 }
+
+/// Waits until the page has drawn two frames.
+#[track_caller]
+pub(crate) fn await_frames(page: &Page) {
+    page.eval("await new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))");
+}
