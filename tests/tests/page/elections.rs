@@ -6,7 +6,7 @@ use crate::controls::a_load_that_cannot_start_stops_and_restores_the_loss;
 use crate::tidying::{close_dialog, new_queue};
 
 /// The longest time for an election. At real time, a timeout is 150 to 300 ms, so this allows several split votes.
-const ELECTION_SECONDS_MAX: f64 = 5.0;
+pub(crate) const ELECTION_SECONDS_MAX: f64 = 5.0;
 
 #[test]
 fn only_a_majority_elects_a_leader_and_answers_reads() {
@@ -41,64 +41,20 @@ fn staged_start(page: &Page) {
     });
 }
 
-#[test]
-fn kill_leaders() {
-    drive("", |page| {
-        let first = page.leader_within(ELECTION_SECONDS_MAX);
-        let term = page.status().term;
-        page.crash(first);
-        let second = page.other_leader_within(ELECTION_SECONDS_MAX, first);
-        assert!(page.status().term > term);
-        page.crash(second);
-        let third = page.other_leader_within(ELECTION_SECONDS_MAX, second);
-        assert!(![first, second].contains(&third), "a crashed node is not the leader");
-        page.crash(third);
-        candidates_but_no_leader(page);
-        page.restart(first);
-        page.leader_within(ELECTION_SECONDS_MAX);
-    });
-}
-
-/// Browsers slow down hidden pages, but not their Workers, so no node misses a heartbeat. On a busy computer, elections
-/// happen anyway, also while the page is visible.
-#[test]
-fn hidden_tab() {
-    const TRIES_MAX: usize = 4;
-    const PAUSE: std::time::Duration = std::time::Duration::from_secs(10);
-    drive("", |page| {
-        page.leader_within(ELECTION_SECONDS_MAX);
-        page.eval(
-            "window.hidden = 0;
-             let since = 0;
-             document.addEventListener('visibilitychange', () => {
-               if (document.hidden) since = performance.now(); else window.hidden += performance.now() - since;
-             });",
-        );
-        let has_election_while = |time_passes: &dyn Fn()| {
-            let before = page.status();
-            time_passes();
-            let after = page.status();
-            assert!(after.now_ms - before.now_ms > 9_000.0, "time went on");
-            (after.leader, after.term) != (before.leader, before.term)
-                || page.nodes_terms().iter().any(|&term| term != before.term)
-        };
-        let hidden = || {
-            page.eval("window.hidden = 0");
-            page.in_another_tab("about:blank", || std::thread::sleep(PAUSE));
-            let hidden_ms = eventually(5.0, "the tab is shown again", || {
-                page.eval("return window.hidden")
-                    .as_f64()
-                    .filter(|&hidden_ms| hidden_ms > 0.0)
-            });
-            assert!(hidden_ms > 9_000.0, "the tab was hidden for {hidden_ms:.0} ms only");
-        };
-        let seen = || std::thread::sleep(PAUSE);
-        let is_for_being_hidden = (0..TRIES_MAX).all(|_| has_election_while(&hidden) && !has_election_while(&seen));
-        assert!(
-            !is_for_being_hidden,
-            "an election each time that the page is hidden, and else none"
-        );
-    });
+/// Needs five running nodes.
+pub(crate) fn kill_leaders(page: &Page) {
+    let first = page.leader_within(ELECTION_SECONDS_MAX);
+    let term = page.status().term;
+    page.crash(first);
+    let second = page.other_leader_within(ELECTION_SECONDS_MAX, first);
+    assert!(page.status().term > term);
+    page.crash(second);
+    let third = page.other_leader_within(ELECTION_SECONDS_MAX, second);
+    assert!(![first, second].contains(&third), "a crashed node is not the leader");
+    page.crash(third);
+    candidates_but_no_leader(page);
+    page.restart(first);
+    page.leader_within(ELECTION_SECONDS_MAX);
 }
 
 fn isolated_leader_serves_no_stale_read(page: &Page) {
@@ -174,16 +130,6 @@ fn candidates_but_no_leader(page: &Page) {
         tries += status.up().filter(|node| node.role.contains("candidate")).count();
     });
     assert!(tries > 0, "a node without a leader starts an election");
-}
-
-trait Terms {
-    fn nodes_terms(&self) -> Vec<u64>;
-}
-
-impl Terms for Page {
-    fn nodes_terms(&self) -> Vec<u64> {
-        self.status().nodes.iter().map(|node| node.term).collect()
-    }
 }
 
 /// Late timers cause needless elections. The page warns about them and offers help, as long as this lasts.

@@ -19,6 +19,7 @@ mod folders;
 mod frames;
 mod future;
 mod german;
+mod hidden_tab;
 mod history;
 mod homework;
 mod input;
