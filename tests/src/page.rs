@@ -428,7 +428,12 @@ impl Page {
     #[track_caller]
     pub fn click_text(&self, selector: &str, text: &str) {
         eventually(5.0, &format!("a click on {text:?}"), || {
-            let found = self.runtime.block_on(self.browser.find_all(By::Css(selector))).ok()?;
+            // Each question to the driver is a round trip, so a script first sorts out the elements without this text.
+            let script = "const plain = (text) => text.replace(/\\s/g, '').toLowerCase();
+                 const elements = [...document.querySelectorAll(arguments[0])];
+                 return elements.filter((element) => plain(element.innerText ?? element.textContent).includes(plain(arguments[1])))";
+            let found = self.browser.execute(script, vec![selector.into(), text.into()]);
+            let found = self.runtime.block_on(found).ok()?.elements().ok()?;
             let shows = |element: &WebElement| self.runtime.block_on(element.text()).is_ok_and(|shown| shown == text);
             let wanted = found.into_iter().find(shows)?;
             self.runtime.block_on(wanted.click()).ok()
