@@ -126,6 +126,10 @@ fn server_name(host: &str) -> Result<ServerName<'static>, String> {
 }
 
 fn provider() -> Arc<rustls::crypto::CryptoProvider> {
+    #[allow(
+        deprecated,
+        reason = "ring has no post-quantum key exchange, as the manual says; aws-lc compiles far longer"
+    )]
     let provider = rustls::crypto::ring::default_provider();
     // The first random number of a process is slow. A node must draw it before it boots, not in a handshake while its election timer runs.
     let _ = provider.secure_random.fill(&mut [0]);

@@ -30,6 +30,7 @@ impl Authority {
         fs::write(folder.join("ca.pem"), certificate.pem()).unwrap();
         let mut roots = RootCertStore::empty();
         roots.add(certificate.der().clone()).unwrap();
+        #[allow(deprecated, reason = "the servers use ring, too")]
         let client = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
         let client = client.with_safe_default_protocol_versions().unwrap();
         let mut client = client.with_root_certificates(roots).with_no_client_auth();
