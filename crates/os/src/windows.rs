@@ -1,5 +1,7 @@
 //! The calls of Windows. `unix.rs` and `linux.rs` document each of them in full.
 
+pub mod signal_flags;
+
 use std::fs::{self, File, Metadata, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Seek as _, SeekFrom, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -230,7 +232,7 @@ impl Wakeup {
     /// # Errors
     /// The system refuses.
     pub fn wake_on(&self, signal: i32) -> io::Result<()> {
-        signal_hook::flag::register(signal, self.0.clone()).map(drop)
+        signal_flags::register(signal, self.0.clone())
     }
 
     /// Wakes the thread.

@@ -5,6 +5,8 @@ use std::os::unix::net::UnixStream;
 use std::{mem, ptr};
 
 use nix::libc;
+/// Sets flags when signals arrive. Windows has the same functions, for Ctrl-C.
+pub use signal_hook::flag as signal_flags;
 
 /// The signal that a process receives when its terminal closes. Only Unix has one.
 pub const HANGUP: Option<i32> = Some(libc::SIGHUP);
