@@ -168,6 +168,26 @@ pub(crate) enum Command {
     Man,
 }
 
+impl Command {
+    /// Returns the words of this command that need Unix, or `None` if it works on every system.
+    ///
+    /// These commands flush the folders of nodes, keep a secret in a private file, or control processes through sockets and signals.
+    pub(crate) fn part_for_unix(&self) -> Option<&'static str> {
+        match self {
+            Command::Cluster(_) => Some("cluster"),
+            Command::Configure(_) => Some("configure"),
+            Command::Node(_) => Some("node"),
+            Command::Store(_) => Some("store"),
+            Command::Controller(_) => Some("controller"),
+            Command::Test(_) => Some("test"),
+            Command::Bench(bench) => matches!(bench.what, Measured::Servers(_)).then_some("bench servers"),
+            #[cfg(feature = "evaluate")]
+            Command::Evaluate(evaluate) => evaluate.part_for_unix(),
+            _ => None,
+        }
+    }
+}
+
 /// Reports whether the arguments contain `--json`. Used before they are parsed, because an error must be JSON, too.
 pub(crate) fn wants_json(mut args: impl Iterator<Item = OsString>) -> bool {
     args.by_ref().take_while(|arg| arg != "--").any(|arg| arg == "--json")
@@ -539,5 +559,24 @@ mod tests {
     #[test]
     fn every_command_is_defined_correctly() {
         <Args as clap::CommandFactory>::command().debug_assert();
+    }
+
+    #[test]
+    fn only_commands_for_real_nodes_need_unix() {
+        let part = |line: &str| {
+            let args = <Args as clap::Parser>::try_parse_from(line.split(' '));
+            args.unwrap().command.part_for_unix()
+        };
+        assert_eq!(part("ftq cluster --nodes 3"), Some("cluster"));
+        assert_eq!(part("ftq bench servers"), Some("bench servers"));
+        for line in [
+            "ftq open",
+            "ftq check x.log",
+            "ftq fuzz --seeds 0..10",
+            "ftq bench core",
+            "ftq client",
+        ] {
+            assert_eq!(part(line), None, "{line}");
+        }
     }
 }

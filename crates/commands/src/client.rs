@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::sync::mpsc::{self, Sender};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
-use std::{env, fs, thread};
+use std::{fs, thread};
 
 use cluster::client::{Failure, OperationResult};
 use cluster::command_line;
@@ -335,13 +335,7 @@ fn prompt(config: &Arc<ClusterConfig>, patience: Duration) -> Result<Exit, Strin
 
 /// Returns the file that keeps the history of all prompts of this person. Returns `None` if there is no place for it.
 fn history_file() -> Option<PathBuf> {
-    let folder = |variable: &str| {
-        env::var_os(variable)
-            .filter(|folder| !folder.is_empty())
-            .map(PathBuf::from)
-    };
-    let state = folder("XDG_STATE_HOME").or_else(|| Some(folder("HOME")?.join(".local/state")))?;
-    let folder = state.join("ftqueue");
+    let folder = os::state_folder()?.join("ftqueue");
     fs::create_dir_all(&folder).ok()?;
     Some(folder.join("history"))
 }

@@ -3,9 +3,8 @@
 //! A thread receives the inputs of all nodes from the supervisor. It replays, checks and packs them as they arrive ([`ServerRun`]), so writing the
 //! file only copies bytes.
 
-use std::fs::{self, OpenOptions};
+use std::fs;
 use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::mpsc::{self, Receiver, SyncSender, TryRecvError};
@@ -190,11 +189,7 @@ impl RunRecorder {
         let next = files::sibling(&self.file, "next");
         let _ = fs::remove_file(&next);
         // The file is private, because it contains the items of all queues.
-        let mut output = OpenOptions::new()
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(&next)?;
+        let mut output = os::private_file().write(true).create_new(true).open(&next)?;
         // On a full disk, the nodes need the space.
         let written = blocks.iter().try_for_each(|block| output.write_all(block));
         written.inspect_err(|_| drop(fs::remove_file(&next)))?;

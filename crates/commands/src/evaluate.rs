@@ -88,6 +88,17 @@ pub(crate) struct Evaluate {
     image: String,
 }
 
+impl Evaluate {
+    /// Returns the words of this command that need Unix. Only the simulator works on every system.
+    pub(crate) fn part_for_unix(&self) -> Option<&'static str> {
+        self.against.iter().find_map(|against| match against {
+            Against::Processes => Some("evaluate --against processes"),
+            Against::Compose => Some("evaluate --against compose"),
+            Against::Simulator => None,
+        })
+    }
+}
+
 /// Where the nodes run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 enum Against {
@@ -241,7 +252,7 @@ fn prepare_folder(folder: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// The files and folders of a report. An interrupted evaluation can also leave folders that start with `.tmp`.
+/// The files and folders of a report. An interrupted evaluation can also leave folders that start with `.tmp`, and so does the lock on Windows.
 const OURS: [&str; 11] = [
     RUNS,
     PLOTS,

@@ -70,13 +70,25 @@ pub struct Build {
 /// Runs the command that the arguments of this process name.
 #[must_use]
 pub fn run(build: &Build) -> ExitCode {
+    os::run_main(|| run_command(build))
+}
+
+fn run_command(build: &Build) -> ExitCode {
     let in_json = args::wants_json(env::args_os());
     let mut command = Args::command().version(build.version);
-    let matches = command.try_get_matches_from_mut(env::args_os());
+    if os::IS_WINDOWS {
+        // Otherwise, the help would say `ftq.exe`.
+        command = command.bin_name("ftq");
+    }
+    // The shells of Windows leave `*.log` to the program.
+    let matches = command.try_get_matches_from_mut(wild::args_os());
     let args = match matches.and_then(|matches| Args::from_arg_matches(&matches)) {
         Ok(args) => args,
         Err(message) => return print_help_or_error(&message, in_json),
     };
+    if let Some(part) = args.command.part_for_unix().filter(|_| !os::IS_UNIX) {
+        return fail(&format!("`ftq {part}` {}", os::NEEDS_UNIX), in_json);
+    }
     let ended = match args.command {
         Command::Sim(args) => sim::sim(&args),
         Command::Fuzz(args) => fuzz::fuzz(&args),

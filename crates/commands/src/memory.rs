@@ -1,4 +1,6 @@
-//! Measures the memory of processes. Only Linux reports it.
+//! Measures the memory of this process during a simulation. Linux and macOS report it.
+
+use std::process;
 
 use sim::Progress;
 
@@ -15,23 +17,10 @@ impl Memory {
     /// Measures the memory if one of the two instants is reached. `duration_us` is the length of the run, in virtual microseconds.
     pub(crate) fn measure(&mut self, progress: Progress, duration_us: u64) {
         if self.early.is_none() && progress.now.0 >= duration_us / 10 {
-            self.early = resident_bytes("self");
+            self.early = os::resident_bytes(process::id());
         }
         if progress.now.0 >= duration_us {
-            self.late = resident_bytes("self");
+            self.late = os::resident_bytes(process::id());
         }
     }
-}
-
-/// Returns the resident memory of a process, in bytes. `process` is its id, or "self".
-pub(crate) fn resident_bytes(process: &str) -> Option<u64> {
-    status_bytes(process, "VmRSS:")
-}
-
-/// Returns a value of `/proc/PROCESS/status`, in bytes.
-pub(crate) fn status_bytes(process: &str, name: &str) -> Option<u64> {
-    let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix(name))?;
-    let kilobytes: u64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
-    Some(kilobytes * 1024)
 }

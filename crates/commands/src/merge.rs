@@ -6,6 +6,7 @@ use std::path::Path;
 
 use serde::Deserialize;
 use serde_json::json;
+use server::system::Encoding;
 use sim::{CommitTimes, LeaderTime};
 
 use crate::args::Merge;
@@ -173,11 +174,14 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
 
 fn read(file: &Path) -> Result<String, String> {
     let failed = |error: std::io::Error| format!("{}: {error}", file.display());
+    let mut bytes = Vec::new();
     if file == Path::new("-") {
-        let mut text = String::new();
-        let read = std::io::stdin().take(BYTES_MAX as u64).read_to_string(&mut text);
-        return read.map(|_| text).map_err(failed);
+        let read = std::io::stdin().take(BYTES_MAX as u64).read_to_end(&mut bytes);
+        read.map_err(failed)?;
+    } else {
+        bytes = files::read(file, BYTES_MAX).map_err(failed)?;
     }
-    let bytes = files::read(file, BYTES_MAX).map_err(failed)?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    // The `>` of Windows PowerShell writes UTF-16.
+    let text = Encoding::detect(&bytes).decode(&bytes);
+    Ok(text.unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned()))
 }

@@ -111,7 +111,7 @@ pub(crate) fn quoted(path: &Path) -> String {
     } else {
         path.into_owned()
     };
-    shlex::try_quote(&path).map_or_else(|_| path.clone(), |quoted| quoted.into_owned())
+    os::quote(&path)
 }
 
 /// Prints a line for people on standard error.

@@ -17,7 +17,7 @@ pub(crate) struct Line {
 impl Line {
     pub(crate) fn new() -> Line {
         Line {
-            is_terminal: stderr().is_terminal(),
+            is_terminal: stderr().is_terminal() && os::enable_escape_codes(),
             shown: None,
         }
     }

@@ -1,9 +1,7 @@
 //! The commands that run servers: `ftq node`, `cluster`, `page`, `front` and `health`.
 
-use std::fs::OpenOptions;
 use std::io::{self, Write as _};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -506,7 +504,7 @@ pub(crate) fn create_config(file: &Path, addresses: &[(String, u16)], storage: S
     let text = config::new_cluster_toml(addresses, since_1970.as_millis() as u64, storage)
         .map_err(|error| error.to_string())?;
     // The file has the secret of the cluster, so only its owner may read it.
-    let created = OpenOptions::new().write(true).create_new(true).mode(0o600).open(file);
+    let created = os::private_file().write(true).create_new(true).open(file);
     let written = created.and_then(|mut created| {
         let written = created.write_all(text.as_bytes()).and_then(|()| created.sync_all());
         // The next start would refuse a part of the file.

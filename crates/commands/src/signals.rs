@@ -1,17 +1,14 @@
 //! Handles the signals that end a command: SIGINT (Ctrl-C), SIGTERM (a time limit) and SIGHUP (a closed terminal).
 
-use std::fs::File;
-use std::io::{Read as _, Write as _};
-use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
-use signal_hook::{flag, low_level};
+use os::{HANGUP, Wakeup, has_terminal, is_ignored, signal_flags as flag};
+use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::low_level;
 
-const HANDLED: &[i32] = &[SIGINT, SIGTERM, SIGHUP];
 /// The signals that end a server with or without a terminal.
 const ALWAYS_ENDING: &[i32] = &[SIGINT, SIGTERM];
 
@@ -44,7 +41,7 @@ impl Signals {
     /// # Errors
     /// The system does not allow it.
     pub(crate) fn listen() -> Result<Signals, String> {
-        Signals::handle(HANDLED)
+        Signals::handle(&all_ending())
     }
 
     /// Handles signals like [`Signals::listen`], for a server: without a terminal, SIGHUP has no effect. The program ends within two seconds of a signal,
@@ -55,7 +52,7 @@ impl Signals {
     pub(crate) fn listen_as_server() -> Result<Signals, String> {
         let signals = Signals::handle(ALWAYS_ENDING)?;
         let first = signals.first.clone();
-        on_hangup(move || first.store(SIGHUP as usize, Ordering::Relaxed))?;
+        on_hangup(move |signal| first.store(signal as usize, Ordering::Relaxed))?;
         let watched = signals.clone();
         let deadline = thread::Builder::new().name("deadline".to_owned()).spawn(move || {
             while !watched.received() {
@@ -91,6 +88,11 @@ impl Signals {
     }
 }
 
+/// Returns the signals that end a command. Windows has no SIGHUP.
+fn all_ending() -> Vec<i32> {
+    [ALWAYS_ENDING, HANGUP.as_slice()].concat()
+}
+
 /// Returns the exit code for the signal with this number. 0 is no signal.
 fn exit_code_of(signal: usize) -> Option<u8> {
     (signal != 0).then(|| u8::try_from(EXIT_CODE_OF_SIGNALS + signal as i32).unwrap_or(u8::MAX))
@@ -114,7 +116,7 @@ impl OperationSignals {
             is_idle: Arc::new(AtomicBool::new(true)),
             received: Arc::default(),
         };
-        for &signal in HANDLED.iter().filter(|signal| !is_ignored(**signal)) {
+        for &signal in all_ending().iter().filter(|signal| !is_ignored(**signal)) {
             flag::register_conditional_default(signal, signals.is_idle.clone())
                 .and_then(|_| flag::register_usize(signal, signals.received.clone(), signal as usize))
                 .map_err(|error| format!("signals cannot be handled: {error}"))?;
@@ -142,7 +144,7 @@ impl OperationSignals {
 /// # Errors
 /// The system does not allow it.
 pub(crate) fn exit_on_signal() -> Result<(), String> {
-    on_hangup(|| low_level::exit(EXIT_CODE_OF_SIGNALS + SIGHUP))?;
+    on_hangup(|signal| low_level::exit(EXIT_CODE_OF_SIGNALS + signal))?;
     for &signal in ALWAYS_ENDING.iter().filter(|signal| !is_ignored(**signal)) {
         flag::register_conditional_shutdown(signal, EXIT_CODE_OF_SIGNALS + signal, Arc::new(AtomicBool::new(true)))
             .map_err(|error| format!("signals cannot be handled: {error}"))?;
@@ -157,19 +159,17 @@ pub(crate) fn exit_on_signal() -> Result<(), String> {
 pub(crate) fn prepare_and_exit_on_signal(prepare: impl FnOnce() + Send + 'static) -> Result<(), String> {
     let failed = |error| format!("signals cannot be handled: {error}");
     let signals = Signals::handle(ALWAYS_ENDING)?;
-    let (mut woken, wake) = UnixStream::pair().map_err(failed)?;
-    let (first, mut hangup) = (signals.first.clone(), wake.try_clone().map_err(failed)?);
-    on_hangup(move || {
-        first.store(SIGHUP as usize, Ordering::Relaxed);
-        let _ = hangup.write_all(&[0]);
+    let wakeup = Arc::new(Wakeup::new().map_err(failed)?);
+    let (first, hangup) = (signals.first.clone(), wakeup.clone());
+    on_hangup(move |signal| {
+        first.store(signal as usize, Ordering::Relaxed);
+        hangup.wake();
     })?;
     for &signal in ALWAYS_ENDING.iter().filter(|signal| !is_ignored(**signal)) {
-        wake.try_clone()
-            .and_then(|wake| low_level::pipe::register(signal, wake))
-            .map_err(failed)?;
+        wakeup.wake_on(signal).map_err(failed)?;
     }
     let watch = thread::Builder::new().name("signals".to_owned()).spawn(move || {
-        if signals.received() || woken.read_exact(&mut [0]).is_ok() {
+        if signals.received() || wakeup.wait().is_ok() {
             let code = signals.exit_code().map_or(0, i32::from);
             // The preparation can block, for example on a log that nobody reads.
             let _ = thread::Builder::new().spawn(move || {
@@ -183,17 +183,17 @@ pub(crate) fn prepare_and_exit_on_signal(prepare: impl FnOnce() + Send + 'static
     watch.map(drop).map_err(failed)
 }
 
-/// Calls `end` if a server receives SIGHUP because its terminal closes.
+/// Calls `end` with the number of the signal if a server receives SIGHUP because its terminal closes.
 ///
 /// A service has no terminal, and neither has a server that outlived its terminal after `disown`. They receive SIGHUP from programs like logrotate. It
 /// then has no effect, because each node notices by itself that its log was renamed.
-fn on_hangup(end: impl FnOnce() + Send + 'static) -> Result<(), String> {
-    if is_ignored(SIGHUP) {
+fn on_hangup(end: impl FnOnce(i32) + Send + 'static) -> Result<(), String> {
+    let Some(signal) = HANGUP.filter(|signal| !is_ignored(*signal)) else {
         return Ok(());
-    }
+    };
     let failed = |error| format!("signals cannot be handled: {error}");
-    let (received, has_terminal) = (Arc::new(AtomicBool::new(false)), || File::open("/dev/tty").is_ok());
-    flag::register(SIGHUP, received.clone()).map_err(failed)?;
+    let received = Arc::new(AtomicBool::new(false));
+    flag::register(signal, received.clone()).map_err(failed)?;
     if !has_terminal() {
         return Ok(());
     }
@@ -203,7 +203,7 @@ fn on_hangup(end: impl FnOnce() + Send + 'static) -> Result<(), String> {
     });
     let watch = thread::Builder::new().name("terminal".to_owned());
     watch
-        .spawn(move || is_hung_up(polls).then(end))
+        .spawn(move || is_hung_up(polls).then(|| end(signal)))
         .map(drop)
         .map_err(failed)
 }
@@ -216,16 +216,6 @@ fn is_hung_up(polls: impl Iterator<Item = (bool, bool)>) -> bool {
         without <= POLLS_WITHOUT_TERMINAL
     });
     in_time.any(|(_, is_received)| is_received)
-}
-
-/// Reports whether the program was started with this signal ignored. Only Linux tells.
-fn is_ignored(signal: i32) -> bool {
-    let ignored = || {
-        let status = std::fs::read_to_string("/proc/self/status").ok()?;
-        let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
-        u64::from_str_radix(mask.trim(), 16).ok()
-    };
-    ignored().is_some_and(|mask| mask >> (signal - 1) & 1 == 1)
 }
 
 #[cfg(test)]

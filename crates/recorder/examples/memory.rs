@@ -18,10 +18,7 @@ use page::{Page, busy_scenario};
 
 /// Returns the memory of this process in bytes, or 0 if the system does not report it.
 fn resident_bytes() -> usize {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-    let kb = line.and_then(|line| line.trim().trim_end_matches(" kB").parse::<usize>().ok());
-    kb.unwrap_or(0) * 1024
+    os::resident_bytes(std::process::id()).unwrap_or(0) as usize
 }
 
 fn main() {

@@ -6,7 +6,6 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, Write};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::thread::{self, JoinHandle};
@@ -263,7 +262,7 @@ impl RotatingLog {
     /// Starts a new file if the log was renamed or deleted. Call this before a group of lines.
     fn find_file(&mut self) -> io::Result<()> {
         let open = self.file.get_ref().metadata()?;
-        let is_here = fs::metadata(&self.path).is_ok_and(|here| (here.dev(), here.ino()) == (open.dev(), open.ino()));
+        let is_here = fs::metadata(&self.path).is_ok_and(|here| os::file_id(&here) == os::file_id(&open));
         if is_here {
             self.bytes = open.len();
         } else {

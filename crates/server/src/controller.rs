@@ -5,10 +5,8 @@
 //! next to `cluster.toml`, which only containers with the same volume reach. A request is the number of a node. The answer is empty, or the
 //! reason why the node was not started.
 
-use std::fs::{self, Permissions};
+use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::os::unix::fs::PermissionsExt as _;
-use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,6 +14,7 @@ use std::time::Duration;
 use axum::body::{Body, to_bytes};
 use axum::http::{Method, Request, StatusCode, header};
 use hyper_util::rt::TokioIo;
+use os::LocalStream;
 use raft_core::NodeId;
 use serde_json::Value;
 
@@ -48,9 +47,8 @@ pub fn serve(file: &Path, engine: &Path) -> Result<(), String> {
     // A controller that was killed has left its socket.
     let _ = fs::remove_file(&socket);
     let failed = |error: std::io::Error| format!("{}: {error}", socket.display());
-    let listener = UnixListener::bind(&socket).map_err(failed)?;
-    // The page runs as another user.
-    fs::set_permissions(&socket, Permissions::from_mode(0o666)).map_err(failed)?;
+    // Every user can connect, because the page runs as another one.
+    let listener = os::listen_local(&socket).map_err(failed)?;
     tracing::info!("the controller starts nodes of the Compose project {}", project.name);
     loop {
         let (page, _) = listener.accept().map_err(failed)?;
@@ -64,7 +62,7 @@ pub fn serve(file: &Path, engine: &Path) -> Result<(), String> {
     }
 }
 
-fn answer(mut page: UnixStream, start: impl FnOnce(NodeId) -> Result<(), String>) -> std::io::Result<()> {
+fn answer(mut page: LocalStream, start: impl FnOnce(NodeId) -> Result<(), String>) -> std::io::Result<()> {
     const REQUEST_BYTES_MAX: u64 = 16;
     page.set_read_timeout(Some(PATIENCE))?;
     let mut request = String::new();
@@ -78,7 +76,7 @@ fn answer(mut page: UnixStream, start: impl FnOnce(NodeId) -> Result<(), String>
 
 /// Asks the controller to start a node. `config` is `cluster.toml`. Returns `None` if there is no controller.
 pub(crate) fn start(config: &Path, id: NodeId) -> Option<Result<(), String>> {
-    let mut controller = UnixStream::connect(socket_of(config)).ok()?;
+    let mut controller = os::connect_local(&socket_of(config)).ok()?;
     let mut request = || {
         controller.set_read_timeout(Some(PATIENCE))?;
         writeln!(controller, "{}", id.0)?;
@@ -138,7 +136,7 @@ impl Project {
     /// Sends a request to the engine. Returns its answer, or `null` if that is not JSON.
     fn request(&self, method: &Method, path: &str) -> Result<Value, String> {
         let exchange = async {
-            let stream = tokio::net::UnixStream::connect(&self.engine).await?;
+            let stream = tokio::net::TcpStream::from_std(os::connect_local_nonblocking(&self.engine)?)?;
             let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
             tokio::spawn(connection);
             let request = Request::builder().method(method).uri(path);

@@ -1,8 +1,7 @@
 //! The operations on files and folders that the data of nodes needs. Tests run them on a disk that fails at every step.
 
-use std::fs::{self, DirBuilder, File, TryLockError};
+use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::{DirBuilderExt, FileExt};
 use std::path::Path;
 
 use cluster::disk::{RawFile, Refusal};
@@ -58,7 +57,7 @@ impl FileSystem for System {
     }
 
     fn create_folder(&self, path: &Path) -> io::Result<()> {
-        DirBuilder::new().recursive(true).mode(0o700).create(path)
+        os::create_private_folder(path)
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -87,13 +86,13 @@ struct LogFile(File);
 
 impl RawFile for LogFile {
     fn write_at(&mut self, at: u64, bytes: &[u8]) -> Result<f64, Refusal> {
-        FileExt::write_at(&self.0, bytes, at)
+        os::write_at(&self.0, bytes, at)
             .map(as_count)
             .map_err(|error| refusal(&error))
     }
 
     fn read_at(&mut self, at: u64, into: &mut [u8]) -> Result<f64, Refusal> {
-        FileExt::read_at(&self.0, into, at)
+        os::read_at(&self.0, into, at)
             .map(as_count)
             .map_err(|error| refusal(&error))
     }

@@ -8,10 +8,9 @@
 mod settings;
 mod survey;
 
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
 use std::net::{IpAddr, TcpListener};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -369,12 +368,7 @@ fn write_durably(file: &Path, text: &str) -> Result<(), String> {
     Files::REAL.make_private(system::folder_of(file))?;
     let new = file.with_extension(format!("new-{}", std::process::id()));
     let write = || -> io::Result<()> {
-        let mut output = OpenOptions::new()
-            .write(true)
-            .create(true)
-            .truncate(true)
-            .mode(0o600)
-            .open(&new)?;
+        let mut output = os::private_file().write(true).create(true).truncate(true).open(&new)?;
         output.write_all(text.as_bytes())?;
         output.sync_all()?;
         fs::rename(&new, file)

@@ -3,7 +3,6 @@
 //! The page exchanges the same messages with the node as with a Web Worker. The node never waits for the page. Without a supervisor, nothing
 //! keeps unread messages when the node is killed. So the page can lack the last moments before a crash.
 
-use std::os::unix::net::UnixStream;
 use std::sync::mpsc::SyncSender;
 
 use axum::extract::ws::{Message, WebSocket};
@@ -76,7 +75,7 @@ impl Observers {
 /// Forwards messages between the page and the node.
 async fn exchange_messages(node: &SyncSender<Arrival>, socket: &mut WebSocket) -> Result<(), Refusal> {
     let refused = |error: std::io::Error| Refusal(format!("the system provides no socket for the page: {error}"));
-    let (mut output, port) = UnixStream::pair().map_err(refused)?;
+    let (mut output, port) = os::socket_pair().map_err(refused)?;
     let mut port = Some(port);
     let (sender, mut messages) = mpsc::channel(MESSAGES_MAX);
     system::spawn("observer", move || {

@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::iter;
-use std::os::unix::net::UnixStream;
 use std::rc::Rc;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
@@ -12,6 +11,7 @@ use cluster::protocol::ToNode;
 use cluster::record::TapeSegment;
 use cluster::run_loop::{self, Platform};
 use cluster::storage::Storage;
+use os::LocalStream;
 use raft_core::NodeId;
 
 use crate::peers::Peers;
@@ -19,10 +19,10 @@ use crate::supervision::{Kind, NodeStreamWriter};
 
 /// Something that reached the process and that the node has not processed yet. Only [`ToNode::Boot`] has a port: it leads to the page that
 /// attaches to the node.
-pub(crate) type Arrival = run_loop::Arrival<UnixStream>;
+pub(crate) type Arrival = run_loop::Arrival<LocalStream>;
 
 /// Returns the messages of a page or of the supervisor, as the run loop takes them. `port` goes with the message to boot.
-pub(crate) fn arrivals(batch: Batch<ToNode>, port: &mut Option<UnixStream>) -> impl Iterator<Item = Arrival> {
+pub(crate) fn arrivals(batch: Batch<ToNode>, port: &mut Option<LocalStream>) -> impl Iterator<Item = Arrival> {
     let messages = batch.messages.into_iter().map(|message| {
         let port = port.take_if(|_| matches!(message, ToNode::Boot(_)));
         Arrival::Message(Box::new(message), port)
@@ -63,7 +63,7 @@ pub(crate) struct ProcessPlatform {
 }
 
 impl Platform for ProcessPlatform {
-    type Port = UnixStream;
+    type Port = LocalStream;
     type Storage = Box<dyn Storage>;
 
     fn wall_ms(&self) -> f64 {
@@ -71,7 +71,7 @@ impl Platform for ProcessPlatform {
     }
 
     /// Does nothing: a process reaches its peers by the network, not by ports of the page.
-    fn connect(&mut self, _: NodeId, _: UnixStream) {}
+    fn connect(&mut self, _: NodeId, _: LocalStream) {}
 
     fn send(&mut self, peer: NodeId, frame: &[u8]) {
         self.peers.send(peer, frame);

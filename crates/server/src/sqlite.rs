@@ -12,7 +12,6 @@ mod tables;
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -319,11 +318,11 @@ fn write_in_place(path: &Path) -> io::Result<()> {
     let mut part = vec![0; 1 << 20];
     let mut at = 0;
     loop {
-        let read = file.read_at(&mut part, at)?;
+        let read = os::read_at(&file, &mut part, at)?;
         if read == 0 {
             return file.sync_data();
         }
-        file.write_all_at(&part[..read], at)?;
+        os::write_all_at(&file, &part[..read], at)?;
         at += read as u64;
     }
 }
@@ -361,6 +360,9 @@ fn connect(location: &DatabaseLocation, flags: OpenFlags) -> Result<Connection, 
         None => Connection::open_with_flags(location.name_for_sqlite(), flags)?,
     };
     connection.busy_timeout(BUSY)?;
+    // On macOS, `fsync` leaves the data in the disk's cache. With this, commits and checkpoints use `F_FULLFSYNC` (`sqlite3PagerSetFlags` in
+    // `sqlite3.c`). Other systems ignore it.
+    connection.pragma_update(None, "fullfsync", true)?;
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true)?;
     Ok(connection)
 }
@@ -546,5 +548,25 @@ impl From<SqliteError> for DiskError {
                 },
             },
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// No other test could notice a missing pragma, because only macOS uses it.
+    #[test]
+    fn every_connection_asks_for_full_flushes() {
+        let folder = tempfile::tempdir().unwrap();
+        let location = DatabaseLocation {
+            path: folder.path().join("node.db"),
+            vfs: None,
+        };
+        let connection = connect(&location, OpenFlags::default()).unwrap();
+        assert_eq!(
+            connection.pragma_query_value(None, "fullfsync", |row| row.get(0)),
+            Ok(true)
+        );
     }
 }

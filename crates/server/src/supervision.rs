@@ -8,8 +8,8 @@
 //! the same messages ([`crate::observers`]).
 
 use std::io::{self, ErrorKind, Read, Write};
-use std::os::fd::AsFd;
-use std::os::unix::net::UnixStream;
+
+use os::LocalStream;
 
 /// The number of bytes that wait in the node for a reader that does not read, before the stream is closed.
 const UNSENT_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -42,7 +42,7 @@ pub(crate) enum StreamLevel {
 /// Call [`NodeStreamWriter::write`] for each message, and [`NodeStreamWriter::send_waiting`] once a turn.
 #[derive(Debug, Default)]
 pub(crate) struct NodeStreamWriter {
-    socket: Option<UnixStream>,
+    socket: Option<LocalStream>,
     unsent: Vec<u8>,
     level: StreamLevel,
 }
@@ -54,7 +54,7 @@ impl NodeStreamWriter {
     /// Standard output is not a socket.
     pub(crate) fn from_stdout() -> io::Result<NodeStreamWriter> {
         let mut stream = NodeStreamWriter::default();
-        stream.connect(UnixStream::from(io::stdout().as_fd().try_clone_to_owned()?))?;
+        stream.connect(os::stdout_as_socket()?)?;
         Ok(stream)
     }
 
@@ -62,7 +62,7 @@ impl NodeStreamWriter {
     ///
     /// # Errors
     /// The system does not allow writes that never wait.
-    pub(crate) fn connect(&mut self, socket: UnixStream) -> io::Result<()> {
+    pub(crate) fn connect(&mut self, socket: LocalStream) -> io::Result<()> {
         self.close();
         socket.set_nonblocking(true)?;
         self.socket = Some(socket);

@@ -7,8 +7,6 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufReader, Write};
 use std::net::Shutdown;
-use std::os::fd::OwnedFd;
-use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus};
 use std::sync::mpsc::{SyncSender, TrySendError};
@@ -20,6 +18,7 @@ use cluster::batch::Batch;
 use cluster::codec::{self, MESSAGE_BYTES_MAX};
 use cluster::protocol::ToNode;
 use netem::LinkSettings;
+use os::LocalStream;
 use raft_core::{MEMBERS_MAX, NodeId};
 use tokio::sync::mpsc;
 
@@ -59,7 +58,7 @@ pub struct Supervisor {
 struct RunningNode {
     boot: u32,
     child: Child,
-    input: UnixStream,
+    input: LocalStream,
     page: Arc<Mutex<Option<AttachedPage>>>,
 }
 
@@ -163,10 +162,10 @@ impl Supervisor {
     fn spawn_process(&mut self, id: NodeId, supervised: Supervised) -> io::Result<RunningNode> {
         let log = self.error_log(id);
         fs::create_dir_all(log.parent().unwrap_or(Path::new(".")))?;
-        let (input, stdin) = UnixStream::pair()?;
+        let (input, stdin) = os::socket_pair()?;
         // The page and the other nodes must not wait for a node that does not read.
         input.set_write_timeout(Some(SEND_MAX))?;
-        let (output, stdout) = UnixStream::pair()?;
+        let (output, stdout) = os::socket_pair()?;
         let (node, boot) = (id, supervised.boot);
         if let Some(recorder) = &self.recorder {
             // The recorder may have ended.
@@ -181,8 +180,8 @@ impl Supervisor {
             .arg("--config")
             .arg(&self.config)
             .env_remove(DATA_VARIABLE)
-            .stdin(OwnedFd::from(stdin))
-            .stdout(OwnedFd::from(stdout))
+            .stdin(os::socket_as_stdio(stdin)?)
+            .stdout(os::socket_as_stdio(stdout)?)
             .stderr(File::create(&log)?)
             .spawn()?;
         let page = Arc::default();
@@ -330,7 +329,7 @@ impl Drop for Supervisor {
 /// Forwards the messages of a node to the attached page, and its inputs also to the recorder, until the node ends.
 fn forward_output(
     (node, boot): (NodeId, u32),
-    output: UnixStream,
+    output: LocalStream,
     page: &Mutex<Option<AttachedPage>>,
     recorder: Option<&SyncSender<RecorderMessage>>,
 ) {

@@ -44,9 +44,7 @@ pub(crate) fn random<const BYTES: usize>() -> Result<[u8; BYTES], String> {
 /// # Errors
 /// The system does not report it.
 pub fn name() -> Result<String, String> {
-    let name = std::fs::read_to_string("/proc/sys/kernel/hostname");
-    let name = name.map_err(|error| format!("the name of this machine is unknown: {error}"))?;
-    Ok(name.trim().to_owned())
+    os::host_name().map_err(|error| format!("the name of this machine is unknown: {error}"))
 }
 
 /// Reads a text file of at most [`FILE_BYTES_MAX`] bytes. The limit also holds for devices and pipes, which report no length.

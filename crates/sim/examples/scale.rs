@@ -233,10 +233,8 @@ fn fastest_ms<T>(mut work: impl FnMut() -> Result<T>) -> Result<f64> {
 
 /// Returns the most memory that this process has used, if the system reports it.
 fn peak_memory() -> Option<Figure> {
-    let status = fs::read_to_string("/proc/self/status").ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
-    let kibibytes: f64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
-    Some(figure("peak memory of the process", "MB", kibibytes * 1024.0 / 1e6))
+    let bytes = os::usage(process::id()).peak_memory_bytes?;
+    Some(figure("peak memory of the process", "MB", bytes as f64 / 1e6))
 }
 
 /// Creates requests. Sessions and queues take turns.

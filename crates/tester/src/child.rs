@@ -1,15 +1,12 @@
 //! One node as a child process, with threads for its three pipes.
 
 use std::ffi::OsString;
-use std::hash::{BuildHasher, RandomState};
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::os::unix::process::CommandExt;
-use std::process::{self, Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 use std::sync::mpsc::{self, SyncSender};
 use std::thread;
 
-use nix::sys::signal::{Signal, killpg};
-use nix::unistd::Pid;
+use os::ProcessGroup;
 
 /// The longest line. An append can have a whole log.
 const LINE_BYTES_MAX: u64 = 16 << 20;
@@ -18,17 +15,6 @@ const WAITING_MAX: usize = 4_096;
 
 /// The variable that marks all processes of a node. Some leave its process group, as `timeout` and `setsid` do.
 const MARK: &str = "FTQUEUE_TEST_NODE";
-
-/// Kills a process group and all processes with a mark, when its own standard input ends. The system closes that even if this program is
-/// killed. A process can start another one during the search, so that is repeated.
-const WATCHDOG: &str = r#"
-read -r _
-kill -s KILL -- "-$1"
-for _ in 1 2 3 4 5 6 7 8; do
-    marked=$(grep -lsF -- "$2" /proc/[0-9]*/environ | cut -d/ -f3)
-    [ -n "$marked" ] || break
-    kill -s KILL $marked
-done"#;
 
 /// What a child has written.
 pub(crate) enum Output {
@@ -44,8 +30,7 @@ pub(crate) enum Output {
 
 /// A running node. Dropping it kills its process, and all that this has started.
 pub(crate) struct Child {
-    process: process::Child,
-    watchdog: process::Child,
+    group: ProcessGroup,
     input: SyncSender<String>,
 }
 
@@ -56,31 +41,17 @@ impl Child {
         send: impl Fn(Output) -> bool + Clone + Send + 'static,
     ) -> io::Result<Child> {
         let (program, arguments) = command.split_first().ok_or(io::ErrorKind::NotFound)?;
-        let mut process = Command::new(program);
-        let mark = format!("{:016x}", RandomState::new().hash_one(process::id()));
-        process.args(arguments).env(MARK, &mark).process_group(0);
-        let mut process = process
+        let mut command = Command::new(program);
+        command.args(arguments);
+        command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()?;
-        let mut watchdog = Command::new("/bin/sh");
-        watchdog
-            .args(["-c", WATCHDOG, "ftq-watchdog", &process.id().to_string(), &mark])
-            .process_group(0);
-        let watchdog = watchdog
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn();
-        let watchdog = watchdog.inspect_err(|_| drop(process.kill().and_then(|()| process.wait())))?;
+            .stderr(Stdio::piped());
+        let mut group = ProcessGroup::start(&mut command, MARK)?;
+        let process = &mut group.leader;
         let pipes = (process.stdin.take(), process.stdout.take(), process.stderr.take());
         let (input, waiting) = mpsc::sync_channel::<String>(WAITING_MAX);
-        let child = Child {
-            process,
-            watchdog,
-            input,
-        };
+        let child = Child { group, input };
         let (Some(mut stdin), Some(stdout), Some(stderr)) = pipes else {
             unreachable!("all three are pipes");
         };
@@ -109,26 +80,12 @@ impl Child {
 
     /// Suspends its processes, or lets them continue.
     pub(crate) fn set_paused(&self, is_paused: bool) {
-        self.signal(if is_paused { Signal::SIGSTOP } else { Signal::SIGCONT });
-    }
-
-    fn signal(&self, signal: Signal) {
-        // The only error is that all processes of the group have ended.
-        let _ = killpg(Pid::from_raw(self.process.id() as i32), signal);
+        self.group.set_paused(is_paused);
     }
 
     /// Returns how its process has ended, if it has.
     pub(crate) fn status(&mut self) -> Option<ExitStatus> {
-        self.process.try_wait().ok().flatten()
-    }
-}
-
-impl Drop for Child {
-    fn drop(&mut self) {
-        self.signal(Signal::SIGKILL);
-        // Waiting closes its standard input.
-        let _ = self.watchdog.wait();
-        let _ = self.process.kill().and_then(|()| self.process.wait());
+        self.group.leader.try_wait().ok().flatten()
     }
 }
 

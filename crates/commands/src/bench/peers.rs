@@ -21,9 +21,10 @@ pub(super) fn start(arguments: &[&str]) -> Result<Child, String> {
 /// # Errors
 /// It is not installed. The error continues a sentence, like that of [`start`].
 pub(super) fn find() -> Result<PathBuf, String> {
-    let beside = std::env::current_exe().map(|ftq| ftq.with_file_name(PEERS));
+    let name = format!("{PEERS}{}", std::env::consts::EXE_SUFFIX);
+    let beside = std::env::current_exe().map(|ftq| ftq.with_file_name(&name));
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let on_path = std::env::split_paths(&path).map(|folder| folder.join(PEERS));
+    let on_path = std::env::split_paths(&path).map(|folder| folder.join(&name));
     let found = beside.into_iter().chain(on_path).find(|file| file.is_file());
     found.ok_or_else(|| {
         format!(

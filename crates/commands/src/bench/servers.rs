@@ -24,7 +24,6 @@ use self::ours::Ours;
 use super::peers;
 use crate::args::BenchServers;
 use crate::exit::Exit;
-use crate::memory::resident_bytes;
 use crate::out;
 use crate::progress::Line;
 use crate::signals::Signals;
@@ -160,8 +159,7 @@ impl Row {
         };
         thread::sleep(IDLE);
         let processes = cluster.processes().into_iter();
-        self.idle_bytes
-            .extend(processes.filter_map(|process| resident_bytes(&process.to_string())));
+        self.idle_bytes.extend(processes.filter_map(os::resident_bytes));
         for (cell, clients) in self.cells.iter_mut().zip(CLIENTS) {
             let (began, time) = (Instant::now(), Duration::from_secs(args.seconds.into()));
             cell.latencies.extend(cluster.load(clients, time, signals)?);

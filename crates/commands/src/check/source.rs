@@ -1,7 +1,7 @@
 //! Loads the files that a command names: a run of our own, or those of another Raft.
 
 use std::io::{Read, stdin};
-use std::path::{Path, PathBuf};
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 use foreign::{BYTES_MAX, FILES_MAX, Files};
 use recorder::ReplayedRun;
@@ -52,7 +52,9 @@ pub(crate) fn read(paths: &[PathBuf]) -> Result<Source, String> {
     }
     let mut all = Files::default();
     for path in &found {
-        let (name, bytes) = (path.display().to_string(), load(path)?);
+        // The readers find nodes and keys in the names of folders, and expect slashes between them.
+        let name = path.display().to_string().replace(MAIN_SEPARATOR, "/");
+        let bytes = load(path)?;
         if found.len() == 1
             && [RECORDED, &sim::file::MAGIC[..]]
                 .iter()

@@ -1,7 +1,6 @@
 //! Describes the conditions of an evaluation, for people who repeat it.
 
 use std::env;
-use std::fs;
 use std::path::Path;
 use std::thread;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -32,16 +31,7 @@ pub(super) struct Conditions {
 impl Conditions {
     /// Collects the current conditions.
     pub(super) fn collect(build: &Build) -> Conditions {
-        let line_of = |file: &str, name: &str| {
-            let text = fs::read_to_string(file).unwrap_or_default();
-            let line = text
-                .lines()
-                .find_map(|line| line.strip_prefix(name))
-                .unwrap_or_default();
-            line.trim_start_matches([':', '\t', ' ']).to_owned()
-        };
-        let kilobytes = line_of("/proc/meminfo", "MemTotal");
-        let release = fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
+        let machine = os::machine();
         Conditions {
             command: command(),
             version: build.version,
@@ -50,10 +40,10 @@ impl Conditions {
             began_s: SystemTime::now()
                 .duration_since(UNIX_EPOCH)
                 .map_or(0, |since| since.as_secs()),
-            processor: line_of("/proc/cpuinfo", "model name"),
+            processor: machine.processor.unwrap_or_default(),
             processors: thread::available_parallelism().map_or(1, Into::into),
-            memory_bytes: kilobytes.trim_end_matches(" kB").parse::<u64>().unwrap_or(0) * 1024,
-            system: format!("{} {}", env::consts::OS, release.trim()),
+            memory_bytes: machine.memory_bytes.unwrap_or(0),
+            system: format!("{} {}", env::consts::OS, machine.release.unwrap_or_default()),
         }
     }
 
@@ -68,21 +58,18 @@ impl Conditions {
 
     /// Describes the machine.
     pub(super) fn machine(&self) -> String {
-        format!(
-            "{} × {}, {:.0} GB of memory, {}",
-            self.processors,
-            self.processor,
-            self.memory_bytes as f64 / 1e9,
-            self.system
-        )
+        let memory = match self.memory_bytes {
+            0 => String::new(),
+            bytes => format!(", {:.0} GB of memory", bytes as f64 / 1e9),
+        };
+        format!("{} × {}{memory}, {}", self.processors, self.processor, self.system)
     }
 }
 
 /// Returns the command line of this process, quoted for a shell.
 fn command() -> String {
-    let args = env::args_os().skip(1).map(|arg| arg.to_string_lossy().into_owned());
-    let args: Vec<String> = args.collect();
-    let quoted = shlex::try_join(args.iter().map(String::as_str)).unwrap_or_else(|_| args.join(" "));
+    let args = env::args_os().skip(1).map(|arg| os::quote(&arg.to_string_lossy()));
+    let quoted = args.collect::<Vec<_>>().join(" ");
     let program = env::args_os().next().unwrap_or_default();
     let name = Path::new(&program)
         .file_name()

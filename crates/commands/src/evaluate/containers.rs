@@ -3,7 +3,6 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fs;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
@@ -34,7 +33,8 @@ impl Containers {
     pub(super) fn new(folder: &Path, scenario: &Scenario, image: &str) -> Result<Containers, String> {
         let failed = |error: std::io::Error| format!("{}: {error}", folder.display());
         let folder = folder.canonicalize().map_err(failed)?;
-        let owner = fs::metadata(&folder).map_err(failed)?;
+        let owner = os::owner(&fs::metadata(&folder).map_err(failed)?);
+        let (user, group) = owner.ok_or_else(|| format!("`--against compose` {}", os::NEEDS_UNIX))?;
         let addresses = config::free_addresses(scenario.nodes.into()).map_err(|error| error.to_string())?;
         let named = addresses
             .iter()
@@ -49,7 +49,7 @@ impl Containers {
                 "image": image,
                 "command": ["node", "--id", id.to_string(), "--listen", "0.0.0.0"],
                 "environment": { "FTQUEUE_CONFIG": "/data/cluster.toml", "FTQUEUE_DATA": "/data" },
-                "user": format!("{}:{}", owner.uid(), owner.gid()),
+                "user": format!("{user}:{group}"),
                 "ports": [format!("127.0.0.1:{port}:{port}")],
                 "volumes": [{ "type": "bind", "source": folder, "target": "/data" }],
             });
@@ -142,6 +142,10 @@ impl Nodes for Containers {
     }
 
     fn process(&self, id: NodeId) -> Option<u32> {
+        // Elsewhere, containers run in a virtual machine, and their ids would name other processes of this one.
+        if !os::IS_LINUX {
+            return None;
+        }
         if let Some(process) = self.processes.borrow().get(&id) {
             return Some(*process);
         }

@@ -4,7 +4,6 @@
 //! waiting time: a client that waited for each answer would send less while the cluster stalls, and would measure only a few slow answers.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Sender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,18 +16,14 @@ use server::cluster_client::{ClusterClient, ClusterEvent};
 use server::config::ClusterConfig;
 use ureq::Agent;
 
-use super::machine::Ticks;
 use super::measurement::{ANSWER_MAX, Counts, Measurement};
 use super::scenario::Scenario;
-use crate::memory::status_bytes;
 use crate::signals::Signals;
 
 /// The time that the nodes have to elect their first leader.
 const START_MAX: Duration = Duration::from_secs(60);
 /// The interval at which the state of the cluster is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
-/// The unit in which Linux reports processor time.
-const TICK: Duration = Duration::from_millis(10);
 
 /// The nodes of a measured cluster. They stop when this value is dropped.
 pub(super) trait Nodes {
@@ -93,7 +88,7 @@ pub(super) fn measure(
     for id in config.members() {
         before.add(&all_counts(nodes, id, &count));
     }
-    let ticks = Ticks::now();
+    let ticks = os::processor_ticks();
     let (results, received) = mpsc::channel();
     let started_load = Instant::now();
     let stops = AtomicBool::new(false);
@@ -125,7 +120,7 @@ pub(super) fn measure(
         supervised
     })?;
     turn.stolen = ticks
-        .zip(Ticks::now())
+        .zip(os::processor_ticks())
         .map(|(before, after)| after.stolen_since(before));
     if signals.received() {
         return Ok(None);
@@ -282,23 +277,12 @@ pub(super) fn push_of(scenario: &Scenario, queues: &[QueueId], push: usize) -> W
 fn all_counts(nodes: &dyn Nodes, id: NodeId, count: &dyn Fn(NodeId) -> Option<(Counts, bool)>) -> Counts {
     let mut counts = count(id).map_or_else(Counts::default, |(counts, _)| counts);
     if let Some(process) = nodes.process(id) {
-        let of = |file: &str| fs::read_to_string(format!("/proc/{process}/{file}")).unwrap_or_default();
-        counts.disk_bytes = of("io")
-            .lines()
-            .find_map(|line| line.strip_prefix("write_bytes: ")?.parse().ok());
-        counts.processor = ticks(&of("stat")).map(|ticks| TICK * ticks);
-        counts.memory_bytes = status_bytes(&process.to_string(), "VmHWM:");
+        let usage = os::usage(process);
+        counts.disk_bytes = usage.disk_bytes;
+        counts.processor = usage.processor;
+        counts.memory_bytes = usage.peak_memory_bytes;
     }
     counts
-}
-
-/// Returns the processor time of a process in ticks, in user mode and in the kernel. `stat` is the content of `/proc/PID/stat`.
-fn ticks(stat: &str) -> Option<u32> {
-    // The name of the process comes before this, and can have spaces and parentheses.
-    let (_, fields) = stat.rsplit_once(") ")?;
-    let mut times = fields.split(' ').skip(11);
-    let (user, kernel): (u32, u32) = (times.next()?.parse().ok()?, times.next()?.parse().ok()?);
-    Some(user + kernel)
 }
 
 /// Reads the metrics of a node. Returns its counters, and whether it is the leader.
@@ -339,7 +323,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn metrics_and_processor_times_are_parsed() {
+    fn metrics_are_parsed() {
         let (counts, is_leader) = parse_metrics(
             "# TYPE ftqueue_leads gauge\nftqueue_leads 1\nftqueue_messages_sent_total{kind=\"heartbeat\"} 12\n\
              ftqueue_messages_lost_total 3\nftqueue_messages_dropped_total 1\nftqueue_bytes_sent_total 900\n# EOF\n",
@@ -348,10 +332,6 @@ mod tests {
         assert_eq!(
             (counts.messages["heartbeat"], counts.lost, counts.wire_bytes),
             (12, 4, 900)
-        );
-        assert_eq!(
-            ticks("7 (a (b) c) S 1 7 7 0 -1 4194560 100 0 0 0 25 17 0 0 20 0 5 0 1"),
-            Some(42)
         );
     }
 }

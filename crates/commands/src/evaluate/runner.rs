@@ -5,7 +5,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use server::activity;
@@ -100,7 +99,8 @@ impl EvaluationRunner<'_> {
             let measured = simulated::measure(&run, self.lasts)?;
             return Ok((!self.signals.received()).then_some(measured));
         }
-        flush_caches();
+        // Otherwise the next turn would wait for the writes that the last one left in the cache.
+        os::flush_all_files();
         let folder = self.data_folder()?;
         let flush = machine::flush_of(folder.path());
         let mut nodes: Box<dyn Nodes> = if against == Against::Compose {
@@ -141,12 +141,6 @@ impl EvaluationRunner<'_> {
         }
         Ok(())
     }
-}
-
-/// Lets the system write everything to disk that the last turn left in its cache. Otherwise the next turn would wait for that.
-fn flush_caches() {
-    // Without the program `sync`, the figures vary a little more.
-    let _ = Command::new("sync").status();
 }
 
 fn copy(from: &Path, to: &Path) -> Result<(), String> {

@@ -7,13 +7,12 @@ use std::slice;
 use std::sync::atomic::{Ordering, fence};
 use std::time::Duration;
 
+use os::QUOTA_EXCEEDED;
 use rusqlite::ffi;
 
 use crate::shared::{Hold, Share, unless_busy};
 use crate::{CrashDisk, Operation, Step, tree};
 
-/// The number of the error EDQUOT.
-const QUOTA_EXCEEDED: c_int = if cfg!(target_os = "linux") { 122 } else { 69 };
 /// The number of the error EIO.
 const IO_ERROR: c_int = 5;
 /// The lock in the shared memory that a checkpoint holds (`WAL_CKPT_LOCK` in `sqlite3.c`).

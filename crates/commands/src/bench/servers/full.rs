@@ -10,7 +10,6 @@ use tempfile::TempDir;
 
 use super::ours::Ours;
 use super::{RunningCluster as _, median};
-use crate::memory::resident_bytes;
 use crate::signals::Signals;
 
 /// The measured numbers of items.
@@ -51,7 +50,7 @@ pub(super) fn measure(dir: &Path, items: usize, signals: &Signals) -> Result<Ful
     }
     let memory = |cluster: &Ours| {
         let processes = cluster.processes().into_iter();
-        processes.filter_map(|id| resident_bytes(&id.to_string())).max()
+        processes.filter_map(os::resident_bytes).max()
     };
     let (mut node_bytes, mut starts) = (memory(&cluster), Vec::new());
     for _ in 0..STARTS {
