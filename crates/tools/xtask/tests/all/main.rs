@@ -7,3 +7,4 @@ mod modules;
 mod server;
 mod signals;
 mod sources;
+mod systems;
