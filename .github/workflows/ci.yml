@@ -27,3 +27,22 @@ jobs:
           echo "$(go env GOPATH)/bin" >> "$GITHUB_PATH"
       # Only root can install the missing packages and mount the disks of the endurance test.
       - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "CARGO_HOME=$HOME/.cargo" CI=true .ci/run
+
+  # The tests need Linux. On the other systems, this installs `ftq` as the README says, and runs its commands once.
+  install:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { runner: windows-2025, system: windows }
+          - { runner: macos-15, system: unix }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: rustup update stable --no-self-update
+      - run: cargo install --locked --path crates/cli
+      - run: .github/smoke-test.sh ${{ matrix.system }}
+        shell: bash
