@@ -41,11 +41,11 @@ use {windows as kernel, windows as system};
 pub use kernel::{has_desktop, host_name, lock_holder, machine, processor_ticks, resident_bytes, run_main, usage};
 pub use reports::{Machine, Process, ProcessorTicks, Usage};
 pub use system::{
-    HANGUP, LocalListener, LocalStream, ProcessGroup, QUOTA_EXCEEDED, Wakeup, connect_local, connect_local_nonblocking,
+    HANGUP, LocalListener, LocalStream, ProcessGroup, Wakeup, connect_local, connect_local_nonblocking,
     create_private_folder, descendants, enable_escape_codes, end_child, end_descendants, end_descendants_on_signal,
     file_id, flush_all_files, has_terminal, is_ignored, is_root, listen_local, lock_folder, owner, private_file, quote,
-    read_at, signal_flags, socket_as_stdio, socket_pair, state_folder, stdout_as_socket, wait_if_ending, write_all_at,
-    write_at,
+    read_at, set_disk_error, set_quota_error, signal_flags, socket_as_stdio, socket_pair, state_folder,
+    stdout_as_socket, wait_if_ending, write_all_at, write_at,
 };
 
 /// Whether this system is Linux, macOS or another Unix.

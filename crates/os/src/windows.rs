@@ -17,8 +17,6 @@ use crate::NEEDS_UNIX;
 use crate::reports::{Machine, Process, ProcessorTicks, Usage};
 pub use crate::windows_shell::quote;
 
-/// The number of the error `ERROR_DISK_QUOTA_EXCEEDED`.
-pub const QUOTA_EXCEEDED: i32 = 1295;
 /// Windows sends no signal when a console closes: it ends the processes.
 pub const HANGUP: Option<i32> = None;
 
@@ -27,6 +25,8 @@ const STACK_BYTES: usize = 8 << 20;
 /// The interval at which a sleeping thread checks for a wake-up.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const ERROR_SHARING_VIOLATION: i32 = 32;
+const ERROR_IO_DEVICE: u32 = 1117;
+const ERROR_DISK_QUOTA_EXCEEDED: u32 = 1295;
 const FILE_FLAG_DELETE_ON_CLOSE: u32 = 0x0400_0000;
 
 /// Returns the error of a call that Windows does not have.
@@ -103,6 +103,23 @@ pub fn resident_bytes(_process: u32) -> Option<u64> {
 /// Returns no figure: processes are measured only on Unix.
 pub fn usage(_process: u32) -> Usage {
     Usage::default()
+}
+
+#[allow(unsafe_code)]
+#[link(name = "kernel32")]
+unsafe extern "system" {
+    // SAFETY: this is the declaration of `errhandlingapi.h`, and the call accepts every number.
+    safe fn SetLastError(code: u32);
+}
+
+/// Makes a used-up quota the last error of this thread.
+pub fn set_quota_error() {
+    SetLastError(ERROR_DISK_QUOTA_EXCEEDED);
+}
+
+/// Makes a failed disk the last error of this thread.
+pub fn set_disk_error() {
+    SetLastError(ERROR_IO_DEVICE);
 }
 
 /// Returns options for a file that inherits the permissions of its folder. In the user's profile, no other user can read it.

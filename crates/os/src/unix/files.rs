@@ -6,8 +6,15 @@ use std::os::unix::fs::{DirBuilderExt as _, FileExt as _, MetadataExt as _, Open
 use std::path::Path;
 use std::process::Command;
 
-/// The number of the error that a write gets if the user's quota is used up.
-pub const QUOTA_EXCEEDED: i32 = nix::libc::EDQUOT;
+/// Makes a used-up quota the last error of this thread, as a refused write does. A simulated file system needs this.
+pub fn set_quota_error() {
+    nix::errno::Errno::EDQUOT.set();
+}
+
+/// Makes a failed disk the last error of this thread, like [`set_quota_error`].
+pub fn set_disk_error() {
+    nix::errno::Errno::EIO.set();
+}
 
 /// Returns options for a file that only its owner can read, if they create it.
 pub fn private_file() -> OpenOptions {

@@ -7,23 +7,13 @@ use std::slice;
 use std::sync::atomic::{Ordering, fence};
 use std::time::Duration;
 
-use os::QUOTA_EXCEEDED;
 use rusqlite::ffi;
 
 use crate::shared::{Hold, Share, unless_busy};
 use crate::{CrashDisk, Operation, Step, tree};
 
-/// The number of the error EIO.
-const IO_ERROR: c_int = 5;
 /// The lock in the shared memory that a checkpoint holds (`WAL_CKPT_LOCK` in `sqlite3.c`).
 const CHECKPOINT_LOCK: c_int = 1;
-
-unsafe extern "C" {
-    /// Returns the address of this thread's last error of the system.
-    #[cfg_attr(target_os = "linux", link_name = "__errno_location")]
-    #[cfg_attr(not(target_os = "linux"), link_name = "__error")]
-    fn errno() -> *mut c_int;
-}
 
 /// An open file, as SQLite stores it. SQLite's own part must come first.
 #[repr(C)]
@@ -182,15 +172,13 @@ unsafe extern "C" fn write(file: *mut ffi::sqlite3_file, bytes: *const c_void, c
     // SAFETY: SQLite passes `count` bytes.
     let (bytes, (disk, name)) = unsafe { (slice::from_raw_parts(bytes.cast::<u8>(), count as usize), of(file)) };
     if disk.fails(Operation::Write, name) {
-        // SAFETY: the address is valid for the whole life of this thread.
-        unsafe { *errno() = IO_ERROR };
+        os::set_disk_error();
         ffi::SQLITE_IOERR_WRITE
     } else if disk.write(name, at as usize, bytes) {
         ffi::SQLITE_OK
     } else if disk.is_over_quota() {
         // As SQLite's own file system does it: `unixWrite` returns SQLITE_FULL only for ENOSPC.
-        // SAFETY: the address is valid for the whole life of this thread.
-        unsafe { *errno() = QUOTA_EXCEEDED };
+        os::set_quota_error();
         ffi::SQLITE_IOERR_WRITE
     } else {
         ffi::SQLITE_FULL
