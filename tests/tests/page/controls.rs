@@ -31,7 +31,7 @@ fn three_nodes_report_what_they_do_and_serve_over_bad_links() {
 
 #[test]
 fn the_cluster_runs_at_the_speed_that_the_page_shows() {
-    drive("?nodes=3&speed=0.1", |page| {
+    drive("?speed=0.1", |page| {
         time_stands_steps_and_runs_slowly(page);
         response_times_are_in_the_time_of_the_cluster(page);
         defaults_change_the_speed_of_the_clock(page);

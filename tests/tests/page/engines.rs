@@ -38,7 +38,12 @@ fn a_visit() {
         page.eval(&format!(
             "document.querySelector('[aria-label^=\"Node {leader},\"]').click()"
         ));
-        let branch = eventually(20.0, "a branch", || {
+        let seconds_max = if Engine::of_environment() == Engine::WebKit {
+            20.0
+        } else {
+            5.0
+        };
+        let branch = eventually(seconds_max, "a branch", || {
             Some(past(page)).filter(|shown| shown["run"].as_u64() > Some(0))
         });
         shown = look(page, branch["end_us"].as_u64().unwrap() - 300_000);

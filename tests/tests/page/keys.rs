@@ -38,7 +38,7 @@ fn nothing_happens(page: &Page, before: &[u32]) {
 
 #[test]
 fn keys_control_the_nodes_now_and_in_the_past_until_they_are_switched_off() {
-    drive("?nodes=3", |page| {
+    drive("", |page| {
         keys_do_what_the_mouse_does(page);
         an_instant_that_is_none_is_refused(page);
         the_past_is_paused_and_resumed_by_key_and_a_script_is_told_where_it_asked(page);
@@ -49,7 +49,7 @@ fn keys_control_the_nodes_now_and_in_the_past_until_they_are_switched_off() {
 /// Firefox runs this test too, so its steps use no command that only Chromium has.
 #[test]
 fn a_key_acts_only_where_the_focus_is() {
-    drive("?nodes=3", |page| {
+    drive("", |page| {
         digits_crash_nobody_from_elsewhere(page);
         enter_and_escape_that_end_a_composition_are_the_input_methods(page);
         a_tooltips_key_works_where_the_tooltip_is(page);

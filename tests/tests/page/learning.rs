@@ -166,10 +166,10 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
             page.eval("return document.querySelector('.lesson-tools a').href"),
             "https://github.com/etcd-io/etcd/issues/741"
         );
-        assert_eq!(
-            page.eval("return document.querySelector('.lesson-features .warn').hidden"),
-            true
-        );
+        let is_hidden = || page.eval("return document.querySelector('.lesson-features .warn').hidden") == true;
+        assert!(is_hidden());
+        page.tap("[data-do=lesson-next]");
+        eventually(30.0, "the label", || (!is_hidden()).then_some(()));
     });
 }
 

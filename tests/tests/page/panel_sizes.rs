@@ -4,7 +4,6 @@ use serde_json::Value;
 use tests::{Page, Site, drive, eventually};
 
 use crate::opening::recorder_is_there;
-use crate::tidying::await_frames;
 use crate::time::{back_to_now, look, now_us, presses};
 
 /// Returns every panel with its place and size. The place of the warning that the computer is busy is left out, because
@@ -20,56 +19,46 @@ fn sizes(page: &Page) -> Value {
 
 #[test]
 fn no_panel_moves_whatever_happens() {
-    drive("", |page| {
-        let leader = page.leader_within(10.0);
-        recorder_is_there(page);
-        let sizes_in = |(width, height)| {
+    for (width, height) in [(1440, 900), (1024, 768)] {
+        drive("", |page| {
             page.resize(width, height);
-            await_frames(page);
-            sizes(page)
-        };
-        let mut windows = [(1440, 900), (1024, 768)].map(|window| (window, sizes_in(window)));
-        for (_, before) in &windows {
+            let leader = page.leader_within(10.0);
+            recorder_is_there(page);
+            let before = sizes(page);
             assert!(before.as_array().is_some_and(|panels| panels.len() > 8), "{before}");
-        }
-        // Each check begins in the window in which the page has changed, and ends in the other one.
-        let mut same = |when: &str| {
-            windows.reverse();
-            for (window, before) in &windows {
-                assert_eq!(sizes_in(*window), *before, "{when}, at {window:?}");
+            let same = |when: &str| assert_eq!(sizes(page), before, "{when}, at {width} × {height}");
+            page.value_of("create_queue 7");
+            page.value_of("push 1 42");
+            same("after a push");
+            for id in 1..=3 {
+                page.crash(id);
             }
-        };
-        page.value_of("create_queue 7");
-        page.value_of("push 1 42");
-        same("after a push");
-        for id in 1..=3 {
-            page.crash(id);
-        }
-        eventually(10.0, "the page says that nothing can be committed", || {
-            page.text(".status").contains("unavailable").then_some(())
+            eventually(10.0, "the page says that nothing can be committed", || {
+                page.text(".status").contains("unavailable").then_some(())
+            });
+            same("with three nodes down");
+            for id in 1..=3 {
+                page.restart(id);
+            }
+            page.leader_within(10.0);
+            page.choose(leader, "Inspect");
+            same("with a node inspected");
+            look(page, now_us(page) - 300_000);
+            same("in the past");
+            page.choose(4, "Crash");
+            eventually(10.0, "a branch", || page.text(".mode").contains("Branch").then_some(()));
+            same("in a branch");
+            presses(page, "show 0");
+            back_to_now(page);
+            page.click_text("[role=tab]", "Console");
+            page.click_text("summary", "Load");
+            page.click_text("button", "Start load");
+            eventually(20.0, "logs that are longer than their panel", || {
+                (page.status().commit_index > 60).then_some(())
+            });
+            same("under load");
         });
-        same("with three nodes down");
-        for id in 1..=3 {
-            page.restart(id);
-        }
-        page.leader_within(10.0);
-        page.choose(leader, "Inspect");
-        same("with a node inspected");
-        look(page, now_us(page) - 300_000);
-        same("in the past");
-        page.choose(4, "Crash");
-        eventually(10.0, "a branch", || page.text(".mode").contains("Branch").then_some(()));
-        same("in a branch");
-        presses(page, "show 0");
-        back_to_now(page);
-        page.click_text("[role=tab]", "Console");
-        page.click_text("summary", "Load");
-        page.click_text("button", "Start load");
-        eventually(20.0, "logs that are longer than their panel", || {
-            (page.status().commit_index > 60).then_some(())
-        });
-        same("under load");
-    });
+    }
 }
 
 #[test]

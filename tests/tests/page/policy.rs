@@ -2,7 +2,6 @@
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpListener};
-use std::time::Instant;
 
 use serde_json::{Value, json};
 use tests::{Page, Site, drive, drive_patiently, drive_site, eventually};
@@ -161,23 +160,18 @@ fn a_script_that_is_put_into_the_page_does_not_run() {
 fn a_page_that_cannot_start_says_why() {
     drive_patiently(&Site::built(), IDLE, |page| {
         a_part_that_does_not_come_is_asked_for_once(page);
-        a_page_whose_first_script_is_missing_says_so(page, || a_frame_without_an_origin_says_what_it_wants(page));
+        a_page_whose_first_script_is_missing_says_so(page);
+        a_frame_without_an_origin_says_what_it_wants(page);
     });
 }
 
-/// If the script that starts the page is missing, the document itself says so, without any script. The advice appears after
-/// ten seconds, so `meanwhile` runs in another tab.
-fn a_page_whose_first_script_is_missing_says_so(page: &Page, meanwhile: impl FnOnce()) {
+/// If the script that starts the page is missing, the document itself says so, without any script.
+fn a_page_whose_first_script_is_missing_says_so(page: &Page) {
     let site = Site::without("no-start", "start.js");
     page.load(&site.address());
     let said = || page.text("#starting");
     assert!(said().contains("being started"), "{}", said());
-    let since = Instant::now();
-    page.in_another_tab("about:blank", meanwhile);
-    let seconds_left = 15.0 - since.elapsed().as_secs_f64();
-    eventually(seconds_left, "advice", || {
-        said().contains("reload the page").then_some(())
-    });
+    eventually(15.0, "advice", || said().contains("reload the page").then_some(()));
     assert_eq!(page.eval("return typeof ftqueue"), Value::from("undefined"));
 }
 

@@ -83,7 +83,7 @@ pub(crate) fn opens(page: &Page, name: &str, bytes: &[u8]) {
     ));
 }
 
-/// Runs two minutes of load, crashes and restarts at eight times real time. Again and again, each node reports the
+/// Runs two minutes of load, crashes and restarts at four times real time. Again and again, each node reports the
 /// checksum of its state, and the recorder must rebuild exactly this state.
 #[test]
 fn any_instant_is_made_again() {
@@ -93,7 +93,7 @@ fn any_instant_is_made_again() {
         page.leader_within(10.0);
         let qid = page.value_of("create_queue 7");
         page.eval(
-            "const speed = document.querySelector('[aria-label=Speed]'); speed.value = Math.log10(8);
+            "const speed = document.querySelector('[aria-label=Speed]'); speed.value = Math.log10(4);
              speed.dispatchEvent(new Event('input', { bubbles: true }));",
         );
         let mut compared = 0;

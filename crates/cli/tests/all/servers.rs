@@ -659,14 +659,11 @@ fn a_client_with_another_secret_is_refused() {
     let other = text.replace(secret, "secret = \"another, as long as needed\"");
     let file = servers.folder.path().join("other.toml");
     fs::write(&file, other).unwrap();
-    let mut client = ftq_command(&["client", "--patience", "1", "--config"]);
-    client.arg(&file).args(["qsize", "1"]);
-    eventually(WITHIN, "the client names the secret", || {
-        let output = client.run();
-        assert_eq!(output.status.code(), Some(2), "{output:?}");
-        let error = String::from_utf8_lossy(&output.stderr);
-        error.contains("does not know the cluster's secret").then_some(())
-    });
+    let mut client = ftq_command(&["client", "--patience", "8", "--config"]);
+    let output = client.arg(&file).args(["qsize", "1"]).run();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(2));
+    assert!(error.contains("does not know the cluster's secret"), "{error}");
 }
 
 /// Nobody listens at the addresses of this cluster.
