@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 
 use site::layout::{self, Audience};
 use site::workspace::{NATIVE_PACKAGES, Programs, Workspace};
@@ -195,7 +195,10 @@ impl Checks<'_, '_> {
         add(
             &[Group::Spec],
             "specification",
-            work(|_| spec::check(workspace, &Tlc::new(workspace, None)?, Extent::Quick)),
+            work(|_| {
+                self.programs()?;
+                spec::check(workspace, &Tlc::new(workspace, None)?, Extent::Quick)
+            }),
         );
         add(&[Group::Journeys], "quick site", job(Job::QuickSite));
         add(
@@ -237,13 +240,17 @@ impl Checks<'_, '_> {
     /// Compiles the native code that the groups need, and starts their jobs.
     fn compile(&self) -> Result<()> {
         let workspace = self.workspace;
-        if self.wants(WITH_PAGE) || workspace.lints {
-            let _ = self.programs.set(TestPrograms::compile(workspace, &["--workspace"])?);
-        } else if self.wants(&[Group::Native, Group::Tools, Group::Endurance, Group::Containers]) {
-            let _ = self.programs.set(TestPrograms::compile(workspace, &NATIVE_PACKAGES)?);
-        } else if self.wants(&[Group::Simulation, Group::Spec]) {
-            workspace.with_programs(Programs::AsForTests).program("ftq", "ftq")?;
-        }
+        let programs = if self.wants(WITH_PAGE) || self.wants(&[Group::Lint, Group::Native]) {
+            TestPrograms::compile(workspace, &["--workspace"])?
+        } else if self.wants(&[Group::Tools, Group::Endurance, Group::Containers]) {
+            TestPrograms::compile(workspace, &NATIVE_PACKAGES)?
+        } else {
+            if self.wants(&[Group::Simulation, Group::Spec]) {
+                workspace.with_programs(Programs::AsForTests).program("ftq", "ftq")?;
+            }
+            TestPrograms::default()
+        };
+        let _ = self.programs.set(programs);
         for list in JOBS {
             let wanted = list.iter().filter(|(_, groups)| self.wants(groups));
             let jobs = wanted.map(|(job, _)| *job).collect();
@@ -275,7 +282,9 @@ impl Checks<'_, '_> {
                 &program.title(),
                 tally,
             )
-        })
+        })?;
+        ensure!(tally.passed > 0, "no test is marked as one that needs tools");
+        Ok(())
     }
 
     fn native_command(&self, program: &TestProgram) -> Result<Command> {

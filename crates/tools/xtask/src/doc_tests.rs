@@ -18,11 +18,10 @@ pub const OUT_VARIABLE: &str = "FTQUEUE_RUSTDOC_OUT";
 /// Runs the doc tests of all libraries.
 pub(crate) fn run_all(workspace: &Workspace) -> Result<()> {
     let mut cargo = workspace.cargo_linted(&["test", "--no-fail-fast", "--doc"]);
+    cargo.arg("--workspace");
     if workspace.lints {
-        cargo.arg("--workspace").env("RUSTDOC", env::current_exe()?);
+        cargo.env("RUSTDOC", env::current_exe()?);
         cargo.env(OUT_VARIABLE, workspace.target.join("doc"));
-    } else {
-        cargo.args(site::workspace::NATIVE_PACKAGES);
     }
     run(&mut cargo, "`cargo test --doc`")
 }

@@ -13,7 +13,7 @@ pub enum Group {
     Lint,
     /// Unit tests, integration tests and doc tests that need only Rust
     Native,
-    /// The native tests that need Python, Go, etcd or root
+    /// The native tests that need Python, Go, etcd or root; with it, `native` also uses Python
     Tools,
     /// Simulated clusters: fixed seeds, new seeds, and runs with one rule of Raft off
     Simulation,

@@ -56,6 +56,8 @@ impl Job {
                 run(weigh.arg("check-budgets").arg(site), "weighing the site")
             }
             Job::StaticProgram => {
+                // If this job fails, later stages must not find the program of an earlier run.
+                let _ = fs::remove_file(static_program::path(workspace, Program::Tests));
                 let site = layout::folder(workspace, Audience::Visitors);
                 static_program::compile(workspace, Program::Tests, &site).map(drop)
             }

@@ -481,6 +481,10 @@ fn test(task: &Test) -> Result<ExitCode> {
     } else {
         task.only.clone()
     };
+    ensure!(
+        !task.keep_screenshot || groups.contains(&Group::Browser),
+        "the group `browser` takes the screenshot; add --only browser"
+    );
     let stages = checks::run_groups(&workspace, &groups)?;
     println!("\n{stages}\n\n{}", group::left_out(&groups));
     if task.keep_screenshot {

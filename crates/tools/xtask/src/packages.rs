@@ -1,22 +1,25 @@
 //! Installs Debian packages, on Debian and on systems that are based on it.
 
+use std::fs::File;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::Mutex;
 
 use anyhow::{Result, bail};
 
 use crate::tools::find;
 use site::workspace::run;
 
+/// A file that every system with Debian packages has. It also serves as a lock.
+const DEBIAN_VERSION: &str = "/etc/debian_version";
+
 /// Installs these packages with `apt-get`.
 ///
 /// # Errors
 /// `apt-get` fails; the reason is on standard error.
 pub(crate) fn install(packages: &[&str]) -> Result<()> {
-    // Several threads install packages, and `apt-get` fails if it already runs.
-    static APT: Mutex<()> = Mutex::new(());
-    let _turn = APT.lock();
+    // Several threads and jobs install packages, and `apt-get` fails if it already runs.
+    let turn = File::open(DEBIAN_VERSION)?;
+    turn.lock()?;
     eprintln!("installing {}", packages.join(" and "));
     let apt = |arguments: &[&str]| {
         let mut command = Command::new("apt-get");
@@ -62,7 +65,7 @@ pub(crate) fn add_etcd_and_go() {
 
 /// Reports whether this system uses Debian packages.
 pub(crate) fn is_debian() -> bool {
-    Path::new("/etc/debian_version").exists()
+    Path::new(DEBIAN_VERSION).exists()
 }
 
 /// Reports whether this program can install Debian packages. Only root can.

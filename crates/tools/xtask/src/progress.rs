@@ -10,7 +10,7 @@ const INTERVAL: Duration = Duration::from_secs(20);
 /// The longest time for a stage. The longest one takes a sixth of this on two processors.
 const STAGE_MAX: Duration = Duration::from_secs(60 * 60);
 
-/// Runs a stage, and prints a line at every [`INTERVAL`]. After [`STAGE_MAX`], it ends all processes, so the stage fails.
+/// Runs a stage, and prints a line every 20 seconds. After an hour, it ends all processes, so the stage fails.
 pub fn watch<T>(name: &str, stage: impl FnOnce() -> T) -> T {
     let started = Instant::now();
     while_ticking(INTERVAL, stage, || {

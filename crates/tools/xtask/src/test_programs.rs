@@ -13,10 +13,10 @@ use site::workspace::{BROWSER_TESTS, Workspace};
 use crate::tools::output;
 
 /// A native test that needs more than Rust is ignored, with a reason that ends like this.
-const NEEDS_TOOLS: &str = ": cargo xtask test --all";
+const NEEDS_TOOLS: &str = "cargo xtask test --all";
 
 /// The compiled tests of the workspace.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct TestPrograms(Vec<TestProgram>);
 
 /// The unit tests of a package, or one program of its integration tests.
