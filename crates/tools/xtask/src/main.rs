@@ -469,10 +469,7 @@ fn build(task: &Build) -> Result<ExitCode> {
 }
 
 fn test(task: &Test) -> Result<ExitCode> {
-    ensure!(
-        os::IS_UNIX,
-        "the tests need Linux or macOS; on Windows, run them in WSL"
-    );
+    ensure!(os::IS_UNIX, "the tests need Linux; on Windows, run them in WSL");
     let workspace = Workspace::find()?;
     let groups = if task.all {
         progress::watch("looking for tools", || group::all(&workspace))
