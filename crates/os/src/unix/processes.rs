@@ -198,7 +198,7 @@ mod tests {
         if std::env::var_os(IS_PARENT).is_some() {
             end_descendants_on_signal().unwrap();
             Command::new("/bin/sh").args(["-c", FAMILY]).status().unwrap();
-            end_descendants();
+            wait_if_ending();
         }
     }
 
