@@ -1,4 +1,4 @@
-//! Checks that `cargo xtask` leaves no compiler behind when it is told to end.
+//! Checks that `cargo xtask` leaves no compiler behind when it receives SIGTERM.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
