@@ -100,7 +100,7 @@ impl Workspace {
     pub fn cargo_linted(&self, arguments: &[&str]) -> Command {
         let mut command = self.cargo(arguments);
         if self.lints {
-            // As `cargo clippy` sets them, and as `.ci/run` sets them for xtask itself.
+            // As `cargo clippy` sets them.
             command.env(COMPILER, "clippy-driver");
             command.env("CLIPPY_ARGS", "--deny__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
         }
