@@ -54,7 +54,7 @@ try {
 // The layout: see `control/layout.rs`. A shared run and a single panel are meant for the workbench.
 const query = new URLSearchParams(location.search);
 const hasRun = /^#(%20)*(run|open)(=|%3D)/.test(location.hash);
-document.documentElement.dataset.view = [hasRun && "workbench", query.get("view"), query.has("embed") && "workbench", storedLayout, "simple"]
+document.documentElement.dataset.view = [query.get("view"), (hasRun || query.has("embed")) && "workbench", storedLayout, "simple"]
   .find((name) => name === "simple" || name === "workbench");
 
 // The first wish that the site can meet decides the language: see `control/language.rs`.

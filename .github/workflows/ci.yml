@@ -28,7 +28,7 @@ jobs:
       # Only root can install the missing packages and mount the disks of the endurance test.
       - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" "CARGO_HOME=$HOME/.cargo" CI=true .ci/run
 
-  # The tests need Linux. On the other systems, this installs `ftq` as the README says, and runs its commands once.
+  # The tests need Linux. On the other systems, this builds the page, installs `ftq` as the README says, and runs its commands once.
   install:
     strategy:
       fail-fast: false
@@ -43,6 +43,7 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup update stable --no-self-update
+      - run: cargo xtask build
       - run: cargo install --locked --path crates/cli
       - run: .github/smoke-test.sh ${{ matrix.system }}
         shell: bash

@@ -10,6 +10,7 @@ use std::fmt;
 
 use ftqueue::{Answer, Operation, QueueError, Sequence, SessionId};
 use raft_core::{Duration, Instant, NodeId, Term};
+use serde::{Deserialize, Serialize};
 
 use crate::protocol::{Reply, Request, RequestId};
 
@@ -99,7 +100,7 @@ pub struct OperationResult {
 }
 
 /// Why an operation has no answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Failure {
     /// The queues refused the operation, and none was changed.
     Queue(QueueError),

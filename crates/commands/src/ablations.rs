@@ -132,7 +132,7 @@ fn table(hunts: &[Hunt]) -> String {
     );
     for hunt in hunts {
         let broken = match hunt.caught() {
-            Some((_, violation)) => violation.property.name(),
+            Some((_, violation)) => violation.guarantee.name(),
             None if hunt.cut_short() => "the search was interrupted",
             None => "no violation was found",
         };
@@ -158,7 +158,7 @@ fn needed(search: &Search) -> String {
 fn to_json(hunt: &Hunt) -> Value {
     json!({
         "rule": hunt.rule.name(),
-        "property": hunt.caught().map(|(_, violation)| violation.property.name()),
+        "property": hunt.caught().map(|(_, violation)| violation.guarantee.name()),
         "detail": hunt.caught().map(|(_, violation)| violation.detail.clone()),
         "seed": hunt.caught().map(|(seed, _)| seed.to_string()),
         "seeds": hunt.ordinary.seeds,

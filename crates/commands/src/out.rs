@@ -70,7 +70,7 @@ pub(crate) fn print_json(mut value: Value) -> Result<(), String> {
 /// Returns a violation as a JSON object.
 pub(crate) fn violation_to_json(violation: &Violation) -> Value {
     json!({
-        "property": violation.property.name(),
+        "property": violation.guarantee.name(),
         "at": violation.at.0 as f64 / 1e6,
         "node": violation.node.map(|node| node.0),
         "detail": violation.detail,

@@ -5,7 +5,7 @@ use std::time::Instant as WallInstant;
 
 use raft_core::Instant;
 use serde_json::json;
-use sim::check::{Property, Violation};
+use sim::check::{Guarantee, Violation};
 use sim::{Scenario, run, run_observed, run_up_to};
 use trace::{RunEvent, RunEventKind};
 
@@ -72,8 +72,8 @@ fn events_before(scenario: &Scenario, violation: &Violation) -> Vec<String> {
     let since = violation.since.unwrap_or(at);
     let from = Instant(since.0.saturating_sub(BEFORE_US));
     let is_of_clients = matches!(
-        violation.property,
-        Property::Linearizable | Property::ItemsAccounted | Property::AppliedOnce | Property::Converges
+        violation.guarantee,
+        Guarantee::Linearizable | Guarantee::ItemsAccounted | Guarantee::AppliedOnce | Guarantee::Converges
     );
     let mut events: VecDeque<RunEvent> = VecDeque::new();
     let mut calls = VecDeque::new();

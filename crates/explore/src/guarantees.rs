@@ -6,24 +6,24 @@ use raft_core::{
     AppendOutcome, Configuration, Entry, HardState, LogIndex, Message, NodeId, Role, Snapshot, Term, View,
 };
 use serde::{Deserialize, Serialize};
-use sim::check::Property;
+use sim::check::Guarantee;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// A violated guarantee.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Breach {
     /// The guarantee.
-    pub property: Property,
+    pub guarantee: Guarantee,
     /// What is wrong.
     pub detail: String,
 }
 
-fn require(holds: bool, property: Property, detail: impl FnOnce() -> String) -> Result<(), Breach> {
+fn require(holds: bool, guarantee: Guarantee, detail: impl FnOnce() -> String) -> Result<(), Breach> {
     if holds {
         return Ok(());
     }
     let detail = detail();
-    Err(Breach { property, detail })
+    Err(Breach { guarantee, detail })
 }
 
 /// A log: the last entry of its snapshot, and the term and a hash of each entry after it.
@@ -182,13 +182,13 @@ impl Before {
     pub(crate) fn check_change(&self, view: &View<'_, Replica>) -> Result<(), Breach> {
         let log = Log::of(view.snapshot, view.log);
         let has_grown = view.term >= self.term && view.commit_index >= self.commit_index;
-        require(has_grown, Property::Monotonic, || {
+        require(has_grown, Guarantee::Monotonic, || {
             "a term or a commit index decreases".to_owned()
         })?;
 
         let is_same_term = view.term == self.term;
         let keeps_vote = !is_same_term || self.vote.is_none() || view.voted_for == self.vote;
-        require(keeps_vote, Property::OneVoteATerm, || {
+        require(keeps_vote, Guarantee::OneVoteATerm, || {
             format!("a node changes its vote in {}", view.term)
         })?;
 
@@ -198,13 +198,13 @@ impl Before {
                 .term_at(self.log.end())
                 .is_some_and(|last| log.has(self.log.end(), last))
         };
-        require(!still_leads || keeps_log(), Property::LeaderAppendOnly, || {
+        require(!still_leads || keeps_log(), Guarantee::LeaderAppendOnly, || {
             format!("the leader of {} changes its log", view.term)
         })?;
 
         let terms = log.entries.iter().map(|(term, _)| *term);
         let is_sorted = [log.base.1].into_iter().chain(terms).chain([view.term]).is_sorted();
-        require(is_sorted, Property::LogMatching, || {
+        require(is_sorted, Guarantee::LogMatching, || {
             "the terms in a log decrease, or exceed the term of its node".to_owned()
         })
     }
@@ -221,7 +221,7 @@ pub(crate) fn check_promise(
         Message::RequestVoteReply(reply) if reply.granted => {
             let has_vote = flushed.voted_for == Some(to) || flushed.voted_for == Some(NodeId::NOBODY);
             let is_durable = flushed.term > reply.term || (flushed.term == reply.term && has_vote);
-            require(is_durable, Property::AcknowledgedIsDurable, || {
+            require(is_durable, Guarantee::AcknowledgedIsDurable, || {
                 format!("a node sends its vote in {} before it is flushed", reply.term)
             })
         }
@@ -233,7 +233,7 @@ pub(crate) fn check_promise(
             let in_memory = Log::of(view.snapshot, view.log).term_at(match_index);
             let is_that_entry = |term| reply.term < view.term || in_memory.is_none_or(|own| own == term);
             let is_durable = match_index <= disk.base.0 || disk.term_at(match_index).is_some_and(is_that_entry);
-            require(is_durable, Property::AcknowledgedIsDurable, || {
+            require(is_durable, Guarantee::AcknowledgedIsDurable, || {
                 format!("a node acknowledges entry {match_index} before it is flushed")
             })
         }
@@ -243,7 +243,7 @@ pub(crate) fn check_promise(
 
 /// Checks that a node has started with the term and vote that it took for durable.
 pub(crate) fn check_recovery(flushed: HardState, found: HardState) -> Result<(), Breach> {
-    require(flushed == found, Property::RecoveredWhole, || {
+    require(flushed == found, Guarantee::RecoveredWhole, || {
         format!("a node restarts without its vote in {}", flushed.term)
     })
 }
@@ -318,15 +318,15 @@ pub(crate) fn check_state(nodes: &[&Summary]) -> Result<(), Breach> {
 
 fn check_pair(one: &Summary, other: &Summary) -> Result<(), Breach> {
     if let Some(term) = one.shared_term(other) {
-        return require(false, Property::ElectionSafety, || format!("two nodes lead {term}"));
+        return require(false, Guarantee::ElectionSafety, || format!("two nodes lead {term}"));
     }
-    require(one.log.matches(&other.log), Property::LogMatching, || {
+    require(one.log.matches(&other.log), Guarantee::LogMatching, || {
         "two logs have an entry of the same term, but differ up to there".to_owned()
     })?;
     let index = one.commit_index.min(other.commit_index);
     let terms = one.log.term_at(index).zip(other.log.term_at(index));
     let agree = terms.is_none_or(|(a, b)| a == b) && (one.applied.0 != other.applied.0 || one.applied == other.applied);
-    require(agree, Property::StateMachineSafety, || {
+    require(agree, Guarantee::StateMachineSafety, || {
         format!("two nodes have committed different entries up to {index}")
     })
 }
@@ -339,10 +339,10 @@ fn check_commit(nodes: &[&Summary], commit: &Commit) -> Result<(), Breach> {
         by,
     } = *commit;
     for node in nodes.iter().filter(|node| !node.log.has(index, term)) {
-        require(node.leads <= Some(in_term), Property::LeaderCompleteness, || {
+        require(node.leads <= Some(in_term), Guarantee::LeaderCompleteness, || {
             format!("a later leader lacks entry {index}, which was committed in {in_term}")
         })?;
-        require(node.commit_index < index, Property::StateMachineSafety, || {
+        require(node.commit_index < index, Guarantee::StateMachineSafety, || {
             format!("a node commits another entry {index} than the leader of {in_term}")
         })?;
     }
@@ -354,7 +354,7 @@ fn check_copies(nodes: &[&Summary], voters: Voters, index: LogIndex, term: Term)
         .iter()
         .filter(|node| !node.past.was_wiped && !node.disk.has(index, term));
     let holders = !set_of(without.map(|node| node.id));
-    require(voters.are_majority(holders), Property::CommittedIsDurable, || {
+    require(voters.are_majority(holders), Guarantee::CommittedIsDurable, || {
         format!("the committed entry {index} is not on the disks of a majority")
     })
 }

@@ -11,7 +11,7 @@ use raft_core::{
 };
 use serde::{Deserialize, Serialize};
 use sim::SLOW_TIMING;
-use sim::check::Property;
+use sim::check::Guarantee;
 
 use crate::guarantees::{Before, Breach, Log, Past, Summary, check_promise, check_recovery};
 use crate::milestones::Milestone;
@@ -241,8 +241,8 @@ impl Host {
         match Raft::boot_with(config, options, self.disk.clone(), machine, now, &mut out) {
             Ok(raft) => self.raft = raft,
             Err(error) => {
-                let (property, detail) = (Property::RecoveredWhole, format!("a node refuses to start: {error}"));
-                return done.note(Err(Breach { property, detail }));
+                let (guarantee, detail) = (Guarantee::RecoveredWhole, format!("a node refuses to start: {error}"));
+                return done.note(Err(Breach { guarantee, detail }));
             }
         }
         self.raft.flush(&mut out);

@@ -112,7 +112,7 @@ impl Start {
         scenario.moves.push((at, Move::TakeOver(rules, lost_disk)));
 
         let (world, outcome) = run_up_to(&scenario, at, |_| true);
-        if let Some(violation) = outcome.violation.filter(|violation| !violation.property.is_direct()) {
+        if let Some(violation) = outcome.violation.filter(|violation| !violation.guarantee.is_direct()) {
             return Err(format!("the search must start earlier: {violation}"));
         }
         if world.has_two_histories() {

@@ -35,7 +35,7 @@ pub(crate) fn candidacies(given: &GivenLogs) -> Option<Vec<Candidacy>> {
 
 fn ballot(given: &GivenLogs, voter: usize, candidate: usize) -> Option<(Ballot, String)> {
     if given.nodes[voter].is_down {
-        return Some((Ballot::Silent, "is down".to_owned()));
+        return Some((Ballot::Silent, "has crashed".to_owned()));
     }
     if voter == candidate {
         return Some((Ballot::Yes, "its own vote".to_owned()));

@@ -4,9 +4,9 @@ use std::iter::Peekable;
 use std::ops::RangeInclusive;
 
 use raft_core::{Feature, Features, Instant, PRIORITY_DEFAULT, PRIORITY_MAX, Rule, Rules};
-use trace::protocol::{Area, LessonKind, Level};
+use trace::protocol::{ActionKind, Area, LessonKind, Level};
 
-use crate::lesson::{ActionKind, Choice, Demand, Expected, FOUNDERS_MAX, Instruction, Lesson, Step, Task};
+use crate::lesson::{Choice, Demand, Expected, FOUNDERS_MAX, Instruction, Lesson, Step, Task};
 use crate::lines::{self, LessonError, Line};
 use crate::sentence::{Caption, Condition, Declared, Phrase};
 use crate::words::PhraseKind;
@@ -36,6 +36,27 @@ pub(crate) const AREAS: [(&str, Area); 7] = [
     ("console", Area::Console),
     ("verdict", Area::Verdict),
 ];
+/// All kinds of actions, with their words in files.
+const ACTION_KINDS: [(&str, ActionKind); 12] = [
+    ("crash", ActionKind::Crash),
+    ("start", ActionKind::Start),
+    ("pause", ActionKind::Pause),
+    ("links", ActionKind::Links),
+    ("messages", ActionKind::Messages),
+    ("timers", ActionKind::Timers),
+    ("operations", ActionKind::Operations),
+    ("wipe", ActionKind::Wipe),
+    ("members", ActionKind::Members),
+    ("transfer", ActionKind::Transfer),
+    ("extensions", ActionKind::Extensions),
+    ("priorities", ActionKind::Priorities),
+];
+
+/// Returns the kinds of actions that a task accepts if it names none.
+fn usual_actions() -> Vec<ActionKind> {
+    let kinds = ACTION_KINDS.into_iter().map(|(_, kind)| kind);
+    kinds.take_while(|kind| *kind != ActionKind::Wipe).collect()
+}
 
 impl Lesson {
     /// Parses a lesson file. A translation has the lines that a learner reads, in the same order.
@@ -226,7 +247,7 @@ impl Reader {
         }
         self.number = line.number;
         Ok(Task {
-            allowed: ActionKind::usual(),
+            allowed: usual_actions(),
             live_features,
             needs_disks: false,
             text: self.caption(line)?,
@@ -255,7 +276,7 @@ impl Reader {
                 task.needs_disks = one_of(&line.text, &[("disks", true)])?
             }
             ("allow", None) => {
-                let kinds = line.text.split(',').map(|word| one_of(word, &ActionKind::ALL));
+                let kinds = line.text.split(',').map(|word| one_of(word, &ACTION_KINDS));
                 task.allowed = kinds.collect::<Result<_, _>>()?;
             }
             (key, _) => return Err(misplaced(key)),

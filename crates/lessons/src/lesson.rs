@@ -3,7 +3,7 @@
 use cluster::protocol::AdminRequest;
 use raft_core::{COMPACT_AFTER_ENTRIES, Features, Instant, PRIORITY_DEFAULT, Rules};
 use trace::UserAction;
-use trace::protocol::{About, Area, GivenLogs};
+use trace::protocol::{About, ActionKind, Area, GivenLogs};
 
 use crate::sentence::{Caption, Condition, Phrase};
 
@@ -133,77 +133,6 @@ pub struct Task {
 pub(crate) enum Demand {
     Name(String, Phrase),
     Goal(Caption, Condition),
-}
-
-/// The kinds of actions that a challenge can allow.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ActionKind {
-    /// Crash a node.
-    Crash,
-    /// Start a node.
-    Start,
-    /// Pause or resume a node.
-    Pause,
-    /// Cut or repair links.
-    Links,
-    /// Drop, hold, release, duplicate or deliver a message.
-    Messages,
-    /// Fire a timer.
-    Timers,
-    /// Submit a queue operation.
-    Operations,
-    /// Wipe a disk, or recover the cluster after that.
-    Wipe,
-    /// Add, remove, promote or demote nodes.
-    Members,
-    /// Transfer the leadership.
-    Transfer,
-    /// Switch extensions on or off.
-    Extensions,
-    /// Set the priority of a node.
-    Priorities,
-}
-
-impl ActionKind {
-    /// All kinds, with their words in files.
-    pub(crate) const ALL: [(&str, ActionKind); 12] = [
-        ("crash", ActionKind::Crash),
-        ("start", ActionKind::Start),
-        ("pause", ActionKind::Pause),
-        ("links", ActionKind::Links),
-        ("messages", ActionKind::Messages),
-        ("timers", ActionKind::Timers),
-        ("operations", ActionKind::Operations),
-        ("wipe", ActionKind::Wipe),
-        ("members", ActionKind::Members),
-        ("transfer", ActionKind::Transfer),
-        ("extensions", ActionKind::Extensions),
-        ("priorities", ActionKind::Priorities),
-    ];
-
-    /// Returns the kinds that a task accepts if it names none.
-    pub(crate) fn usual() -> Vec<ActionKind> {
-        let kinds = ActionKind::ALL.into_iter().map(|(_, kind)| kind);
-        kinds.take_while(|kind| *kind != ActionKind::Wipe).collect()
-    }
-
-    /// Returns the kind in words for a learner.
-    pub fn text(self) -> &'static str {
-        match self {
-            ActionKind::Crash => "crash nodes",
-            ActionKind::Start => "start nodes",
-            ActionKind::Pause => "pause nodes",
-            ActionKind::Links => "change links",
-            ActionKind::Messages => "change messages",
-            ActionKind::Timers => "fire timers",
-            ActionKind::Operations => "run operations",
-            ActionKind::Wipe => "wipe disks",
-            ActionKind::Members => "change members",
-            ActionKind::Transfer => "transfer the leadership",
-            ActionKind::Extensions => "switch extensions",
-            ActionKind::Priorities => "set priorities",
-        }
-    }
 }
 
 impl Task {

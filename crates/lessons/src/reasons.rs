@@ -8,7 +8,7 @@ use crate::moment::{Counted, Member, Moment};
 pub(crate) fn why_not(moment: &Moment, member: &Member, right: &[NodeId]) -> Vec<String> {
     let (id, past, needed) = (member.id, moment.past, moment.majority());
     let Some(view) = member.view().filter(|_| member.runs) else {
-        return vec![format!("{id} is down.")];
+        return vec![format!("{id} has crashed.")];
     };
     let configuration = moment.configuration();
     match configuration.standing(id) {
@@ -35,7 +35,7 @@ pub(crate) fn why_not(moment: &Moment, member: &Member, right: &[NodeId]) -> Vec
             .collect();
     };
     let refusal = past.refusals.get(&id).map(|(voter, reason)| match reason {
-        VoteRefusal::LogBehind { .. } => format!("{voter} refused, because its own log is more up to date."),
+        VoteRefusal::LogBehind { .. } => format!("{voter} refused, because its own log is newer."),
         VoteRefusal::AlreadyVoted { voted_for } => format!("{voter} refused, because it had voted for {voted_for}."),
         VoteRefusal::StaleTerm { .. } => format!("{voter} refused, because it was in a later term."),
         VoteRefusal::HearsLeader { .. } => format!("{voter} refused, because the leader was alive."),

@@ -12,7 +12,7 @@ mod messages;
 use crate::event::{Event, Kind, Node};
 use crate::run::Run;
 use crate::state::NodeState;
-use crate::verdict::{Guarantee, Judgement, Verdict};
+use crate::verdict::{Guarantee, Judgement, Observable, Verdict};
 use elections::Elections;
 use findings::Findings;
 use logs::Logs;
@@ -46,7 +46,7 @@ struct Life {
     commit: Option<(u64, usize)>,
 }
 
-/// Returns the verdict on each guarantee, in the order of [`Guarantee::ALL`].
+/// Returns the verdict on each guarantee, in the order of [`Observable::ALL`].
 pub fn judge(run: &Run) -> Vec<Judgement> {
     let mut findings = Findings::new(run);
     let mut first = 0;
@@ -60,9 +60,9 @@ pub fn judge(run: &Run) -> Vec<Judgement> {
             findings.add_testimony(*guarantee, position, text);
         }
     }
-    let judge = |guarantee| match guarantee {
+    let judge = |observable: Observable| match observable.guarantee {
         Guarantee::Linearizable => linearizability::judge(run),
-        _ => findings.judgement(guarantee),
+        _ => findings.judgement(observable),
     };
     let doubt = |judgement: Judgement| match judgement.verdict {
         Verdict::Held if run.evidence.has_unread_records => Judgement {
@@ -72,7 +72,7 @@ pub fn judge(run: &Run) -> Vec<Judgement> {
         },
         _ => judgement,
     };
-    Guarantee::ALL.map(judge).map(doubt).into()
+    Observable::ALL.map(judge).map(doubt).into()
 }
 
 /// Checks the events between two resets. The first has the position `first` in the run.

@@ -32,4 +32,4 @@ pub use line::Line;
 pub use reigns::{Leaderless, NamedLeader, Reign, Warnings, named_leaders, reigns};
 pub use run::{Evidence, NodeName, Run};
 pub use state::{Cursor, NodeState};
-pub use verdict::{Finding, Guarantee, Judgement, Verdict};
+pub use verdict::{Finding, Guarantee, Judgement, Observable, Verdict};

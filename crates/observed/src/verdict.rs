@@ -1,97 +1,92 @@
 //! The guarantees, and the three answers about each.
 
+pub use guarantee::Guarantee;
 use serde::{Deserialize, Serialize};
 
 use crate::line::Line;
 
-/// A guarantee that an observed run can show.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Guarantee {
-    /// A term has at most one leader.
-    ElectionSafety,
-    /// A node votes for at most one candidate in a term.
-    OneVoteATerm,
-    /// A node votes only for a log that is at least as up to date as its own.
-    NoVoteForAWorseLog,
-    /// A leader never drops or replaces an entry of its own log.
-    LeaderAppendOnly,
-    /// Two logs with the same entry are equal up to it.
-    LogMatching,
-    /// A leader commits only entries that a majority has received.
-    CommitByMajority,
-    /// A leader has all entries that were committed in earlier terms.
-    LeaderCompleteness,
-    /// No two nodes commit or apply different entries at an index.
-    StateMachineSafety,
-    /// The term and the commit index of a running node never fall.
-    Monotonic,
-    /// Each call seems to take effect at one instant between its start and its end.
-    Linearizable,
+/// A guarantee that an observed run can show, with its texts.
+#[derive(Clone, Copy, Debug)]
+pub struct Observable {
+    /// The guarantee.
+    pub guarantee: Guarantee,
+    /// What it promises, in one sentence.
+    pub promise: &'static str,
+    /// The name and the title of a rule of `raft-core` without which a run goes wrong in this way. No switch makes a leader drop its own
+    /// entries.
+    pub rule: (&'static str, &'static str),
+    /// Why it cannot be judged, if no line has allowed a check.
+    pub(crate) missing: &'static str,
 }
 
-impl Guarantee {
-    /// All guarantees, in the order of reports.
-    pub const ALL: [Guarantee; 10] = [
-        Guarantee::ElectionSafety,
-        Guarantee::OneVoteATerm,
-        Guarantee::NoVoteForAWorseLog,
-        Guarantee::LeaderAppendOnly,
-        Guarantee::LogMatching,
-        Guarantee::CommitByMajority,
-        Guarantee::LeaderCompleteness,
-        Guarantee::StateMachineSafety,
-        Guarantee::Monotonic,
-        Guarantee::Linearizable,
+impl Observable {
+    /// All such guarantees, in the order of reports.
+    pub const ALL: [Observable; 10] = [
+        Observable {
+            guarantee: Guarantee::ElectionSafety,
+            promise: "A term has at most one leader.",
+            rule: ("newer_term_steps_down", "step down for a newer term"),
+            missing: "No line shows a leader with its term.",
+        },
+        Observable {
+            guarantee: Guarantee::OneVoteATerm,
+            promise: "A node votes for at most one candidate in a term.",
+            rule: ("vote_once", "vote once in a term"),
+            missing: "No line shows a vote.",
+        },
+        Observable {
+            guarantee: Guarantee::NoVoteForAWorseLog,
+            promise: "A node votes only for a log that is at least as up to date as its own.",
+            rule: ("compare_logs_before_voting", "compare logs before voting"),
+            missing: "No vote shows the logs of voter and candidate.",
+        },
+        Observable {
+            guarantee: Guarantee::LeaderAppendOnly,
+            promise: "A leader never drops or replaces an entry of its own log.",
+            rule: ("refuse_stale_append", "refuse a leader of an old term"),
+            missing: "The lines do not show the entries of logs.",
+        },
+        Observable {
+            guarantee: Guarantee::LogMatching,
+            promise: "Two logs with the same entry are equal up to this entry.",
+            rule: ("check_previous_entry", "check the previous entry"),
+            missing: "The lines do not show the entries of logs.",
+        },
+        Observable {
+            guarantee: Guarantee::CommitByMajority,
+            promise: "A leader commits only entries that a majority has received.",
+            rule: ("full_majority", "require more than half"),
+            missing: "The files do not have commits together with all messages.",
+        },
+        Observable {
+            guarantee: Guarantee::LeaderCompleteness,
+            promise: "A leader has all entries that were committed in earlier terms.",
+            rule: ("compare_logs_before_voting", "compare logs before voting"),
+            missing: "The lines do not show a leader's log after an earlier commit.",
+        },
+        Observable {
+            guarantee: Guarantee::StateMachineSafety,
+            promise: "No two nodes commit or apply different entries at the same index.",
+            rule: ("commit_bounded_by_match", "commit only what matched"),
+            missing: "The lines do not show committed or applied entries.",
+        },
+        Observable {
+            guarantee: Guarantee::Monotonic,
+            promise: "The term and the commit index of a running node never fall.",
+            rule: ("ignore_old_snapshot", "ignore an old snapshot"),
+            missing: "The lines do not show each start of a node with its terms.",
+        },
+        Observable {
+            guarantee: Guarantee::Linearizable,
+            promise: "Each call seems to take effect at one instant between its start and its end.",
+            rule: ("confirm_leadership_before_read", "ask a majority before a read"),
+            missing: "The files have no calls of clients.",
+        },
     ];
 
-    /// Returns its name. A guarantee that the simulator checks too has the same name there.
-    pub fn name(self) -> &'static str {
-        match self {
-            Guarantee::ElectionSafety => "Election Safety",
-            Guarantee::OneVoteATerm => "One Vote a Term",
-            Guarantee::NoVoteForAWorseLog => "No Vote for a Worse Log",
-            Guarantee::LeaderAppendOnly => "Leader Append-Only",
-            Guarantee::LogMatching => "Log Matching",
-            Guarantee::CommitByMajority => "Commit by Majority",
-            Guarantee::LeaderCompleteness => "Leader Completeness",
-            Guarantee::StateMachineSafety => "State Machine Safety",
-            Guarantee::Monotonic => "Monotonic",
-            Guarantee::Linearizable => "Linearizable",
-        }
-    }
-
-    /// Returns what it promises, in one sentence.
-    pub fn promise(self) -> &'static str {
-        match self {
-            Guarantee::ElectionSafety => "A term has at most one leader.",
-            Guarantee::OneVoteATerm => "A node votes for at most one candidate in a term.",
-            Guarantee::NoVoteForAWorseLog => "A node votes only for a log that is at least as up to date as its own.",
-            Guarantee::LeaderAppendOnly => "A leader never drops or replaces an entry of its own log.",
-            Guarantee::LogMatching => "Two logs with the same entry are equal up to this entry.",
-            Guarantee::CommitByMajority => "A leader commits only entries that a majority has received.",
-            Guarantee::LeaderCompleteness => "A leader has all entries that were committed in earlier terms.",
-            Guarantee::StateMachineSafety => "No two nodes commit or apply different entries at the same index.",
-            Guarantee::Monotonic => "The term and the commit index of a running node never fall.",
-            Guarantee::Linearizable => "Each call seems to take effect at one instant between its start and its end.",
-        }
-    }
-
-    /// Returns the name and the title of a rule of `raft-core` without which a run goes wrong in this way. No switch makes a leader drop its
-    /// own entries.
-    pub fn rule(self) -> (&'static str, &'static str) {
-        match self {
-            Guarantee::ElectionSafety => ("newer_term_steps_down", "step down for a newer term"),
-            Guarantee::OneVoteATerm => ("vote_once", "vote once in a term"),
-            Guarantee::NoVoteForAWorseLog | Guarantee::LeaderCompleteness => {
-                ("compare_logs_before_voting", "compare logs before voting")
-            }
-            Guarantee::LeaderAppendOnly => ("refuse_stale_append", "refuse a leader of an old term"),
-            Guarantee::LogMatching => ("check_previous_entry", "check the previous entry"),
-            Guarantee::CommitByMajority => ("full_majority", "require more than half"),
-            Guarantee::StateMachineSafety => ("commit_bounded_by_match", "commit only what matched"),
-            Guarantee::Monotonic => ("ignore_old_snapshot", "ignore an old snapshot"),
-            Guarantee::Linearizable => ("confirm_leadership_before_read", "ask a majority before a read"),
-        }
+    /// Returns the texts of a guarantee, or `None` if no observed run can show it.
+    pub fn of(guarantee: Guarantee) -> Option<Observable> {
+        Observable::ALL.into_iter().find(|it| it.guarantee == guarantee)
     }
 }
 

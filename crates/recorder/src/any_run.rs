@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use observed::{Cursor, Finding, Guarantee, Judgement, Role, TooLarge, Verdict};
+use observed::{Cursor, Finding, Guarantee, Judgement, Observable, Role, TooLarge, Verdict};
 use raft_core::Instant;
 
 use crate::files::{ReplayedRun, role_of};
@@ -115,12 +115,13 @@ impl AnyRun {
     }
 
     /// Returns the verdict of the checker that suits the run, on each guarantee that both kinds can show. A violation of another guarantee
-    /// is in [`ReplayedRun::violations`].
+    /// is in [`ReplayedRun::verdict`].
     pub fn verdict(&self) -> Vec<Judgement> {
         match self {
-            AnyRun::Replayed(run) => Guarantee::ALL
-                .map(|guarantee| judgement_of(&run.verdict(), guarantee))
-                .into(),
+            AnyRun::Replayed(run) => {
+                let verdict = run.verdict();
+                Observable::ALL.map(|it| judgement_of(&verdict, it.guarantee)).into()
+            }
             AnyRun::Observed(run) => observed::judge(run),
         }
     }
@@ -129,21 +130,22 @@ impl AnyRun {
 /// Returns what the simulator's checkers have found about one guarantee.
 fn judgement_of(verdict: &trace::protocol::Verdict, guarantee: Guarantee) -> Judgement {
     let violation = verdict.violation.as_ref();
-    let own = violation.filter(|(_, text)| text.starts_with(guarantee.name()));
+    let mut found = violation.into_iter().chain(&verdict.violating_steps);
+    let own = found.find(|it| it.guarantee == guarantee);
     let unjudged = verdict
         .calls_unjudged
         .as_ref()
         .filter(|_| guarantee == Guarantee::Linearizable);
     let (answer, text) = match (own, verdict.unjudged.as_ref().or(unjudged)) {
-        (Some((_, text)), _) => (Verdict::Broken, text.clone()),
+        (Some(own), _) => (Verdict::Broken, own.to_string()),
         (None, Some(why)) => (Verdict::Unknown, why.clone()),
         (None, None) if violation.is_some() => {
             (Verdict::Unknown, "The checkers stop at the first violation.".to_owned())
         }
         (None, None) => (Verdict::Held, String::new()),
     };
-    let finding = own.map(|(at, _)| Finding {
-        at_us: at.0 as i64,
+    let finding = own.map(|own| Finding {
+        at_us: own.at.0 as i64,
         node: None,
         lines: Vec::new(),
     });

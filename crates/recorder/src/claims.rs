@@ -3,6 +3,7 @@
 use std::fmt::{self, Display, Formatter};
 
 use raft_core::{Duration, Instant, NodeId, Term, VoteRefusal};
+use trace::timer_ms;
 
 /// The nodes whose copies a leader counted for a commit.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,7 +100,7 @@ impl Display for ElectionClaim {
             ElectionClaim::AlsoWon(node, term) => write!(f, "{node} won {term}, too. Raft's rules forbid this."),
             ElectionClaim::Stood(node, Term(term), got, needed) => write!(
                 f,
-                "{node} was a candidate in term {term}, and got {got} of the {needed} votes that it needed."
+                "{node} was a candidate in term {term}: it needed {needed} votes and got {got}."
             ),
             ElectionClaim::ReachedNobody => f.write_str("No other node had answered its requests."),
             ElectionClaim::AskedForPreVotes(node) => write!(f, "{node} asked for pre-votes."),
@@ -112,7 +113,7 @@ impl Display for ElectionClaim {
 
 fn write_obstacle(f: &mut Formatter<'_>, node: NodeId, obstacle: Obstacle) -> fmt::Result {
     match obstacle {
-        Obstacle::Down => write!(f, "{node} was down."),
+        Obstacle::Down => write!(f, "{node} had crashed."),
         Obstacle::Paused => write!(f, "{node} was paused."),
         Obstacle::Transferred => write!(f, "{node} transferred its leadership."),
         Obstacle::Rejoining => write!(f, "{node} had lost its disk, and had not caught up."),
@@ -126,7 +127,7 @@ fn write_obstacle(f: &mut Formatter<'_>, node: NodeId, obstacle: Obstacle) -> fm
             left,
             timeout,
             asked_by,
-        } => match (asked_by, left.0.div_ceil(1_000), timeout.0.div_ceil(1_000)) {
+        } => match (asked_by, timer_ms(left), timer_ms(timeout)) {
             (Some(from), 0, _) => write!(f, "{node} got the request of {from} just as its own timer ran out."),
             (Some(from), left, timeout) => write!(
                 f,

@@ -57,9 +57,18 @@ impl EventStream {
     /// # Errors
     /// Stops at the first error of `handle` and returns it.
     pub(crate) async fn replay(
-        mut self,
+        self,
         yielder: &Yielder,
         mut handle: impl FnMut(&RunEvent) -> io::Result<()>,
+    ) -> io::Result<()> {
+        self.replay_to(yielder, &mut handle).await
+    }
+
+    /// Is not generic, because it contains the whole loop of a simulation.
+    async fn replay_to(
+        mut self,
+        yielder: &Yielder,
+        handle: &mut dyn FnMut(&RunEvent) -> io::Result<()>,
     ) -> io::Result<()> {
         let first = self.sections.first().map_or(0, |section| section.from.0);
         let last = self.sections.last().map_or(0, |section| section.ends.0);

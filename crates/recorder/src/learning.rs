@@ -8,9 +8,6 @@ mod teaching;
 
 pub(crate) use own_lessons::read_lesson_file;
 
-use std::collections::VecDeque;
-
-use lessons::{Lesson, Simulation, Stage};
 use raft_core::{Duration, Instant};
 use trace::UserAction;
 use trace::protocol::{
@@ -18,18 +15,15 @@ use trace::protocol::{
     Progress, RunId,
 };
 
-use self::lesson_runs::scripted_run;
 use self::own_lessons::Finish;
 use crate::open_lesson::{self, OpenLesson};
-use crate::recording::{ActionFilter, Recording, empty_start};
+use crate::recording::{ActionFilter, Recording};
 use crate::task::Task;
 
 /// The shortest time that the timeline shows of a step.
 const SHOWN_MIN: Duration = Duration::from_millis(120);
-/// How long the picture on a card continues after the script.
-const PICTURE_TAIL: Duration = Duration::from_millis(40);
 
-/// The open lesson, the cards of the gallery, and the work for the lesson editor.
+/// The open lesson, and the work for the lesson editor.
 ///
 /// It acts on the runs of a [`Recording`], as a person would. Call [`Learning::judge_challenge`], [`Learning::judge_live_task`] and
 /// [`Learning::send_lesson`] before each frame.
@@ -42,8 +36,6 @@ pub(crate) struct Learning {
     step_instant: Option<Instant>,
     /// What the page has of the open lesson.
     sent: Option<LessonView>,
-    /// The lessons whose cards have no picture yet, with their names.
-    undrawn: VecDeque<(String, Lesson)>,
     /// Long work on a lesson, such as rebuilding its recorded run.
     work: Option<Task<Finish>>,
 }
@@ -72,32 +64,9 @@ impl Learning {
 
     fn describe(&mut self, recording: &mut Recording, file: LessonFile) {
         match open_lesson::read(&file) {
-            Ok(lesson) => {
-                report(
-                    recording,
-                    LearnReport::Card(file.name.clone(), lesson.about.clone(), Vec::new()),
-                );
-                self.undrawn.push_back((file.name, lesson));
-            }
+            Ok(lesson) => report(recording, LearnReport::Card(file.name, lesson.about)),
             Err(why) => recording.notify(open_lesson::refusal(&file.name, &why)),
         }
-    }
-
-    /// Runs one more lesson for the picture on its card. Returns whether more remain.
-    pub(crate) fn draw_next_card(&mut self, recording: &mut Recording) -> bool {
-        let Some((name, lesson)) = self.undrawn.pop_front() else {
-            return false;
-        };
-        let mut stage = Simulation::new(&lesson.setup);
-        // A script that fails has no picture. It says why when it is opened.
-        if let Ok(played) = lessons::play(&lesson, &mut stage) {
-            // The script of a challenge ends where its task begins, so the picture shows nothing of the solution.
-            let (start, end) = (empty_start(&lesson.setup, RunId(0)), stage.now() + PICTURE_TAIL);
-            let run = scripted_run(&start, RunId(1), &lesson, stage.actions(), end);
-            let picture = timeline::thumbnail(&run.event_index, early_enough(played.steps[0].from, end), end);
-            report(recording, LearnReport::Card(name, lesson.about, picture));
-        }
-        !self.undrawn.is_empty()
     }
 
     fn open_lesson(&mut self, recording: &mut Recording, file: LessonFile, bookmark: Bookmark) {

@@ -42,6 +42,7 @@ mod server_run;
 mod shown_nodes;
 mod task;
 mod timeline_control;
+mod verdict;
 pub mod why;
 mod words;
 

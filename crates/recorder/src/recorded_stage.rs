@@ -153,15 +153,8 @@ fn matters(event: &RunEvent) -> bool {
 
 /// Returns the first violation up to an instant. A replay of the tape checks nothing, so it does not find it again.
 fn violation(run: &Run, until: Instant) -> Option<RunEvent> {
-    let (at, text) = match &run.judged_elsewhere {
-        Some(verdict) => verdict.violation.clone()?,
-        None => run
-            .checked_run
-            .report()
-            .violations
-            .first()
-            .map(|first| (first.at, first.to_string()))?,
-    };
+    let first = run.first_violation()?;
+    let (at, text) = (first.at, first.to_string());
     (at <= until).then_some(RunEvent {
         at,
         what: RunEventKind::Violated { text },

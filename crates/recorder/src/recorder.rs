@@ -53,11 +53,11 @@ impl Recorder {
         let mut more = self.files.continue_opening(recording)
             | self.files.continue_export(recording)
             | self.learning.continue_lesson_work(recording)
-            | self.learning.draw_next_card(recording)
             | recording.live_mut().work(steps_max)
             | self.searches.continue_twin(recording)
             | self.searches.search_missing_rule(recording)
             | recording.read_for_paper()
+            | recording.continue_story()
             | recording.replay_undone_run(steps_max);
         // Work that a person waits for comes first.
         if !self.is_busy() {
@@ -73,6 +73,7 @@ impl Recorder {
     pub fn is_busy(&self) -> bool {
         self.recording.has_waiting_question()
             || self.recording.paper.is_awaited()
+            || self.recording.is_telling()
             || self.learning.is_busy()
             || self.searches.is_busy()
             || self.files.is_busy()
@@ -179,6 +180,7 @@ impl Recorder {
                 self.recording.live_mut().checked_run.tape.wiped(node, at);
             }
             ToRecorder::Fault { at, key, text } => self.recording.live_mut().fault(at, key, text),
+            ToRecorder::Confined(at, operation, beside) => self.recording.note_confined(at, operation, beside),
             ToRecorder::ClientEvents(events) => {
                 for (at, client, event) in events {
                     self.recording.live_mut().client_event(at, client, event);
@@ -287,6 +289,7 @@ impl Recorder {
             Request::Step { later } => self.recording.step(later),
             Request::Paper(request) => self.recording.handle_paper_request(request),
             Request::ExplainElection(leader) => self.recording.follow_election(leader),
+            Request::SendStories(are_wanted) => self.recording.send_stories(are_wanted),
             Request::Play(speed) => self.recording.play(speed),
             Request::PlayChanges => self.recording.play_changes(self.recording.run_shown().end()),
             Request::Rename(name) => self.recording.name(self.recording.view.run, &name),

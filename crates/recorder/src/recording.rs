@@ -18,7 +18,9 @@ mod retention;
 pub(crate) mod rollback;
 mod rollback_cost;
 mod run_tree;
+mod sides;
 mod state_checks;
+mod stories;
 mod tracks;
 mod view;
 
@@ -88,6 +90,9 @@ pub struct Recording {
     questions: pending_question::PendingQuestions,
     pub(crate) paper: paper_tab::PaperTab,
     election: elections::Explained,
+    stories: stories::Stories,
+    /// The last calls of the live run that reach only one side of a cut, each with a node of that side.
+    confined: Vec<(Instant, ftqueue::Operation, NodeId)>,
     /// Whether files are opened and created in small steps: see [`Recording::work_in_steps`].
     pub(crate) works_in_steps: bool,
     /// Messages for the page that the host has not taken yet.
@@ -121,6 +126,8 @@ impl Recording {
             questions: pending_question::PendingQuestions::default(),
             paper: paper_tab::PaperTab::default(),
             election: elections::Explained::default(),
+            stories: stories::Stories::default(),
+            confined: Vec::new(),
             works_in_steps: false,
             out: Vec::new(),
         }
@@ -270,6 +277,7 @@ impl Recording {
         self.refresh_incomplete_instant(wall_ms);
         self.give_up_checks(wall_ms);
         self.give_up_missing_inputs(wall_ms);
+        self.follow_shown_run();
         let was_stale = std::mem::take(&mut self.view.is_stale);
         if was_stale {
             self.send_shown();

@@ -15,7 +15,7 @@ use std::rc::Rc;
 use netem::LinkSettings;
 use raft_core::{Duration, Instant, MEMBERS_MAX, NodeId, Rule};
 use sim::checked_run::CheckedRun;
-use sim::{RunOutcome, Scenario, World};
+use sim::{Scenario, World};
 use timeline::EventIndex;
 use trace::protocol::{LIVE, RunId, Verdict};
 use trace::tape::{InFlightFrame, NodeSegment, TAPE_BYTES_MAX, TapeSegment};
@@ -27,6 +27,7 @@ pub(crate) use self::in_progress::MadeRequest;
 use crate::packed_log::PackedLog;
 use crate::scenario_cuts::ScenarioCuts;
 use crate::task::Yielder;
+use crate::verdict::verdict_of;
 
 /// The name of the live run.
 pub(crate) const LIVE_NAME: &str = "Live";
@@ -54,6 +55,8 @@ pub(crate) struct Run {
     pub(crate) name: String,
     /// Whether it belongs to the history of the page's own cluster, or continues from it. Runs from files and links do not.
     pub(crate) is_own: bool,
+    /// Whether a person has acted in it during this visit.
+    pub(crate) is_acted_on: bool,
     /// The run that it continues from, and at which instant.
     pub(crate) branched_from: Option<(RunId, Instant)>,
     /// The recorded node inputs and the checkers.
@@ -84,24 +87,6 @@ pub(crate) struct Run {
     faults: Faults,
     /// The memory limit, in bytes.
     bytes_max: usize,
-}
-
-/// Converts the outcome of a simulated run to the verdict that the page shows.
-fn verdict_of(outcome: RunOutcome) -> Verdict {
-    let is_over = outcome.linearizable.is_some() || outcome.unjudged.is_some();
-    let was_cut_short = outcome.violation.is_none() && !is_over;
-    let is_judged = outcome.linearizable == Some(true);
-    Verdict {
-        violation: outcome.violation.map(|violation| (violation.at, violation.to_string())),
-        wrong_step: outcome.wrong_step.map(|step| (step.at, step.to_string())),
-        unjudged: was_cut_short.then(|| {
-            "the page runs only its beginning, and a simulation is checked at its end. `ftq replay` checks all of it".to_owned()
-        }),
-        judged: if is_judged { outcome.answered } else { 0 },
-        upto: Instant(outcome.virtual_time.0),
-        calls_unjudged: outcome.unjudged.filter(|_| outcome.asked > 0),
-        ..Verdict::default()
-    }
 }
 
 /// The simulated part of a branch. `frames`, `in_progress`, `seed` and `acts` are enough to rebuild it.
@@ -154,6 +139,7 @@ impl Run {
             identity: Rc::default(),
             name,
             is_own: false,
+            is_acted_on: false,
             branched_from: None,
             checked_run: CheckedRun::new(members, bytes_max),
             event_index,
@@ -546,7 +532,7 @@ impl Run {
             .judged_elsewhere
             .as_ref()
             .and_then(|judged| judged.violation.as_ref());
-        let violated_at = violation.map_or(Instant(0), |(at, _)| *at);
+        let violated_at = violation.map_or(Instant(0), |violation| violation.at);
         let reached = self.checked_run.tape.reached().max(self.left()).max(violated_at);
         let end = self.branch.as_ref().map_or(reached, |branch| branch.world.now());
         self.hidden.as_ref().map_or(end, |(last, _)| end.min(*last))

@@ -78,7 +78,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 13: alterations;
+/// - version 14: calls on one side of a cut;
+/// - version 13: also alterations;
 /// - version 12: also recoveries, names of histories, and branches whose nodes never guess;
 /// - version 11: also nodes without data that never guess, closed connections, and the revision with small parts of snapshots;
 /// - version 10: also what was in progress at the start of each branch, and the requests of the first run;
@@ -91,7 +92,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 14;
+const VERSION: u8 = 15;
 const WITH_GUESSES: u8 = 12;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;

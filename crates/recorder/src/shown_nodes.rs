@@ -66,7 +66,7 @@ pub(crate) fn differences(one: Option<&ShownNode>, other: Option<&ShownNode>) ->
         return vec![("node".to_owned(), text(one), text(other))];
     };
     if one.runs != other.runs {
-        let text = |runs: bool| if runs { "running" } else { "down" }.to_owned();
+        let text = |runs: bool| if runs { "running" } else { "crashed" }.to_owned();
         return vec![("state".to_owned(), text(one.runs), text(other.runs))];
     }
     let (Some(a), Some(b)) = (&one.status, &other.status) else {

@@ -90,8 +90,11 @@ impl TimelineControl {
 
     /// Moves the displayed part along with the present, if it follows that. `rate` is the speed of time.
     pub(crate) fn follow_time(&mut self, now: Instant, rate: f64) {
-        if !self.scaled && self.scene.viewport.follows() && rate > 0.0 {
-            self.scene.viewport.suit(rate);
+        if !self.scaled && self.scene.viewport.follows() {
+            if rate > 0.0 {
+                self.scene.viewport.suit(rate);
+            }
+            self.scene.viewport.widen_for_kept(now);
         }
         if self.scene.viewport.follows() {
             self.scene.viewport.come(now);
@@ -516,4 +519,26 @@ impl TimelineControl {
 /// Returns the instant half-way between the sending and the arrival of a message.
 fn half_way(flight: &Flight) -> Instant {
     Instant(flight.sent.0 + flight.ends.since(flight.sent).0 / 2)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_crash_and_its_election_stay_in_view_after_slow_motion() {
+        let (mut control, crash, elected) = (TimelineControl::new(), Instant(5_000_000), Instant(5_400_000));
+        control.scene.viewport.keep(crash, crash);
+        // Time stands still between the sentences.
+        for (us, rate) in (crash.0..=elected.0)
+            .step_by(50_000)
+            .zip([0.01, 0.0].into_iter().cycle())
+        {
+            control.follow_time(Instant(us), rate);
+            assert!(control.scene.viewport.end() > Instant(us));
+        }
+        control.follow_time(Instant(60_000_000), 1.0);
+        let viewport = control.scene.viewport;
+        assert!(viewport.start() < crash && viewport.end() > elected, "{viewport:?}");
+    }
 }

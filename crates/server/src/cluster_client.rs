@@ -18,11 +18,10 @@ use raft_core::{Instant, NodeId, Term};
 use tokio::sync::mpsc::{self as queue, UnboundedReceiver, UnboundedSender};
 use tokio::time::timeout;
 
-use self::network::NetworkEvent;
-use crate::address_book::{self, AddressBook};
+use self::network::{Cause, NetworkEvent, Outage};
+use crate::address_book::AddressBook;
 use crate::config::ClusterConfig;
 use crate::handshake::{ConnectionRole, Refusal};
-use crate::roster::WAITS;
 use crate::to_client::ToClient;
 use crate::unavailable::{self, UnavailableNodes};
 use crate::{peers, system};
@@ -51,7 +50,7 @@ pub type Listener = Box<dyn Fn(&ClusterEvent) + Send>;
 pub struct ClusterClient {
     events: Arc<EventSender>,
     book: AddressBook,
-    unreachable: UnavailableNodes,
+    unreachable: UnavailableNodes<Outage>,
     /// The obstacles that nodes have reported themselves.
     reported: UnavailableNodes,
 }
@@ -197,26 +196,27 @@ impl ClusterClient {
 
     /// Returns the members that cannot be reached, each with the reason.
     pub fn unreachable(&self) -> BTreeMap<NodeId, String> {
-        let mut all = self.unreachable.all();
-        all.retain(|node, _| self.book.is_member(*node));
-        all
+        self.outages(|node, _| self.book.is_member(node))
     }
 
     /// Returns the founders that run but must not boot, each with the reason.
     pub fn waiting(&self) -> BTreeMap<NodeId, String> {
-        let mut all = self.unreachable.all();
-        all.retain(|_, why| why.starts_with(WAITS));
-        all
+        self.outages(|_, cause| cause == Cause::Waits)
     }
 
     /// Returns the known reasons why nodes cannot serve, in one line for a person.
     pub fn obstacles(&self) -> Option<String> {
         let mut all = self.reported.all();
-        // Former members count if the file that calls them so can be the cause.
-        let former = self.unreachable.all().into_iter();
-        all.extend(former.filter(|(_, why)| why.contains(address_book::FILE)));
-        all.extend(self.unreachable());
+        // A former member counts if it answers, because the file that calls it so can be the cause.
+        all.extend(self.outages(|node, cause| self.book.is_member(node) || cause != Cause::NoConnection));
         unavailable::summary(all)
+    }
+
+    /// Returns the reasons of the outages that count.
+    fn outages(&self, counts: impl Fn(NodeId, Cause) -> bool) -> BTreeMap<NodeId, String> {
+        let all = self.unreachable.all().into_iter();
+        let counted = all.filter(|(node, outage)| counts(*node, outage.cause));
+        counted.map(|(node, outage)| (node, outage.text)).collect()
     }
 }
 
@@ -267,7 +267,7 @@ struct Clients {
     leader: Option<(Term, NodeId)>,
     /// The queue of requests for each node.
     nodes: BTreeMap<NodeId, queue::Sender<(RequestId, Request)>>,
-    unreachable: UnavailableNodes,
+    unreachable: UnavailableNodes<Outage>,
     /// The obstacles that nodes have reported themselves.
     reported: UnavailableNodes,
     listener: Listener,
@@ -334,14 +334,14 @@ impl Clients {
                 self.clients().for_each(|client| client.node_up(now, node));
             }
             Event::Network(NetworkEvent::Obstacle(node, why)) => {
-                self.reported.set(node, why.as_deref());
+                self.reported.set(node, why.as_ref());
             }
             Event::Network(NetworkEvent::Disconnected(node, why)) => {
                 if self.connected.contains(&node) {
                     self.connected.retain(|other| *other != node);
-                    (self.listener)(&ClusterEvent::Disconnected(node, why.0.clone()));
+                    (self.listener)(&ClusterEvent::Disconnected(node, why.text.clone()));
                 }
-                self.unreachable.set(node, Some(&why.0));
+                self.unreachable.set(node, Some(&why));
                 self.clients().for_each(|client| client.node_down(now, node));
             }
             Event::Network(NetworkEvent::Message(node, ToClient::Reply { request, reply })) => {

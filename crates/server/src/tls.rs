@@ -20,6 +20,13 @@ use tokio_rustls::TlsConnector;
 pub(crate) use self::identity::Identity;
 use crate::system;
 
+/// What helps if a key or a signature is of a kind that this program does not know.
+const OTHER_KINDS: &str = if cfg!(feature = "aws-lc") {
+    "Use ECDSA with P-256"
+} else {
+    "Use ECDSA with P-256, or install ftq with `--features aws-lc`, which knows more kinds"
+};
+
 /// The files of the section `[tls]`, all in PEM.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -112,6 +119,10 @@ fn explain(error: &Error) -> String {
             "its certificate is not for the host {}. Use one that has this host as a subjectAltName",
             expected.to_str()
         ),
+        Error::InvalidCertificate(
+            CertificateError::UnsupportedSignatureAlgorithmContext { .. }
+            | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. },
+        ) => format!("its certificate has a kind of signature that this ftq cannot check. {OTHER_KINDS}"),
         error => format!("TLS failed: {error}"),
     }
 }
@@ -126,10 +137,10 @@ fn server_name(host: &str) -> Result<ServerName<'static>, String> {
 }
 
 fn provider() -> Arc<rustls::crypto::CryptoProvider> {
-    #[allow(
-        deprecated,
-        reason = "ring has no post-quantum key exchange, as the manual says; aws-lc compiles far longer"
-    )]
+    #[cfg(feature = "aws-lc")]
+    let provider = rustls::crypto::aws_lc_rs::default_provider();
+    #[cfg(not(feature = "aws-lc"))]
+    #[allow(deprecated, reason = "the manual says what ring lacks, and how to get aws-lc")]
     let provider = rustls::crypto::ring::default_provider();
     // The first random number of a process is slow. A node must draw it before it boots, not in a handshake while its election timer runs.
     let _ = provider.secure_random.fill(&mut [0]);

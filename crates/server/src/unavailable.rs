@@ -5,23 +5,29 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use raft_core::NodeId;
 
-/// The current obstacle of each node that has one, as a text for a person. Clones share them.
-#[derive(Clone, Default)]
-pub(crate) struct UnavailableNodes(Arc<Mutex<BTreeMap<NodeId, String>>>);
+/// The current obstacle of each node that has one, usually as a text for a person. Clones share them.
+#[derive(Clone)]
+pub(crate) struct UnavailableNodes<Why = String>(Arc<Mutex<BTreeMap<NodeId, Why>>>);
 
-impl UnavailableNodes {
+impl<Why> Default for UnavailableNodes<Why> {
+    fn default() -> Self {
+        UnavailableNodes(Arc::default())
+    }
+}
+
+impl<Why: Clone + PartialEq> UnavailableNodes<Why> {
     /// Records the obstacle of a node, or that it has none. Reports whether this is a change.
-    pub(crate) fn set(&self, node: NodeId, why: Option<&str>) -> bool {
+    pub(crate) fn set(&self, node: NodeId, why: Option<&Why>) -> bool {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let before = match why {
-            Some(why) => all.insert(node, why.to_owned()),
+            Some(why) => all.insert(node, why.clone()),
             None => all.remove(&node),
         };
-        before.as_deref() != why
+        before.as_ref() != why
     }
 
     /// Returns the obstacles of all nodes.
-    pub(crate) fn all(&self) -> BTreeMap<NodeId, String> {
+    pub(crate) fn all(&self) -> BTreeMap<NodeId, Why> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }

@@ -187,7 +187,7 @@ pub fn hunt(rule: Rule, seeds_max: u64, mut more: impl FnMut() -> bool) -> Hunt 
     let is_direct = ordinary
         .caught
         .as_ref()
-        .is_some_and(|(_, violation)| violation.property.is_direct());
+        .is_some_and(|(_, violation)| violation.guarantee.is_direct());
     let is_needed = (ordinary.caught.is_none() || is_direct) && !ordinary.cut_short && special(rule, 0).is_some();
     let seeds_max = if is_direct {
         seeds_max.min(SEEDS_FOR_HARM)
@@ -234,7 +234,7 @@ fn search(
         seeds += 1;
         if let Some(violation) = outcome
             .violation
-            .filter(|violation| !(needs_harm && violation.property.is_direct()))
+            .filter(|violation| !(needs_harm && violation.guarantee.is_direct()))
         {
             return Search {
                 seeds,

@@ -19,7 +19,7 @@ use trace::tape::{BeginError, Durability, Tape, TapeSegment, Turn, TurnKind};
 use trace::{ClientEvent, Membership, RunEvent, RunEventKind};
 
 use crate::check::{
-    CLOCKS_DIFFER, Call, CallId, Checker, History, HistoryChecker, LossKind, LostWrites, Property, StepChecker,
+    CLOCKS_DIFFER, Call, CallId, Checker, Guarantee, History, HistoryChecker, LossKind, LostWrites, StepChecker,
     Violation, WrongStep,
 };
 
@@ -82,6 +82,8 @@ pub struct CheckReport {
     pub violations: Vec<Violation>,
     /// The first step that breaks a rule of Raft, unless a guarantee was violated by then.
     pub wrong_step: Option<WrongStep>,
+    /// The first vote for a worse log. It need not do harm, so the run continues.
+    pub worse_vote: Option<Violation>,
     /// A sentence about an answered write that the cluster no longer has.
     pub lost_write: Option<String>,
     /// A sentence about the members whose lost data explains the first violation.
@@ -194,7 +196,7 @@ impl CheckedRun {
     /// which writes were answered by then, because that may have consequences here.
     pub fn inherit_losses(&mut self, before: &CheckedRun, at: Instant) {
         self.tape.ablations.inherit(&before.tape.ablations, at);
-        self.step_checker.first = before.step_checker.first.clone().filter(|step| step.at <= at);
+        self.step_checker.inherit(&before.step_checker, at);
         self.gaps.first = before.gaps.first.clone().filter(|(since, _)| *since <= at);
         self.lacking.clone_from(&before.lacking);
         self.lacking.retain(|_, (since, _)| *since <= at);
@@ -215,7 +217,7 @@ impl CheckedRun {
         self.history_checker.all_give_up();
         self.history_checker.history.reported = Some(Vec::new());
         self.checker = before.checker.clone();
-        self.step_checker.first.clone_from(&before.step_checker.first);
+        self.step_checker.inherit(&before.step_checker, Instant::NEVER);
         self.unjudged.clone_from(&before.unjudged);
         self.gaps.first.clone_from(&before.gaps.first);
         self.known.clone_from(&before.known);
@@ -313,7 +315,7 @@ impl CheckedRun {
     /// Checks what happened, and passes committed commands to the checker of the clients' answers.
     fn check_turn(&mut self, turn: &Turn, facts: &mut Vec<(Instant, NodeEvent)>, on_event: &mut dyn FnMut(RunEvent)) {
         self.stop_at_gap(turn.at, facts);
-        let is_of_clients = |known: &Violation| known.property == Property::Linearizable;
+        let is_of_clients = |known: &Violation| known.guarantee == Guarantee::Linearizable;
         if self.unjudged.is_some() || !self.violations.iter().all(is_of_clients) {
             return;
         }
@@ -529,6 +531,7 @@ impl CheckedRun {
             cause: self.cause.clone(),
             violations: self.violations.clone(),
             wrong_step: self.step_checker.first.clone(),
+            worse_vote: self.step_checker.worse_vote.clone(),
             returned: self.returned,
             judged: self.history_checker.judged().calls,
             judged_upto: self.history_checker.judged().upto,
@@ -540,7 +543,7 @@ impl CheckedRun {
 
     /// Reports a violation, with the losses of data that explain it.
     fn violated(&mut self, mut violation: Violation, on_event: &mut dyn FnMut(RunEvent)) {
-        if let Some(excuse) = self.checker.excuse(violation.property) {
+        if let Some(excuse) = self.checker.excuse(violation.guarantee) {
             let cause = self.describe_losses();
             violation.detail = format!("{}; {cause}; {excuse}", violation.detail);
             if self.violations.is_empty() {

@@ -26,6 +26,8 @@ const WAITING_MAX: usize = 1024;
 pub(crate) struct SimClient {
     pub(crate) client: Client,
     members: Vec<NodeId>,
+    /// The node on whose side the client stands until it is idle. Without one, it reaches all members.
+    pub(crate) beside: Option<NodeId>,
     pub(crate) number: u16,
     waiting: VecDeque<Operation>,
     call: Option<(CallId, Operation)>,
@@ -39,6 +41,7 @@ impl SimClient {
         SimClient {
             client: Client::new(number, nonce, members.clone()),
             members,
+            beside: None,
             number,
             waiting: VecDeque::new(),
             call: None,
@@ -51,6 +54,12 @@ impl SimClient {
     pub(crate) fn set_members(&mut self, members: &[NodeId]) {
         self.members = members.to_vec();
         self.client.set_members(members.to_vec());
+    }
+
+    /// Lets the client ask only the members on one side of a cut.
+    pub(crate) fn confine(&mut self, side: &[NodeId]) {
+        let reached = self.members.iter().filter(|id| side.contains(id));
+        self.client.set_members(reached.copied().collect());
     }
 
     /// Adds an operation to the client's queue.
@@ -116,6 +125,9 @@ impl SimClient {
                 }
                 self.recent.push_back((request, body.clone()));
                 requests.push((node, request, body));
+            }
+            if self.is_idle() && self.beside.take().is_some() {
+                self.client.set_members(self.members.clone());
             }
             if self.call.is_some() || self.waiting.is_empty() {
                 return answered;

@@ -18,7 +18,7 @@ use trace::UserAction;
 
 use self::machine::{Machine, PORT, Roster, Step};
 use self::network::Network;
-use crate::check::{Property, Violation};
+use crate::check::{Guarantee, Violation};
 use crate::{FaultKinds, Histories, Scenario, ScenarioOptions, Settings, World};
 
 const FOUNDERS: u8 = 3;
@@ -126,7 +126,7 @@ impl<'a> Run<'a> {
         }
         while let Some(flaw) = self.flaw() {
             if self.world.now() > calm + SETTLES_WITHIN {
-                return Err(self.world.violation(Property::Converges, flaw));
+                return Err(self.world.violation(Guarantee::Converges, flaw));
             }
             self.tick(false)?;
         }
@@ -173,7 +173,7 @@ impl<'a> Run<'a> {
                 ..members[position].clone()
             };
             if let Err(why) = placement::check_move(&moved, &members) {
-                return Err(self.world.violation(Property::Converges, why.to_string()));
+                return Err(self.world.violation(Guarantee::Converges, why.to_string()));
             }
             let until = self.later();
             self.stop(position, until)?;
@@ -230,7 +230,7 @@ impl<'a> Run<'a> {
                 let has_number = |machine: &&Machine| machine.member.as_ref().is_some_and(|node| node.id == id);
                 if self.machines.iter().filter(has_number).count() > 1 {
                     let detail = format!("two machines have joined as {id}");
-                    return Err(self.world.violation(Property::Converges, detail));
+                    return Err(self.world.violation(Guarantee::Converges, detail));
                 }
                 if is_empty {
                     self.world.act(&UserAction::Wipe(id))?;
@@ -239,7 +239,7 @@ impl<'a> Run<'a> {
             }
             Err(why) => Err(self
                 .world
-                .violation(Property::Converges, format!("a join is refused: {why}"))),
+                .violation(Guarantee::Converges, format!("a join is refused: {why}"))),
         }
     }
 

@@ -10,7 +10,7 @@ use cluster::protocol::NodeEvent;
 use ftqueue::{Command, SessionId};
 use raft_core::{Entry, Event, Instant, LogIndex, NodeId, Payload, Role, Term, View};
 
-use crate::check::{Property, Violation};
+use crate::check::{Guarantee, Violation};
 use crate::hash::Hash;
 
 /// Why only these checks judge a run from some instant on.
@@ -75,19 +75,10 @@ impl Lineages {
             leads: (view.role == Role::Leader).then_some(view.term),
         };
         let before = self.nodes.insert(id, now).unwrap_or_default();
-        let violated = |property, detail| {
-            Err(Violation {
-                property,
-                at,
-                since: None,
-                node: Some(id),
-                detail,
-            })
-        };
         let is_committed = |first: Key| self.committed.contains_key(&(first, first.0));
         if before.lineage != lineage && before.lineage.is_some_and(is_committed) {
             let detail = format!("{id} has replaced the committed entries of its history by those of another");
-            return violated(Property::StateMachineSafety, detail);
+            return Err(Violation::new(Guarantee::StateMachineSafety, at, Some(id), detail));
         }
         let Some(lineage) = lineage else { return Ok(()) };
         for (key, entry) in commands(view, changed_from.max(lineage.0), view.last_index()) {
@@ -95,13 +86,13 @@ impl Lineages {
                 self.appended.insert((key, lineage));
             } else if !self.appended.contains(&(key, lineage)) {
                 let detail = format!("{id} has mixed two histories: entry {} is from another", key.0.0);
-                return violated(Property::LogMatching, detail);
+                return Err(Violation::new(Guarantee::LogMatching, at, Some(id), detail));
             }
         }
         for (key, entry) in commands(view, before.commit_index.next().max(lineage.0), view.commit_index) {
             if *self.committed.entry((lineage, key.0)).or_insert(key) != key {
                 let detail = format!("{id} has committed another entry {} than its history has", key.0.0);
-                return violated(Property::StateMachineSafety, detail);
+                return Err(Violation::new(Guarantee::StateMachineSafety, at, Some(id), detail));
             }
             if let Some(nonce) = session_nonce(entry) {
                 self.sessions.insert(SessionId { index: key.0.0, nonce }, lineage);

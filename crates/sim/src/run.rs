@@ -17,7 +17,7 @@ use raft_core::{Duration, Features, Instant};
 use trace::tape::NodeSegment;
 use trace::{RunEvent, RunEventKind};
 
-use crate::check::{Property, StepChecker, Violation, WrongStep};
+use crate::check::{Guarantee, StepChecker, Violation, WrongStep};
 use crate::coverage::Coverage;
 use crate::leader_time::LeaderTime;
 use crate::lineages::TWO_HISTORIES;
@@ -94,10 +94,12 @@ pub struct RunOutcome {
     pub commit_time: Option<Duration>,
     /// Whether the cluster had to wait at the end, and was recovered.
     pub was_recovered: bool,
-    /// The first violated guarantee. A [direct](Property::is_direct) check counts only if no other fails.
+    /// The first violated guarantee. A [direct](Guarantee::is_direct) check counts only if no other fails.
     pub violation: Option<Violation>,
     /// The first step that breaks a rule of Raft, unless a guarantee was violated by then.
     pub wrong_step: Option<WrongStep>,
+    /// The first vote for a worse log. It need not do harm, so the run continues.
+    pub worse_vote: Option<Violation>,
     /// Whether one order of operations explains all answers to clients.
     pub linearizable: Option<bool>,
     /// Why not all answers were judged.
@@ -275,6 +277,7 @@ async fn carry_out_in<'a>(
         was_recovered: false,
         violation: None,
         wrong_step: None,
+        worse_vote: None,
         linearizable: None,
         unjudged: None,
         converged: None,
@@ -289,6 +292,7 @@ async fn carry_out_in<'a>(
     })
     .await;
     outcome.wrong_step.clone_from(&world.step_checker.first);
+    outcome.worse_vote.clone_from(&world.step_checker.worse_vote);
     outcome.violation = match ended {
         Err(Cut::Broken(violation)) => Some(violation),
         _ => failed_direct_check(world),
@@ -374,7 +378,7 @@ async fn phases<'a>(
         return Ok(());
     }
     outcome.converged = Some(false);
-    Err(world.violation(Property::Converges, world.unsettled()).into())
+    Err(world.violation(Guarantee::Converges, world.unsettled()).into())
 }
 
 /// Judges the answers that are final. Clients of two histories get answers that no single queue can give.
@@ -455,7 +459,7 @@ fn finish(world: &mut World<'_>, outcome: &mut RunOutcome) -> Result<(), Violati
         if !same.eq(held) {
             let id = node.view().id;
             let detail = format!("{id} has other items in its queues than its log produces");
-            return Err(world.violation(Property::AppliedOnce, detail));
+            return Err(world.violation(Guarantee::AppliedOnce, detail));
         }
     }
     judge(world, outcome)?;

@@ -50,7 +50,7 @@ use trace::{Faults, RunEvent};
 
 use self::events::Event;
 pub use self::in_progress::SentWrite;
-use crate::check::{Call, Checker, ConfigurationKey, History, HistoryChecker, Property, StepChecker, Violation};
+use crate::check::{Call, Checker, ConfigurationKey, Guarantee, History, HistoryChecker, StepChecker, Violation};
 use crate::clients::SimClient;
 use crate::coverage::Coverage;
 use crate::disk::{SimulatedDisk, UnflushedTail};
@@ -487,14 +487,9 @@ impl<'a> World<'a> {
     }
 
     /// Returns a violation by the whole cluster at the present instant.
-    pub(crate) fn violation(&self, property: Property, detail: String) -> Violation {
-        Violation {
-            property,
-            at: self.now,
-            since: None,
-            node: None,
-            detail,
-        }
+    #[track_caller]
+    pub(crate) fn violation(&self, guarantee: Guarantee, detail: String) -> Violation {
+        Violation::new(guarantee, self.now, None, detail)
     }
 
     /// Gives an operation to a client, which carries it out after those that it already has.

@@ -69,7 +69,7 @@ impl Subject {
                     FlightEnd::Arrives => format!("sent at {sent}, arrives after {took}{again}"),
                     FlightEnd::Lost => format!("sent at {sent}, lost on the way"),
                     FlightEnd::Cut => format!("sent at {sent}, stopped by the cut link"),
-                    FlightEnd::Down => format!("sent at {sent}, but its receiver was down"),
+                    FlightEnd::Down => format!("sent at {sent}, but its receiver had crashed"),
                     FlightEnd::Held => format!("sent at {sent}, held on its way"),
                 }
             }

@@ -68,7 +68,7 @@ impl Default for Palette {
             ok: "#0a7d4f".into(),
             warn: "#8a5200".into(),
             bad: "#c41e3a".into(),
-            terms: ["#596b00", "#0b7285", "#6741d9", "#ad2189", "#1a56c4"].map(String::from),
+            terms: ["#525e07", "#0d7185", "#6a46e4", "#7a1452", "#1b47a2"].map(String::from),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Draws a part of a run as a small picture without text, for the cards of the gallery.
+//! Draws a part of a run as a small picture without text, for the answer of a search for a future.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

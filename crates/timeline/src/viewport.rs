@@ -11,6 +11,9 @@ const AHEAD: f64 = 0.04;
 /// The share of the picture before an instant that is kept in view.
 const BEFORE_KEPT: f64 = 0.15;
 
+/// The longest stretch that the view chooses by itself, in microseconds.
+const SUITED_US_MAX: f64 = 1_000_000.0;
+
 /// A stretch of time, and the width in which it is drawn.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Viewport {
@@ -144,8 +147,15 @@ impl Viewport {
     pub fn suit(&mut self, rate: f64) {
         const WALL_US_IN_VIEW: f64 = 6_000_000.0;
         const US_MIN: f64 = 60_000.0;
-        const US_MAX: f64 = 1_000_000.0;
-        self.span_us = (rate * WALL_US_IN_VIEW).clamp(US_MIN, US_MAX);
+        self.span_us = (rate * WALL_US_IN_VIEW).clamp(US_MIN, SUITED_US_MAX);
+    }
+
+    /// Shows more time if the kept instant and the present do not both fit, but no more than at full speed.
+    pub fn widen_for_kept(&mut self, now: Instant) {
+        if let Some(kept) = self.kept {
+            let needed_us = now.since(kept).0 as f64 / (1.0 - AHEAD - BEFORE_KEPT) * 1.01;
+            self.span_us = self.span_us.max(needed_us.min(SUITED_US_MAX));
+        }
     }
 
     /// Shows everything from `first` to the present.

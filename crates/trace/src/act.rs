@@ -78,6 +78,10 @@ pub enum SimulatedFault {
     SubmitTo(NodeId, Operation),
     /// Changes what Raft relies on.
     Alter(Alteration),
+    /// Lets a client call an operation that reaches only the [side](crate::side_of) of this node.
+    SubmitBeside(NodeId, Operation),
+    /// Keeps a call that a branch continues on the side of a node. The number is that of its client.
+    Confine(u16, Operation, NodeId),
 }
 
 /// A change of a node that no fault of Raft's model causes. A run with one is *altered*, and must be labelled as such wherever it is shown.
@@ -125,6 +129,10 @@ impl fmt::Display for SimulatedFault {
             SimulatedFault::LostAnswers(false) => f.write_str("answers reach clients again"),
             SimulatedFault::GiveUp => f.write_str("the clients give up"),
             SimulatedFault::SubmitTo(node, operation) => write!(f, "send {} to {node}", operation.short()),
+            SimulatedFault::SubmitBeside(node, operation) => write!(f, "{} on the side of {node}", operation.short()),
+            SimulatedFault::Confine(_, operation, node) => {
+                write!(f, "{} stays on the side of {node}", operation.short())
+            }
             SimulatedFault::Alter(alteration) => alteration.fmt(f),
         }
     }

@@ -126,6 +126,8 @@ pub enum ToRecorder {
     },
     /// Reports the events of the live cluster's clients, in order.
     ClientEvents(Vec<(Instant, u16, ClientEvent)>),
+    /// Reports that a person calls this operation on the live cluster, and reaches only the side of this node.
+    Confined(Instant, ftqueue::Operation, NodeId),
     /// Reports a change of the live cluster's unanswered requests about the members or the leader. They end in their order.
     Requests {
         /// The time of the change.
@@ -283,6 +285,8 @@ pub enum FromRecorder {
     Election(ElectionAccount),
     /// A report for the lesson editor.
     Teach(TeachReport),
+    /// The story of the shown run, as an encoded `story::ToldRun`: see [`Request::SendStories`].
+    Story(Vec<u8>),
 }
 
 /// How a member continues after a rollback.

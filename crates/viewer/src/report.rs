@@ -1,7 +1,7 @@
 //! Puts the answers about a run into words.
 
 use foreign::Files;
-use observed::{Clock, Guarantee, Judgement, Kind, Line, Reign, Run, Verdict, duration};
+use observed::{Clock, Guarantee, Judgement, Kind, Line, Observable, Reign, Run, Verdict, duration};
 
 use crate::protocol::{Item, Judged, Leader, Place, Report, Rule, Source};
 
@@ -81,7 +81,10 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
             it.verdict != Verdict::Held,
         )
     });
-    for judgement in &judgements {
+    let with_texts = judgements
+        .iter()
+        .filter_map(|it| Some((it, Observable::of(it.guarantee)?)));
+    for (judgement, observable) in with_texts {
         let lines = judgement
             .finding
             .iter()
@@ -89,19 +92,19 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
         let quoted = |line| files.line(line).unwrap_or_default().trim().chars().take(240).collect();
         report.guarantees.push(Judged {
             name: judgement.guarantee.name().to_owned(),
-            promise: judgement.guarantee.promise().to_owned(),
+            promise: observable.promise.to_owned(),
             verdict: judgement.verdict,
             text: judgement.text.clone(),
             lines: lines.map(|(at_us, line)| (source(at_us, line), quoted(line))).collect(),
-            rule: rule(judgement.guarantee),
+            rule: rule(observable),
         });
     }
     report.is_broken = judgements[0].verdict == Verdict::Broken;
     (report.headline, report.summary) = first_answer(run, reigns, &judgements);
 }
 
-fn rule(guarantee: Guarantee) -> Rule {
-    let (name, title) = guarantee.rule();
+fn rule(observable: Observable) -> Rule {
+    let (name, title) = observable.rule;
     Rule {
         name: name.to_owned(),
         title: title.to_owned(),

@@ -5,6 +5,8 @@ use tests::{Page, drive, eventually};
 
 use crate::learning::says;
 use crate::opening::recorder_is_there;
+use crate::simple_layout::first_screen;
+use crate::slow_motion::set_pace;
 use crate::time::{look, now_us, presses};
 
 /// Returns the serious problems, each with its first elements.
@@ -88,18 +90,19 @@ fn nothing_serious_is_found_in_the_simple_layout() {
         return eprintln!("axe-core is not here: cargo xtask test fetches it, where pip is");
     };
     let axe = std::fs::read_to_string(path).expect("axe-core can be read");
-    for (theme, width, height) in [("light", 1440, 900), ("dark", 380, 800)] {
-        drive(&format!("?view=simple&theme={theme}"), |page| {
+    drive("?view=simple", |page| {
+        first_screen(page);
+        // At full speed, the ending of the story would depend on how soon a busy machine lets the nodes run.
+        set_pace(page, "quick");
+        page.click("[data-do=push]");
+        says(page, "[data-do=suggestion]", "Crash the leader");
+        page.click("[data-do=suggestion]");
+        says(page, ".story", "Nothing is lost");
+        for (theme, width, height) in [("light", 1440, 900), ("dark", 380, 800)] {
             page.resize(width, height);
-            page.leader_within(10.0);
-            page.value_of("create_queue 7");
-            page.click("[data-do=slow-motion]");
-            page.click("[data-do=push]");
-            says(page, "[data-do=suggestion]", "Crash the leader");
-            page.click("[data-do=suggestion]");
-            says(page, ".story", "Nothing is lost");
-            page.eval("await Promise.allSettled(document.getAnimations().map((it) => it.finished))");
+            page.eval(&format!("document.documentElement.dataset.theme = {theme:?}"));
+            page.eval("await new Promise(requestAnimationFrame); await Promise.allSettled(document.getAnimations().map((it) => it.finished))");
             assert_eq!(serious(page, &axe), Value::Array(Vec::new()), "{theme} at {width}");
-        });
-    }
+        }
+    });
 }

@@ -87,7 +87,7 @@ fn learn_leads_to_alterations_and_a_phone_keeps_the_ring_in_a_branch() {
         |page| {
             recorded_leader(page);
             page.click(".top .learn");
-            page.type_into("#gallery input[type=search]", "removed leader");
+            page.type_into("#gallery input[type=search]", "removed leader early");
             says(page, "#gallery", "but “Alter the run” does");
             page.click("[data-do=alter-run]");
             page.click("[data-alter=next-index] button");

@@ -211,6 +211,7 @@ fn slow_motion() {
         page.leader_within(10.0);
         page.value_of("create_queue 7");
         page.eval("await ftqueue.timings()");
+        crate::slow_motion::set_pace(page, "quick");
         let (mut pushes, mut elections, mut frames, mut all) = (Vec::new(), Vec::new(), 0.0, 0.0);
         for _ in 0..TURNS {
             let leader = page.leader_within(10.0);

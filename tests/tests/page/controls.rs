@@ -23,7 +23,7 @@ fn three_nodes_report_what_they_do_and_serve_over_bad_links() {
     drive("?nodes=3", |page| {
         the_trace_says_what_happened(page);
         a_node_tells_its_state_and_what_it_did(page);
-        who_rejoins_does_not_reach_those_who_are_isolated(page);
+        a_repair_leaves_the_links_to_isolated_nodes_cut(page);
         a_link_is_cut_one_way(page);
         each_load_is_a_row_and_the_next_can_have_loss(page);
     });
@@ -80,13 +80,16 @@ fn names_that_others_rely_on(page: &Page) {
         "Crash",
         "Pause",
         "Isolate",
-        "Inspect",
+        "Make deaf",
+        "Fire its timer",
+        "Wipe disk…",
+        "Add node",
+        "Remove",
         "Make leader",
         "Make learner",
-        "Make deaf",
-        "Remove",
-        "Wipe disk…",
+        "Rules",
         "Alter…",
+        "Inspect",
         "Download state",
         "Download activity log"
     ]);
@@ -112,7 +115,7 @@ fn a_click_crashes_and_another_restarts(page: &Page) {
     });
 }
 
-fn who_rejoins_does_not_reach_those_who_are_isolated(page: &Page) {
+fn a_repair_leaves_the_links_to_isolated_nodes_cut(page: &Page) {
     page.leader_within(5.0);
     let becomes = |one: u8, other: u8, state: &str| {
         let name = format!("Link Node {one} – Node {other}, {state}");
@@ -123,11 +126,11 @@ fn who_rejoins_does_not_reach_those_who_are_isolated(page: &Page) {
     page.choose(1, "Isolate");
     page.choose(2, "Isolate");
     becomes(2, 3, "cut");
-    page.choose(1, "Rejoin");
+    page.choose(1, "Repair its links");
     becomes(1, 3, "open");
     becomes(1, 2, "cut");
     assert!(!page.status().node(1).isolated && page.status().node(2).isolated);
-    page.choose(2, "Rejoin");
+    page.choose(2, "Repair its links");
     becomes(1, 2, "open");
     assert!(!page.status().node(2).isolated);
 }

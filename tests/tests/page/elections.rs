@@ -113,7 +113,7 @@ fn isolated_leader_serves_no_stale_read(page: &Page) {
         "the old leader's copy is stale, so a read from it would have shown"
     );
 
-    page.choose(old, "Rejoin");
+    page.choose(old, "Repair its links");
     eventually(ELECTION_SECONDS_MAX, "the old leader follows the new one", || {
         let status = page.status();
         (status.node(old).role == "follower" && status.node(old).queues == status.node(new).queues).then_some(())

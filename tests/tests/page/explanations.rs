@@ -1,4 +1,4 @@
-//! Words explain themselves, and the things to try are answered.
+//! Words explain themselves.
 
 use tests::{Page, drive, eventually};
 
@@ -56,46 +56,5 @@ fn words_and_marks_explain_themselves_on_hover_tap_and_focus() {
         eventually(20.0, "the next word", || {
             Some(page.text(POPOVER)).filter(|text| text.contains("F2") && !text.contains("network connection"))
         });
-    });
-}
-
-#[test]
-fn a_question_is_answered_and_keeps_its_tick_on_a_phone() {
-    drive("?nodes=3&election_min=1000&election_max=2000", |page| {
-        page.become_phone();
-        page.leader_within(20.0);
-        page.value_of("create_queue 7");
-        page.value_of("push 1 42 43 44");
-        shows(page, ".sheet", "Enter pop 1");
-        page.value_of("pop 1");
-        shows(page, ".sheet", "pop took 42");
-        page.click_text(".sheet button", "Next hint");
-        shows(page, ".sheet", "Is anything lost?");
-        page.crash(page.leader_within(20.0));
-        shows(page, ".sheet", "Nothing is lost: 43 and 44 are on 2 of 3 nodes.");
-
-        page.click(".sheet [aria-label='No more hints']");
-        page.reload();
-        page.leader_within(20.0);
-        page.click(".sheet .try-closed button");
-        shows(page, ".done[data-task=crash]", "43 and 44");
-        page.click_text("#hints-dialog button", "Reset the ticks");
-        shows(page, "#hints-title", "0/11");
-        page.click("[data-task=share] button");
-        shows(page, ".sheet", "Copy link");
-    });
-}
-
-#[test]
-fn the_hint_about_two_leaders_switches_check_quorum_off_first() {
-    drive("?nodes=3", |page| {
-        page.leader_within(20.0);
-        page.click(".side [data-do=hints]");
-        page.click("[data-task=two-leaders] button");
-        page.click_text(".side button", "Switch it off");
-        shows(page, ".side .try-next", "Leader alone");
-        page.click("details.partitions summary");
-        page.click_text("details.partitions button", "Leader alone");
-        shows(page, ".side .try-next", "has only 1 of the 2 nodes");
     });
 }

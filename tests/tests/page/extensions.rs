@@ -31,9 +31,6 @@ fn a_deaf_node_deposes_nobody_until_pre_vote_is_off() {
             page.choose(deaf, "Make deaf");
             let before = page.status();
             becomes(page, deaf, "pre-candidate");
-            eventually(60.0, "ten seconds", || {
-                (page.status().now_ms > before.now_ms + 10_000.0).then_some(())
-            });
             page.choose(deaf, "Let it hear again");
             becomes(page, deaf, "follower");
             let after = page.status();

@@ -167,7 +167,9 @@ fn a_phone_shows_whole_texts_and_its_small_ring_takes_taps() {
         page.become_phone();
         page.leader_within(20.0);
         is_whole(page, ".cluster h2 > span");
-        assert!(page.text(".sheet").contains("create_queue 7 in the console"));
+        eventually(5.0, "a suggestion", || {
+            page.text(".sheet").contains("Push an item").then_some(())
+        });
         page.click("#files summary");
         is_whole(page, "#files button");
         page.click("#files summary");

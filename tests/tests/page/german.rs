@@ -67,12 +67,12 @@ fn a_visit_in_german_meets_no_english_text() {
 fn the_simple_layout_in_german_meets_no_english_text() {
     drive("?view=simple&lang=de", |page| {
         // Every suggestion in turn. Switching slow motion off keeps this short.
-        page.click("[data-do=slow-motion]");
-        for _ in 0..12 {
-            page.click("button.next:not([hidden])");
+        crate::slow_motion::set_pace(page, "off");
+        for _ in 0..15 {
+            page.click(":is(.quick, .cut-button, .stage-foot button).next:not([hidden])");
             eventually(20.0, "the next suggestion", || {
                 let is_over = "for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
-                               return !!document.querySelector('[data-do=suggestion]:not([hidden])')";
+                               return !!document.querySelector(':is(.quick, .cut-button, [data-do=suggestion]).next:not([hidden])')";
                 (page.eval(is_over) == true).then_some(())
             });
             shows(page, ".story", "Du hast");

@@ -33,6 +33,17 @@ pub(crate) fn says(page: &Page, selector: &str, text: &str) {
     });
 }
 
+/// Returns the selector of the button that unfolds a card of the gallery.
+pub(crate) fn fold_of(card: &str) -> String {
+    format!(".station:has([data-lesson={card}]) .station-more")
+}
+
+/// Waits until the gallery has all its lessons. The tools below them move until then.
+#[track_caller]
+pub(crate) fn path_is_whole(page: &Page) {
+    says(page, "#gallery", "Timers and slow disks");
+}
+
 fn has_focus(page: &Page, selector: &str) -> bool {
     page.eval(&format!("return document.activeElement.matches({selector:?})")) == true
 }
@@ -80,8 +91,12 @@ fn a_lesson_by_keyboard_alone() {
         assert_eq!(page.eval(has_fetched), false);
         page.find(".first-visit");
         press_on(page, ".top .learn", ENTER);
-        says(page, "#gallery", "When the leader fails");
+        path_is_whole(page);
         assert_eq!(page.eval(has_fetched), true);
+        says(page, "[data-lesson=five-copies][aria-current]", "Begin");
+        page.find(&fold_of("split-vote"));
+        press_on(page, &fold_of("split-vote"), ENTER);
+        says(page, "#gallery", "A split vote and its end");
         press_on(page, "[data-lesson=when-the-leader-fails]", ENTER);
         reads(page, "1 of 5");
 
@@ -122,6 +137,12 @@ fn a_lesson_by_keyboard_alone() {
         says(page, ".lesson", "Solved.");
         page.click(".top .learn");
         says(page, "[data-lesson=when-the-leader-fails]", "✓ done");
+        says(page, "#gallery", "1 of 12 lessons done");
+        page.find("[data-lesson=figure-8]");
+        assert!(!is_visible(page, "[data-lesson=figure-8]"));
+        page.type_into("#gallery input[type=search]", "previous term");
+        says(page, "#gallery", "Found: 6");
+        assert!(is_visible(page, "[data-lesson=figure-8]") && !is_visible(page, "[data-lesson=five-copies]"));
     });
 }
 
@@ -131,6 +152,7 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
         page.become_phone();
         recorder_is_there(page);
         page.tap(".places .learn");
+        page.tap(&fold_of("make-it-unavailable"));
         page.tap("[data-lesson=make-it-unavailable]");
         for (actions, node) in [2, 3, 4].into_iter().enumerate() {
             says(page, ".lesson", &format!("Your actions: {actions}"));
@@ -160,6 +182,7 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
 
         // `tests/all/situations.rs` of the crate `page` checks the steps of this situation.
         page.tap(".places .learn");
+        page.tap(&fold_of("bug-etcd-stale-leader"));
         page.tap("[data-lesson=bug-etcd-stale-leader]");
         says(page, ".lesson", "In 2014");
         assert_eq!(

@@ -42,27 +42,6 @@ fn wipe_and_start(page: &Page, id: u8) {
 }
 
 #[test]
-fn a_lost_push_from_before_a_reload_is_named() {
-    drive("?nodes=3", |page| {
-        page.leader_within(20.0);
-        page.value_of("create_queue 7");
-        page.value_of("push 1 99");
-        page.reload();
-        recorder_is_there(page);
-        is_checked(page);
-        (1..=3).for_each(|id| {
-            page.crash(id);
-        });
-        (1..=3).for_each(|id| wipe_and_start(page, id));
-        eventually(30.0, "the lost write", || {
-            page.text(".verdicts")
-                .contains("push 1 99 was committed and is gone")
-                .then_some(())
-        });
-    });
-}
-
-#[test]
 fn a_lost_push_is_red_and_names_the_wiped_disk() {
     drive("?nodes=3&rejoin_as_learner=0", |page| {
         recorder_is_there(page);

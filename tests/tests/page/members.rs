@@ -190,7 +190,7 @@ fn on_a_phone_a_change_is_refused_waits_and_is_cancelled() {
         }
         page.crash(2);
         page.choose(2, "Make voter");
-        shows(page, ".ring-foot", "waits for Node 2, which is down");
+        shows(page, ".ring-foot", "waits for Node 2, which has crashed");
         page.tap("[data-do=cancel-change]");
         shows(page, ".ring-foot", "voters 1; learners 2");
 

@@ -25,7 +25,7 @@ fn lines_of_the_paper_light_up_and_lead_to_their_instants(page: &Page) {
     page.crash(first);
     page.other_leader_within(20.0, first);
     page.click("[aria-controls=inspector]");
-    says(".losers", &format!("Node {first} was down."));
+    says(".losers", &format!("Node {first} had crashed."));
     page.click("[aria-controls=paper]");
     says("[data-line=leader-heartbeat][data-lit=now] b", "Node");
 

@@ -52,7 +52,7 @@ fn of_the_simple_layout() {
             take("first");
             page.value_of("create_queue 7");
             page.click("[data-do=push]");
-            take_at("push", ".copy-log i:not(.firm, :empty)");
+            take_at("push", ".entries i:not(.firm, .earlier, :empty)");
             page.click(".node.leader");
             take_at("election", ".node.candidate");
             take("story");

@@ -8,11 +8,14 @@ use cluster::epoch_record::{COPIES_AT, EpochRecord, STANDING_FILE};
 use serde_json::{Value, json};
 use tests::{Page, as_first_visitor, drive, eventually};
 
+use crate::learning::says;
+use crate::own_raft::{HEADLINE, wait_for_ways_in};
 use crate::time::past;
 
 /// What the releases stored, and programs for them. The `README.md` in the folder of each describes its files.
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/released");
-const RELEASES: [&str; 2] = ["e68f273", "e1f0757"];
+/// The releases, oldest first.
+const RELEASES: [&str; 3] = ["e68f273", "e1f0757", "fd78344a"];
 
 /// The longest time until an opened page shows the effect of something, in seconds.
 const SECONDS_MAX: f64 = 20.0;
@@ -105,10 +108,14 @@ fn the_cluster_that_a_browser_stored_with_release_e68f273_continues() {
 }
 
 #[test]
-fn the_cluster_that_a_browser_stored_with_release_e1f0757_continues_with_its_members() {
+fn the_clusters_that_a_browser_stored_with_later_releases_continue_with_their_members() {
+    RELEASES.into_iter().skip(1).for_each(continue_with_members);
+}
+
+fn continue_with_members(release: &str) {
     visit("?nodes=1&start=none", |page| {
-        store(page, "cluster-0-n5", &private_files("e1f0757"));
-        let keys = read_json("e1f0757", "local-storage.json");
+        store(page, "cluster-0-n5", &private_files(release));
+        let keys = read_json(release, "local-storage.json");
         page.eval(&format!(
             "for (const [key, text] of Object.entries({keys})) localStorage.setItem(key, text);
              await (await navigator.storage.getDirectory()).getFileHandle('ftqueue-first%2F', {{ create: true }});"
@@ -153,18 +160,32 @@ fn open_link(release: &str) {
 }
 
 #[test]
+fn links_with_logs_of_release_fd78344a_open() {
+    let [typed, files] = ["programs/typed-logs.txt", "programs/raft-logs.txt"].map(|name| read("fd78344a", name));
+    visit(&format!("?nodes=1{}", typed.trim_end()), |page| {
+        eventually(SECONDS_MAX, "the typed logs", || {
+            let text = page.eval("return document.querySelector('#logs-text')?.value");
+            (text == "S1: 1 2 4\nS2: 1 2\nS3: 1").then_some(())
+        });
+        wait_for_ways_in(page);
+        page.eval(&format!("location.hash = '{}'", files.trim_end()));
+        says(page, HEADLINE, "breaks the guarantee “Election Safety”");
+    });
+}
+
+#[test]
 fn scripts_for_each_release_run() {
     visit("?nodes=3", |page| {
         page.leader_within(SECONDS_MAX);
         for release in RELEASES {
             page.eval(&read(release, "programs/console.js"));
         }
-        // The list has the names of the earlier release, too.
+        // The list has the names of the earlier releases, too.
         let missing = page.eval(&format!(
             "const status = await ftqueue.status();
              const now = {{ functions: ftqueue, status, node: status.nodes[0], submit: await ftqueue.submit('get_qid 7') }};
              return Object.entries({}).flatMap(([of, names]) => names.filter(name => !(name in now[of])));",
-            read("e1f0757", "console.json")
+            read(RELEASES[RELEASES.len() - 1], "console.json")
         ));
         assert_eq!(missing, json!([]));
     });
@@ -215,10 +236,10 @@ struct Address {
 fn addresses_in_groups(page: &Page) -> Vec<Vec<Address>> {
     /// Each word stands for the address that contains it. Any other address is a group of its own.
     const GROUPS: [&[&str]; 4] = [
-        &["speed=0.5", "snapshot=1", "theme=light", "prevote=off"],
+        &["speed=0.5", "snapshot=1", "theme=light", "prevote=off", "view=simple"],
         &["record=no", "theme=dark", "embed=cluster"],
         &["theme=auto", "hall=on"],
-        &["delay=100.5", "priorities="],
+        &["delay=100.5", "priorities=", "view=workbench"],
     ];
     let mut groups = Vec::from(GROUPS.map(|_| Vec::new()));
     for program in RELEASES.map(|release| read(release, "programs/addresses.js")) {

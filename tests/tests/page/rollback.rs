@@ -336,7 +336,7 @@ fn a_log_of_another_epoch_is_refused_by_name(page: &Page) {
     // The notice is about the live cluster, so it waits while a lesson shows other nodes.
     let is_told = || page.text(".notices").contains("until its disk is wiped");
     page.click(".top .learn");
-    page.click(".card");
+    page.click("[data-lesson=five-copies]");
     eventually(20.0, "the notice waits", || (!is_told()).then_some(()));
     page.click(".lesson .close");
     eventually(20.0, "the notice returns", || is_told().then_some(()));

@@ -13,7 +13,7 @@ use crate::members::{becomes, shows};
 use crate::opening::recorder_is_there;
 use crate::program::Program;
 use crate::shared_page::{IDLE, back_to_live};
-use crate::slow_motion::is_slow;
+use crate::slow_motion::{is_slow, set_pace};
 use crate::time::is_judged_safe;
 
 /// The port of the first node.
@@ -305,16 +305,17 @@ fn the_simple_layout_replays_what_processes_did() {
         page.wait();
         page.leader_within(30.0);
         page.eval("await ftqueue.timings()");
+        set_pace(page, "quick");
         // The processes elect a leader at full speed. The replay begins by itself, and shows how.
         page.eval(
             "window.replayed = new Set();
              const note = () => {
-               if (document.querySelector('.pace-state').textContent === 'A replay') replayed.add(document.querySelector('.headline h3').textContent);
+               if (document.querySelector('.pace-state').textContent === 'A replay') replayed.add(document.querySelector('.headline b').textContent);
              };
-             new MutationObserver(note).observe(document.querySelector('.cluster'), { characterData: true, childList: true, subtree: true });",
+             new MutationObserver(note).observe(document.querySelector('#page'), { characterData: true, childList: true, subtree: true });",
         );
         page.click(".node.leader");
-        says(page, ".story", "It is the new leader");
+        says(page, ".story", "becomes leader");
         eventually(30.0, "the election in a replay", || {
             let is_shown = "return [...replayed].some((headline) => headline.startsWith('No leader'))";
             (page.eval(is_shown) == true).then_some(())

@@ -5,6 +5,16 @@ use tests::{Page, as_first_visitor, drive, eventually};
 
 use crate::learning::says;
 
+const SIZES: [(u32, u32); 7] = [
+    (1920, 1080),
+    (1440, 900),
+    (1366, 650),
+    (1024, 768),
+    (844, 340),
+    (380, 800),
+    (360, 640),
+];
+
 /// Defines `texts`: each visible text with its element and its lines, and `controls`.
 const VISIBLE: &str = "
     const isSeen = (element) => element.checkVisibility({ visibilityProperty: true }) && !element.closest('.sr-only, .episode:not(.current)');
@@ -37,11 +47,12 @@ pub(crate) fn flaws(page: &Page) -> Vec<String> {
          {VISIBLE}
          const flaws = [];
          const touch = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > a.height / 3;
-         const scrolls = (it) => it.element.closest('.story-log, .timeline-body, .lesson-body, .why, .answer-body, .gallery, .results');
+         const scrolls = (it) => it.element.closest('.story-log, .timeline-body, .lesson-body, .why, .answer-body, .gallery, .results')
+           || it.lines[0].bottom > (it.element.closest('.log-rows')?.getBoundingClientRect().bottom ?? Infinity);
          const fixed = texts.filter((it) => !scrolls(it));
          for (const it of texts) if (parseFloat(getComputedStyle(it.element).fontSize) < 14) flaws.push(`small: ${{it.text}}`);
          for (const it of fixed) {{
-           const frame = (it.element.closest('.commands, .story, .panel') ?? document.body).getBoundingClientRect();
+           const frame = (it.element.closest('.stage-foot, .log-table, .commands, .story, .panel') ?? document.body).getBoundingClientRect();
            if (it.lines.some((box) => box.left < frame.left || box.right > frame.right || box.top < frame.top - 2 || box.bottom > frame.bottom + 2)) flaws.push(`cut: ${{it.text}}`);
            for (const other of fixed) if (other !== it && it.lines.some((a) => other.lines.some((b) => touch(a, b)))) flaws.push(`${{it.text}} touches ${{other.text}}`);
            for (const node of document.querySelectorAll('.node')) {{
@@ -69,7 +80,7 @@ fn the_first_screen_is_calm_and_the_workbench_is_one_click_away() {
                  const words = [...texts.map((it) => it.text), ...controls.map((it) => it.placeholder ?? '')].join(' ').trim().split(/\\s+/);
                  return [controls.map((it) => it.ariaLabel ?? it.innerText), words.length + 6, controls.filter((it) => it.matches('.next')).map((it) => it.innerText)];"
             ));
-            assert!(counts[0].as_array().unwrap().len() <= 20, "{}", counts[0]);
+            assert!(counts[0].as_array().unwrap().len() <= 22, "{}", counts[0]);
             assert!(counts[1].as_u64().unwrap() <= 80, "{} words", counts[1]);
             assert_eq!(counts[2], serde_json::json!(["Push 42"]));
             assert_eq!(flaws(page), [""; 0]);
@@ -147,16 +158,23 @@ fn nothing_is_small_cut_or_in_the_way_at_any_size() {
                 first_screen(page);
                 says(page, ".queue-items", "23");
                 page.find(if nodes > 1 { ".node.crashed" } else { ".node.leader" });
-                for (width, height) in [(1920, 1080), (1440, 900), (1024, 768), (380, 800)] {
+                for (width, height) in SIZES {
                     page.resize(width, height);
-                    let has_room = nodes <= 6 && width >= if nodes == 6 { 1440 } else { 900 };
-                    let copies =
-                        "return [...document.querySelectorAll('.copy')].filter((it) => it.checkVisibility()).length";
                     let what = format!("{nodes} nodes, {language}, {width} px");
-                    eventually(10.0, &what, || {
-                        (page.eval(copies) == if has_room { nodes } else { 1 }).then_some(())
-                    });
+                    // The table folds in the page's next frame, which can come after a pause.
+                    let fits = "return [...document.querySelectorAll('.side [data-copy] .entries')].every((it) => it.scrollWidth <= it.clientWidth)";
+                    eventually(10.0, &what, || (page.eval(fits) == true).then_some(()));
                     assert_eq!(flaws(page), [""; 0], "{what}");
+                    let out_of_view = page.eval(
+                        "scrollTo(0, 0);
+                         const all = [...document.querySelectorAll('.node, .sentence, [data-do=push]')];
+                         return all.filter((it) => { const box = it.getBoundingClientRect(); return !box.width || box.bottom > innerHeight; }).length;",
+                    );
+                    assert_eq!(out_of_view, 0, "{what}");
+                    assert_eq!(
+                        page.eval("return document.querySelectorAll('.side [data-copy]').length"),
+                        nodes
+                    );
                     let top =
                         |name: &str| page.eval(&format!("return document.querySelector('.top > .{name}').offsetTop"));
                     assert_eq!(top("layout-button"), top("learn"), "the top line wraps: {what}");

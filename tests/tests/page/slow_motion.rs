@@ -14,15 +14,20 @@ pub(crate) fn is_slow(page: &Page) -> bool {
     page.eval("return !document.querySelector('[data-do=slow-skip]').hidden") == true
 }
 
+/// Chooses a pace: `on` for reading, `quick`, or `off` for full speed.
+pub(crate) fn set_pace(page: &Page, pace: &str) {
+    page.click(&format!("[data-do=pace] [value={pace}]"));
+}
+
 /// Waits until the newest episode has this heading and has ended. Returns its sentences.
 #[track_caller]
-fn story_of(page: &Page, heading: &str) -> String {
+pub(crate) fn story_of(page: &Page, heading: &str) -> String {
     eventually(SECONDS_MAX, heading, || {
         let told = page.eval(&format!(
             "const episode = [...document.querySelectorAll('.episode')].findLast((it) => it.querySelector('h4').innerText);
              const is_over = document.querySelector('[data-do=slow-skip]').hidden && document.querySelector('button.next:not([hidden])');
              if (!is_over || !episode?.querySelector('h4').innerText.includes({heading:?})) return null;
-             return [...episode.querySelectorAll('li span')].map((it) => it.innerText);"
+             return [...episode.querySelectorAll('li span')].map((it) => it.textContent);"
         ));
         let sentences: Vec<String> = serde_json::from_value(told).ok()?;
         assert!(sentences.len() <= 6, "{sentences:?}");
@@ -31,7 +36,7 @@ fn story_of(page: &Page, heading: &str) -> String {
 }
 
 /// Returns the numbers of the nodes with this role.
-fn nodes(page: &Page, role: &str) -> Vec<u8> {
+pub(crate) fn nodes(page: &Page, role: &str) -> Vec<u8> {
     let found = page.eval(&format!(
         "return [...document.querySelectorAll('.node.{role}')].map((it) => +it.dataset.node)"
     ));
@@ -44,9 +49,9 @@ fn node(id: u8) -> String {
 
 /// Waits until a node shows these items in its copy of the queue.
 #[track_caller]
-fn has_items(page: &Page, id: u8, items: &str) {
+pub(crate) fn has_items(page: &Page, id: u8, items: &str) {
     let script = format!(
-        "return [...document.querySelectorAll('[data-copy=\"{id}\"] .copy-queue i')].map((it) => it.textContent).join(' ')"
+        "return [...document.querySelectorAll('[data-copy=\"{id}\"] .own-queue i')].map((it) => it.textContent).join(' ')"
     );
     eventually(SECONDS_MAX, &format!("{items} on node {id}"), || {
         (page.eval(&script) == items).then_some(())
@@ -67,17 +72,41 @@ fn has_drawn(page: &Page, word: &str) -> bool {
 }
 
 /// Pushes, crashes the leader, crashes the next one in the middle of a push, loses the majority and brings it back.
-fn first_visit(page: &Page, press: &dyn Fn(&str)) {
+///
+/// With `reads`, the first two episodes have the pace of a reader.
+fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
     first_screen(page);
+    if !reads {
+        set_pace(page, "quick");
+    }
     press("[data-do=push]");
-    assert!(story_of(page, "42").contains("42 has joined the queue"));
+    assert!(story_of(page, "42").contains("42 joins the queue"));
 
     let first = nodes(page, "leader")[0];
+    page.eval(
+        "window.said = [];
+         const note = () => said.push(['.sentence p', '.sentence mark', '.seat.lit .node', '.log-row.lit b'].map((it) => document.querySelector(it)?.textContent ?? ''));
+         new MutationObserver(() => setTimeout(note)).observe(document.querySelector('.sentence'), { childList: true, characterData: true, subtree: true });",
+    );
     press(&node(first));
     let story = story_of(page, "You crashed the leader");
     let second = nodes(page, "leader")[0];
-    assert!(story.contains(&format!("Node {second} has 3 of 5 votes")), "{story}");
+    let won = format!("Node {second} gets 3 of 5 votes");
+    assert!(story.contains(&won), "{story}");
     assert!(story.ends_with("Nothing is lost: 42 is on four nodes."), "{story}");
+    if reads {
+        // Each sentence has stood below the ring, with its node lit in all three places.
+        let mut said: Vec<[String; 4]> = serde_json::from_value(page.eval("return said")).unwrap();
+        said.dedup_by(|next, before| next[0] == before[0]);
+        let texts: Vec<&str> = said.iter().map(|[text, ..]| text.as_str()).collect();
+        assert!(texts.join(" ").contains(&story), "{texts:?}");
+        let [_, name, ring, log] = said.iter().find(|[text, ..]| text.contains(&won)).unwrap();
+        assert_eq!(
+            [name, ring, log],
+            [&format!("Node {second}"), &format!("{second}L"), &second.to_string()]
+        );
+        set_pace(page, "quick");
+    }
 
     eventually(10.0, "the last sentence in sight", || {
         let is_in_sight =
@@ -88,7 +117,7 @@ fn first_visit(page: &Page, press: &dyn Fn(&str)) {
 
     // Time stands as soon as the leader shows the entry, so the crash comes before the commit on any machine.
     page.eval(&format!(
-        "const log = document.querySelector('[data-copy=\"{second}\"] .copy-log');
+        "const log = document.querySelector('[data-copy=\"{second}\"] .entries');
          const watch = new MutationObserver(() => {{
            if (log.lastElementChild.textContent !== '7') return;
            watch.disconnect();
@@ -109,11 +138,18 @@ fn first_visit(page: &Page, press: &dyn Fn(&str)) {
     press(&node(second));
     press("[data-do=slow-pause]");
     let story = story_of(page, "You crashed the leader");
+    let endings = ["You sent 7 again", "already had 7", "lacked 7", "“push 7” is done"];
     assert!(
-        story.contains("“push 7”") && story.contains("Nothing is lost: 42 and 7 are on three nodes"),
+        endings.iter().any(|ending| story.contains(ending))
+            && story.contains("Nothing is lost: 42 and 7 are on three nodes"),
         "{story}"
     );
-    has_items(page, first, "42");
+    // A crashed node has its log, but no queue.
+    has_items(page, first, "");
+    let log = page.text(&format!(".down[data-copy='{first}'] .entries"));
+    // The table folds early entries where later ones take its width, as on a phone.
+    let is_folded = page.eval("return innerWidth < 900") == true && log.starts_with('+');
+    assert!(log.contains("42") || is_folded, "{log}");
 
     let third = nodes(page, "follower")[0];
     press(&node(third));
@@ -129,7 +165,7 @@ fn first_visit(page: &Page, press: &dyn Fn(&str)) {
 #[test]
 fn a_first_visit_by_mouse() {
     drive_patiently(&Site::built(), SIMPLE, |page| {
-        first_visit(page, &|selector| page.click(selector))
+        first_visit(page, true, &|selector| page.click(selector))
     });
 }
 
@@ -138,7 +174,7 @@ fn a_first_visit_by_keyboard() {
     const TAB: &str = "\u{e004}";
     const ENTER: &str = "\u{e007}";
     drive(SIMPLE, |page| {
-        first_visit(page, &|selector| {
+        first_visit(page, false, &|selector| {
             // Tab leaves the page after its last control, so the way leads back if the target is earlier.
             let way = format!(
                 "const target = document.querySelector({selector:?});
@@ -162,7 +198,7 @@ fn a_first_visit_by_keyboard() {
 fn a_first_visit_by_touch() {
     drive_patiently(&Site::built(), SIMPLE, |page| {
         page.become_phone();
-        first_visit(page, &|selector| page.tap(selector));
+        first_visit(page, false, &|selector| page.tap(selector));
     });
 }
 
@@ -201,8 +237,8 @@ fn slow_motion_gives_way_to_people_and_scripts() {
         ends("a script");
 
         push_and_pause();
-        page.click("[data-do=slow-motion]");
-        ends("the switch");
+        set_pace(page, "off");
+        ends("full speed");
         let stays_fast = |page: &Page| {
             page.eval(
                 "document.querySelector('[data-do=push]').click();
@@ -217,7 +253,7 @@ fn slow_motion_gives_way_to_people_and_scripts() {
             (page.eval("return document.querySelector('[data-do=pop]').disabled") == false).then_some(())
         });
         stays_fast(page);
-        page.click("[data-do=slow-motion]");
+        set_pace(page, "on");
         page.go("?view=simple&speed=1");
         first_screen(page);
         stays_fast(page);
@@ -229,6 +265,7 @@ fn reduced_motion_gets_a_still_for_each_wave_of_messages_also_in_a_replay() {
     drive(SIMPLE, |page| {
         page.reduce_motion();
         first_screen(page);
+        set_pace(page, "quick");
         page.value_of("create_queue 7");
         has_items(page, 1, "");
         let stills = || {
@@ -274,12 +311,13 @@ fn reduced_motion_gets_a_still_for_each_wave_of_messages_also_in_a_replay() {
 fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
     drive(SIMPLE, |page| {
         first_screen(page);
+        set_pace(page, "quick");
         page.eval("await ftqueue.timings()");
         collect_words(page);
         page.click(".episode-titles button");
         says(page, ".pace-state", "A replay");
         eventually(SECONDS_MAX, "the end of the replay", || (!is_slow(page)).then_some(()));
-        for word in ["would you vote?", "I would", "vote for me?", "yes"] {
+        for word in ["pre-vote?", "would vote", "vote for me?", "yes"] {
             assert!(
                 has_drawn(page, word),
                 "{word} is not among {}",
@@ -312,16 +350,140 @@ fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
 }
 
 #[test]
+fn a_reader_pauses_turns_by_sentence_and_goes_on_after_a_replay() {
+    drive(SIMPLE, |page| {
+        first_screen(page);
+        page.value_of("create_queue 7");
+        page.eval("await ftqueue.timings()");
+        let shows = |text: &str| says(page, ".sentence", text);
+        let stands = || says(page, ".pace-state", "Time stands still");
+        // The button keeps the focus of the click, and the space bar still pauses.
+        page.click(".node.follower");
+        story_of(page, "You crashed");
+        page.press(" ");
+        stands();
+        assert_eq!(nodes(page, "crashed").len(), 1);
+
+        page.click("[data-do=push]");
+        // Each step lets time run until the next sentence, and stops it again.
+        let step = "for (let frame = 0; frame < 3; frame++) {
+              await new Promise(requestAnimationFrame);
+              if (!document.querySelector('[data-do=slow-pause].next')) return false;
+            }
+            if (document.querySelector('.sentence').innerText.includes('It is committed.')) return true;
+            document.querySelector('[data-do=next-sentence]').click();";
+        eventually(SECONDS_MAX, "the commit", || (page.eval(step) == true).then_some(()));
+        assert_eq!(page.text(".sentence .word"), "committed");
+        // The last two sentences of the crash have one instant.
+        for text in ["stores 42", "are a majority", "has crashed", "becomes leader"] {
+            page.click("[data-do=previous-sentence]");
+            shows(text);
+        }
+        page.click("[data-do=next-sentence]");
+        shows("has crashed");
+        eventually(10.0, "the crash in the ring", || {
+            (nodes(page, "crashed").len() == 1).then_some(())
+        });
+        page.click("[data-do=back-to-now]");
+        shows("It is committed.");
+
+        // A replay of the open episode ends at the present, which is still paused and slow.
+        set_pace(page, "quick");
+        page.click_text(".episode-titles button", "push 42");
+        says(page, ".pace-state", "A replay");
+        stands();
+        assert!(is_slow(page));
+        page.click("[data-do=slow-pause]");
+        assert!(story_of(page, "42").ends_with("42 joins the queue on four nodes."));
+
+        // A step beyond the last sentence keeps the pause.
+        page.click("[data-do=slow-pause]");
+        page.click("[data-do=push]");
+        shows("7");
+        let step = "if (document.querySelector('[data-do=slow-skip]').hidden) return true;
+            if (document.querySelector('[data-do=slow-pause].next')) document.querySelector('[data-do=next-sentence]').click();";
+        eventually(SECONDS_MAX, "the end of the push", || {
+            (page.eval(step) == true).then_some(())
+        });
+        stands();
+        page.click("[data-do=slow-pause]");
+
+        // The button has the next suggestion before the second click.
+        set_pace(page, "off");
+        page.double_click("[data-do=suggestion]");
+        story_of(page, "You started");
+        assert_eq!(page.status().up().count(), 5);
+    });
+}
+
+#[test]
+fn a_branch_plays_with_its_story_and_leaves_the_live_cluster_alone() {
+    drive(&format!("{SIMPLE}&nodes=3"), |page| {
+        first_screen(page);
+        set_pace(page, "quick");
+        page.eval("await ftqueue.timings()");
+        let ring = || page.eval("return document.querySelector('.ring-stage').offsetHeight");
+        let height = ring();
+        page.click(".episode button");
+        says(page, ".pace-state", "An earlier instant");
+        page.click(".node.leader");
+        says(page, ".pace-state", "What would have happened");
+        says(page, "[data-do=slow-pause]", "Pause");
+        assert_eq!(ring(), height);
+        assert!(story_of(page, "You crashed the leader").contains("has crashed"));
+        says(page, "[data-do=slow-pause]", "Replay");
+        assert!(page.text(".episode-titles").contains("crashes"));
+        // The branch has no queue yet.
+        page.click("[data-do=push]");
+        assert!(story_of(page, "You pushed 42").ends_with("42 joins the queue on two nodes."));
+
+        page.click("[data-do=back-to-now]");
+        eventually(10.0, "the live cluster", || {
+            (nodes(page, "crashed").is_empty() && !page.text(".story-log").contains("You crashed")).then_some(())
+        });
+    });
+}
+
+#[test]
+fn the_items_of_the_last_visit_are_named_and_a_person_starts_over() {
+    drive(&format!("{SIMPLE}&nodes=3"), |page| {
+        first_screen(page);
+        page.value_of("create_queue 7");
+        page.eval("await ftqueue.submit('push 1 42')");
+        has_items(page, 1, "42");
+        assert_eq!(page.eval("return document.querySelector('.last-visit').hidden"), true);
+        page.reload();
+        page.click("[data-do=start-over]");
+        page.eval("window.isOld = true");
+        page.click("#start-over-dialog .danger");
+        eventually(20.0, "the new page", || {
+            page.try_eval("return !window.isOld && !!window.ftqueue")
+                .ok()
+                .filter(|is_new| *is_new == true)
+        });
+        page.leader_within(20.0);
+        assert_eq!(page.value_of("create_queue 7"), 1);
+    });
+}
+
+#[test]
 fn quick_pushes_join_the_queue_in_the_order_of_the_clicks() {
     // With so much jitter, independent calls overtake each other.
     drive(&format!("{SIMPLE}&nodes=3&jitter=20"), |page| {
         first_screen(page);
-        page.click("[data-do=push]");
-        story_of(page, "42");
-        for _ in 0..7 {
+        set_pace(page, "quick");
+        // A typed item creates the queue, as Push does.
+        page.type_into(".cmd input", "push 1000\u{e007}");
+        story_of(page, "1000");
+        for _ in 0..8 {
             page.click("[data-do=push]");
         }
         story_of(page, "You pushed 61");
+        page.type_into(".cmd input", "create_queue 2\u{e007}");
+        story_of(page, "new queue");
+        page.click(".queue-box [value='1']");
+        page.type_into(".cmd input", "pop\u{e007}");
+        assert!(story_of(page, "the first item").contains("You get 1000."));
         assert_eq!(page.pop_all(1), [42, 7, 19, 5, 23, 88, 3, 61]);
     });
 }
@@ -330,7 +492,7 @@ fn quick_pushes_join_the_queue_in_the_order_of_the_clicks() {
 fn push_creates_a_queue_again_when_all_disks_were_wiped() {
     drive("?view=simple&nodes=1", |page| {
         first_screen(page);
-        page.click("[data-do=slow-motion]");
+        set_pace(page, "off");
         page.click("[data-do=push]");
         has_items(page, 1, "42");
         page.right_click(&node(1));
@@ -350,6 +512,7 @@ fn an_idle_page_draws_no_frames_and_still_tells_an_election() {
     // With these timers, a busy machine causes no warning and no election.
     drive(&format!("{SIMPLE}&election_min=600&election_max=900"), |page| {
         first_screen(page);
+        set_pace(page, "quick");
         page.eval("await ftqueue.timings()");
         let frames = "let frames = 0;
             const request = window.requestAnimationFrame;
@@ -364,7 +527,7 @@ fn an_idle_page_draws_no_frames_and_still_tells_an_election() {
         let leader = nodes(page, "leader")[0];
         page.eval(&format!("document.querySelector({:?}).click()", node(leader)));
         let story = story_of(page, "You crashed the leader");
-        assert!(story.contains("It is the new leader"), "{story}");
+        assert!(story.contains("becomes leader"), "{story}");
     });
 }
 

@@ -91,7 +91,9 @@ fn a_finger_reaches_every_control_of_a_phone(page: &Page) {
 fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page: &Page) {
     page.become_phone();
     page.leader_within(5.0);
-    assert!(page.text(".sheet").contains("Try next"));
+    eventually(5.0, "a suggestion", || {
+        page.text(".sheet").contains("Push an item").then_some(())
+    });
     page.choose(2, "Inspect");
     eventually(5.0, "the node is named", || {
         page.text(".sheet").contains("Node 2, ").then_some(())
@@ -112,6 +114,6 @@ fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page: &Page) {
     page.click_text(".places button", "Time");
     page.click("[aria-label='Choose nothing']");
     eventually(5.0, "nothing is chosen", || {
-        page.text(".sheet").contains("Things to try").then_some(())
+        page.text(".sheet").contains("Start Node 2").then_some(())
     });
 }

@@ -2,6 +2,7 @@
 
 use tests::{Page, drive, eventually};
 
+use crate::learning::path_is_whole;
 use crate::opening::recorder_is_there;
 use crate::time::{look, now_us};
 
@@ -65,11 +66,13 @@ fn begin_step(page: &Page, title: &str) {
 #[test]
 fn a_draft_survives_a_second_tab_a_reload_and_new_lesson() {
     drive("?nodes=3&learn=", |page| {
+        path_is_whole(page);
         page.click("[data-do=write-lesson]");
         recorder_is_there(page);
         let first = page.tab();
         let second = page.open_tab(&format!("{}?nodes=3&learn=", page.address()));
         page.wait();
+        path_is_whole(page);
         page.click("[data-do=write-lesson]");
         page.look_at(&first);
         begin_step(page, "One");

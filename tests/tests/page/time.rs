@@ -399,7 +399,7 @@ fn a_kept_run_opens_on_its_failure(page: &Page) {
     let verdict = eventually(5.0, "the verdict", || {
         Some(page.text(".verdict.bad")).filter(|text| !text.is_empty())
     });
-    assert!(verdict.contains(violation.property.name()), "{verdict}");
+    assert!(verdict.contains(violation.guarantee.name()), "{verdict}");
     crate::fitting::is_whole(page, ".verdict.bad");
     // A person can return from there to the live run.
     back_to_live(page);

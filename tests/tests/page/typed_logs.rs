@@ -73,10 +73,14 @@ fn an_entry_is_overwritten_in_its_run_and_workers_start_from_the_logs() {
         says(page, ".setup-chosen", "can still become leader: S5");
         page.click("[data-do=overwrite-entry]");
         let end = shows_run(page, "Loss of entry 2");
+        says(page, ".pace-state", "A recorded run");
+        page.click("[data-do=slow-skip]");
         let last = eventually(60.0, "the end of the play", || {
             Some(past(page)).filter(|shown| shown["at_us"] == end)
         });
         assert_eq!(last["leader"], 5);
+        says(page, ".story-log", "becomes leader");
+        page.click("[data-do=layout]");
         page.reduce_motion();
 
         page.click(".logs [data-do=set-up-logs]");

@@ -287,7 +287,7 @@ fn the_page_as_a_file_asks_for_a_web_server(page: &Page) {
 
 /// Restarts add entries to the log, and make the nodes forget what they have applied.
 #[test]
-fn hints_stay_true_after_restarts() {
+fn the_panel_of_queues_stays_true_after_restarts() {
     drive("?nodes=3", |page| {
         let shows =
             |selector: &str, text: &str| eventually(20.0, text, || page.text(selector).contains(text).then_some(()));
@@ -298,9 +298,6 @@ fn hints_stay_true_after_restarts() {
         }
         page.value_of("create_queue 7");
         shows(".queues", "label 7");
-        page.click(".side [data-do=hints]");
-        shows("[data-task=queue]", "push 1 42");
-        page.click_text("#hints-dialog button", "Close");
         let leader = page.leader_within(20.0);
         (1..=3).for_each(|id| page.crash(id));
         page.restart(leader);

@@ -9,7 +9,9 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
+use raft_core::Rule;
 use serde_json::{Value, json};
+use sim::ablations::KnownRun;
 
 use crate::command::{ftq, json, refused, temporary};
 use crate::deadlines::has_ended;
@@ -32,13 +34,13 @@ fn text_of(path: &Path) -> &str {
     path.to_str().unwrap()
 }
 
-fn leaders(result: &Value) -> Vec<(u64, String)> {
+pub(crate) fn leaders(result: &Value) -> Vec<(u64, String)> {
     let all = result["leaders"].as_array().into_iter().flatten();
     all.map(|it| (it["term"].as_u64().unwrap(), it["node"].as_str().unwrap().to_owned()))
         .collect()
 }
 
-fn named(result: &Value, verdict: &str) -> Vec<String> {
+pub(crate) fn named(result: &Value, verdict: &str) -> Vec<String> {
     let all = result["guarantees"]
         .as_array()
         .unwrap()
@@ -147,6 +149,26 @@ fn our_own_run_has_the_same_verdict_in_both_forms() {
     // The simulator's checkers stop at the first violation. The same step has also committed the wrong entry.
     assert!(named(&own, "unknown").contains(&"State Machine Safety".to_owned()));
     assert_eq!(named(&read_back, "broken"), ["Log Matching", "State Machine Safety"]);
+}
+
+#[test]
+fn a_vote_for_a_worse_log_and_a_commit_without_a_majority_are_broken_in_our_own_run() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("run.ftq");
+    let table = include_str!("../../../../docs/reference/ablations.md");
+    for (rule, expected) in [
+        (
+            Rule::CompareLogsBeforeVoting,
+            ["No Vote for a Worse Log", "Leader Completeness"],
+        ),
+        (Rule::FullMajority, ["Commit by Majority", "Committed is Durable"]),
+    ] {
+        let run = table.lines().filter_map(KnownRun::read).find(|run| run.rule == rule);
+        fs::write(&path, sim::file::write(&run.unwrap().scenario()).unwrap()).unwrap();
+        let (code, result) = json(&["check", text_of(&path), "--json"]);
+        assert_eq!(code, 1, "{result}");
+        assert_eq!(named(&result, "broken"), expected, "{result}");
+    }
 }
 
 #[test]

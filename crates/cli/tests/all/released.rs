@@ -1,6 +1,7 @@
 //! Clusters and simulations that were stored with earlier releases open completely, and programs that were written for
 //! these releases run unchanged.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -16,18 +17,26 @@ use server::store;
 
 use crate::command::json_of;
 use crate::http::{addresses, front, get, post};
+use crate::own_raft::{leaders, named};
 use crate::process::{FTQ, Run as _, command, ftq_command};
 use crate::servers::Servers;
 use crate::tools::has;
 use crate::waiting::{WITHIN, eventually};
 
-const RELEASES: [&str; 2] = ["e68f273", "e1f0757"];
+/// The releases, oldest first.
+const RELEASES: [&str; 3] = ["e68f273", "e1f0757", "fd78344a"];
+/// The releases whose clusters have changed members, and backups.
+const WITH_MEMBERS: [&str; 2] = ["e1f0757", "fd78344a"];
 
 /// Returns the folder with what a release stored, and with programs for it. Its `README.md` describes each file.
 fn released(release: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../tests/released")
         .join(release)
+}
+
+fn read_json(file: &Path) -> Value {
+    serde_json::from_slice(&fs::read(file).unwrap()).unwrap()
 }
 
 /// Copies a folder and unpacks what is compressed in it.
@@ -89,8 +98,7 @@ fn the_data_of_nodes_of_release_e68f273_is_read_completely() {
         let servers = stored_cluster(folder);
         for id in [1, 2, 3].map(NodeId) {
             let stored = store::Store::of(&servers.config).read(id).unwrap();
-            let state = fs::read(servers.folder().join(format!("state/node-{}.json", id.0))).unwrap();
-            let state: Value = serde_json::from_slice(&state).unwrap();
+            let state = read_json(&servers.folder().join(format!("state/node-{}.json", id.0)));
             assert_eq!(json!(stored.storage.to_string()), folder);
             assert_eq!(json!(stored.hard_state.term), state["term"], "{folder}, {id}");
             assert_eq!(json!(stored.hard_state.voted_for), state["voted_for"], "{folder}, {id}");
@@ -141,44 +149,67 @@ fn clusters_of_release_e68f273_continue() {
     }
 }
 
-/// Checks the queues of a cluster of release e1f0757, whose first queue has so many items.
+/// Returns the folder of each cluster whose members have changed.
+fn clusters_with_members() -> Vec<PathBuf> {
+    let folders = WITH_MEMBERS.map(|release| ["sqlite", "log"].map(|storage| released(release).join(storage)));
+    folders.concat()
+}
+
+/// Checks the queues of a cluster from one of these folders. Its first queue has so many items.
 #[track_caller]
-fn assert_has_every_queue(servers: &Servers, size: u32) {
+fn assert_has_every_queue(servers: &Servers, size: u32, folder: &Path) {
     assert_eq!(
         answers(servers, "qsize 1\ntop 1\nget_qid 1110\ntop 1012\n"),
-        format!("{size}\n6\n1012\n{}\n", i64::MIN)
+        format!("{size}\n6\n1012\n{}\n", i64::MIN),
+        "{folder:?}"
     );
 }
 
 /// One founder and the node that joined are a majority only of the changed members.
+///
+/// The logs name the addresses of the members, so these cannot change. The releases have used the same ports, so one test
+/// runs their clusters in turn.
 #[test]
-fn clusters_of_release_e1f0757_continue_with_their_members_and_keys() {
-    for folder in ["sqlite", "log"] {
-        // The logs name the addresses of the members, so these cannot change.
+fn clusters_continue_with_their_members_keys_and_names() {
+    for folder in clusters_with_members() {
         let mut servers = Servers::new(3);
-        copy(&released("e1f0757").join(folder), servers.folder());
+        copy(&folder, servers.folder());
         servers.config = Arc::new(ClusterConfig::read(&servers.file()).unwrap());
         for id in [2, 4].map(NodeId) {
             servers.supervisor.start(id).unwrap();
         }
-        assert_has_every_queue(&servers, 57);
-        let push = json!({ "items": [61] });
-        let answer = post(&addresses(&servers)[1], "/v1/queues/1/items", Some("kept"), &push);
-        assert_eq!(answer, (201, json!({ "pushed": 1 })), "{folder}");
-        assert_has_every_queue(&servers, 57);
+        assert_has_every_queue(&servers, 57, &folder);
+        let (node, push) = (addresses(&servers).remove(1), json!({ "items": [61] }));
+        let answer = post(&node, "/v1/queues/1/items", Some("kept"), &push);
+        assert_eq!(answer, (201, json!({ "pushed": 1 })), "{folder:?}");
+        assert_has_every_queue(&servers, 57, &folder);
+        if let Some(name) = read_json(&folder.join("members.json"))["history"].as_str() {
+            let has_name = || (get(&node, "/v1/members").1["history"] == name).then_some(());
+            eventually(WITHIN, "the stored name of the history", has_name);
+        }
     }
 }
 
 #[test]
-fn backups_of_release_e1f0757_are_restored_to_the_founders() {
-    for folder in ["sqlite", "log"] {
-        let servers = configured_like(Servers::new(3), &released("e1f0757").join(folder));
+fn backups_are_restored_to_the_founders() {
+    for folder in clusters_with_members() {
+        let servers = configured_like(Servers::new(3), &folder);
         let backup = servers.folder().join("backup");
-        copy(&released("e1f0757").join(format!("{folder}-backup")), &backup);
+        copy(Path::new(&format!("{}-backup", folder.display())), &backup);
         let (code, printed) = servers.store(&["restore", "--from", backup.to_str().unwrap()]);
-        assert_eq!(code, 0, "{folder}: {printed}");
-        assert_has_every_queue(&servers.start_all(), 56);
+        assert_eq!(code, 0, "{folder:?}: {printed}");
+        assert_has_every_queue(&servers.start_all(), 56, &folder);
     }
+}
+
+/// Runs `ftq` with `--json` in the folder of a release. Returns its exit code and its object.
+fn json_in(release: &str, arguments: &[&str]) -> (i32, Value) {
+    json_of(
+        &ftq_command(arguments)
+            .arg("--json")
+            .current_dir(released(release))
+            .run(),
+    )
 }
 
 #[test]
@@ -190,24 +221,49 @@ fn simulations_of_each_release_replay() {
         ("e1f0757", "sim.ftq", 0, None),
         ("e1f0757", "failure.ftq", 1, Some("State Machine Safety")),
         ("e1f0757", "failure.original.ftq", 1, Some("State Machine Safety")),
+        ("fd78344a", "sim.ftq", 0, None),
+        ("fd78344a", "failure.ftq", 1, Some("State Machine Safety")),
+        ("fd78344a", "failure.original.ftq", 1, Some("State Machine Safety")),
+        ("fd78344a", "search.ftq", 1, Some("One Vote a Term")),
     ] {
-        let (ended, run) = json_of(
-            &ftq_command(&["replay", "--json"])
-                .arg(released(release).join(file))
-                .run(),
-        );
-        assert_eq!(ended, code, "{file}: {run}");
-        assert_eq!(run["violations"][0]["property"].as_str(), violated, "{file}: {run}");
+        let (ended, run) = json_in(release, &["replay", file]);
+        let found = (ended, run["violations"][0]["property"].as_str());
+        assert_eq!(found, (code, violated), "{release}/{file}: {run}");
     }
+}
+
+/// Returns the path of each key in a value, such as `leaders.place.line`.
+fn keys(value: &Value) -> BTreeSet<String> {
+    let mut paths: BTreeSet<String> = list(value).iter().flat_map(keys).collect();
+    for (key, field) in value.as_object().into_iter().flatten() {
+        paths.extend(keys(field).iter().map(|inner| format!("{key}.{inner}")));
+        paths.insert(key.clone());
+    }
+    paths
+}
+
+#[test]
+fn raft_events_of_release_fd78344a_are_judged_with_every_key() {
+    let then = read_json(&released("fd78344a").join("check.json"));
+    let (code, now) = json_in("fd78344a", &["check", "failure.jsonl"]);
+    assert_eq!((code, leaders(&now)), (1, leaders(&then)), "{now}");
+    assert_eq!(named(&now, "broken"), ["State Machine Safety"]);
+    // A line that cannot be read causes a notice.
+    assert_eq!(now["runs"][0]["notices"], json!([]));
+    assert_eq!(&keys(&then) - &keys(&now), BTreeSet::<String>::new());
+}
+
+#[test]
+fn patterns_of_release_fd78344a_find_two_leaders_of_one_term() {
+    let (code, result) = json_in("fd78344a", &["check", "own.log", "--patterns", "own.patterns"]);
+    let terms: Vec<u64> = leaders(&result).into_iter().map(|(term, _)| term).collect();
+    assert_eq!((code, terms), (1, vec![1, 2, 2]), "{result}");
+    assert_eq!(named(&result, "broken"), ["Election Safety"]);
 }
 
 #[test]
 fn a_simulation_of_commit_e3649d1_has_the_same_events() {
-    let (_, run) = json_of(
-        &ftq_command(&["replay", "--json"])
-            .arg(released("e3649d1").join("faults.ftq"))
-            .run(),
-    );
+    let (_, run) = json_in("e3649d1", &["replay", "faults.ftq"]);
     assert_eq!(
         [&run["trace_hash"], &run["state_hash"]],
         ["3160304c7669b0eb", "49ccd8e4b640e456"]
@@ -272,10 +328,10 @@ fn run_commands(release: &str) -> Option<()> {
     run_script(release, "commands.sh", &addresses, folder.path())
 }
 
-/// The list has those of the earlier release, too.
+/// The list has those of the earlier releases, too.
 #[test]
-fn the_help_has_every_command_and_flag_of_release_e1f0757() {
-    let list = fs::read_to_string(released("e1f0757").join("commands.txt")).unwrap();
+fn the_help_has_every_command_and_flag_of_the_latest_release() {
+    let list = fs::read_to_string(released(RELEASES[RELEASES.len() - 1]).join("commands.txt")).unwrap();
     let mut help = String::new();
     // Each command stands before its flags.
     for line in list.lines() {
@@ -310,6 +366,7 @@ fn scripts_with_every_http_route_of_each_release_run() {
         let arguments: Vec<String> = arguments.into_iter().map(str::to_owned).collect();
         run_script("e68f273", "http.sh", &arguments, folder.path()).expect("the script has no transfer");
     }
+    run_script("fd78344a", "http.sh", &addresses(&servers)[..1], folder.path()).expect("the script has no transfer");
     // A node that never starts: only its address is used.
     let spare = addresses(&Servers::new(1)).remove(0).replace("http://", "");
     // The script changes no member before its transfers, so it can start again.
@@ -322,7 +379,7 @@ fn the_openapi_document_has_all_that_each_release_had() {
     servers.leader_within(WITHIN);
     let (_, now) = get(&addresses(&servers)[0], "/openapi.json");
     for release in RELEASES {
-        let then: Value = serde_json::from_slice(&fs::read(released(release).join("openapi.json")).unwrap()).unwrap();
+        let then = read_json(&released(release).join("openapi.json"));
         assert_eq!(missing(&then, &now), Vec::<String>::new(), "{release}");
     }
 }

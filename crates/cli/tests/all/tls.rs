@@ -221,6 +221,38 @@ fn the_error_names_a_missing_certificate() {
     assert!(received.contains("a.pem: No such file"), "{received}");
 }
 
+/// Only `ftq` with the feature `aws-lc` knows the curve P-521.
+#[test]
+#[ignore = "needs OpenSSL: cargo xtask test --all"]
+fn a_key_of_a_rare_kind_works_or_the_error_names_the_feature() {
+    if !has("openssl") {
+        return;
+    }
+    let servers = Servers::new(1);
+    let folder = servers.config.folder.join("tls");
+    fs::create_dir_all(&folder).unwrap();
+    let openssl = |arguments: &str| {
+        let mut openssl = command("openssl");
+        openssl
+            .current_dir(&folder)
+            .args("req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-521".split(' '));
+        assert_eq!(openssl.args(arguments.split(' ')).code_and_text().0, 0);
+    };
+    openssl("-subj /CN=authority -keyout ca.key -out ca.pem");
+    openssl(&format!(
+        "-subj /CN=node -keyout node.key -out node.pem -CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:{}",
+        servers.config.nodes[0].host
+    ));
+    let mut servers = servers.with_config(TLS).start_all();
+    if cfg!(feature = "aws-lc") {
+        new_queue(&servers.client(), 7);
+    } else {
+        let ended = eventually(WITHIN, "the node ends", || servers.supervisor.take_ended().pop());
+        let why = servers.supervisor.last_error_line(ended.0);
+        assert!(why.contains("node.key") && why.contains("--features aws-lc"), "{why}");
+    }
+}
+
 /// A client ends as soon as it has its answer, whatever its connections are doing.
 #[test]
 fn clients_that_leave_are_not_logged() {

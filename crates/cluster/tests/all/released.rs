@@ -54,6 +54,12 @@ fn the_browser_s_files_of_each_release_have_every_vote_entry_and_queue() {
         ("e1f0757", 4, 1, Some(4), 47, 26),
         ("e1f0757", 5, 1, Some(4), 47, 26),
         ("e1f0757", 6, 1, None, 47, 26),
+        // The members changed in the same way, and node 1 had lost the election.
+        ("fd78344a", 1, 1, Some(1), 47, 26),
+        ("fd78344a", 3, 1, Some(4), 47, 26),
+        ("fd78344a", 4, 1, Some(4), 47, 26),
+        ("fd78344a", 5, 1, Some(4), 47, 26),
+        ("fd78344a", 6, 1, None, 47, 26),
     ] {
         let recovered = recovered(release, node);
         let hard_state = HardState {

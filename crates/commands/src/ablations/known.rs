@@ -36,7 +36,7 @@ pub(super) fn check(table: &Path, jobs: Option<u16>) -> Result<Exit, String> {
         while let Some(row) = rows.get(next.fetch_add(1, Ordering::Relaxed)) {
             let violated = run(&row.scenario(), |_| true)
                 .violation
-                .map(|violation| violation.property.name());
+                .map(|violation| violation.guarantee.name());
             if violated != Some(row.guarantee.as_str()) {
                 let violated = violated.unwrap_or("nothing");
                 found.push(format!("{}: {violated}, not {}", row.rule.name(), row.guarantee));

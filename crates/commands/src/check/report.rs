@@ -3,9 +3,10 @@
 use std::borrow::Cow;
 
 use foreign::Files;
-use observed::{Guarantee, Judgement, Line, Reign, Run, Verdict};
+use observed::{Judgement, Line, Observable, Reign, Run, Verdict};
 use recorder::AnyRun;
 use serde_json::{Value, json};
+use trace::protocol::ReportedViolation;
 
 use crate::out::counted;
 
@@ -20,21 +21,20 @@ pub(super) struct Judged<'a> {
     run: Cow<'a, Run>,
     reigns: Vec<Reign>,
     judgements: Vec<Judgement>,
-    /// The violations of guarantees that only our own checkers know.
-    violations: Vec<String>,
+    /// The violation of a guarantee that only our own checkers know.
+    violation: Option<ReportedViolation>,
 }
 
 impl<'a> Judged<'a> {
     pub(super) fn of(source: &'a AnyRun) -> Result<Judged<'a>, String> {
         let (run, judgements) = (source.events().map_err(|why| why.to_string())?, source.verdict());
-        let mut violations = source.tape().map(|tape| tape.violations()).unwrap_or_default();
-        violations.retain(|violation| judgements.iter().all(|known| known.text != *violation));
+        let violation = source.tape().and_then(|tape| tape.verdict().violation);
         Ok(Judged {
             source,
             reigns: observed::reigns(&run),
             run,
             judgements,
-            violations,
+            violation: violation.filter(|it| Observable::of(it.guarantee).is_none()),
         })
     }
 
@@ -43,7 +43,7 @@ impl<'a> Judged<'a> {
             .judgements
             .iter()
             .map(|it| it.verdict)
-            .chain(self.violations.iter().map(|_| Verdict::Broken));
+            .chain(self.violation.iter().map(|_| Verdict::Broken));
         verdicts.max().unwrap_or(Verdict::Unknown)
     }
 }
@@ -201,7 +201,7 @@ fn describe(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) {
     }
     lines.extend(
         judged
-            .violations
+            .violation
             .iter()
             .map(|violation| format!("  {:<16}  {violation}", Verdict::Broken.words())),
     );
@@ -236,7 +236,7 @@ pub(super) fn json(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> Va
         })
     });
     // Of several runs, the first with the weightiest verdict stands for all.
-    let guarantees = (0..Guarantee::ALL.len()).filter_map(|number| {
+    let guarantees = (0..Observable::ALL.len()).filter_map(|number| {
         let worst = runs
             .iter()
             .rev()
@@ -251,8 +251,8 @@ pub(super) fn json(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> Va
         }
         Some(value)
     });
-    let violations = runs.iter().flat_map(|run| &run.violations).map(|text| {
-        let name = text.split(" violated ").next();
+    let violations = runs.iter().flat_map(|run| &run.violation).map(|violation| {
+        let (name, text) = (violation.guarantee.name(), violation.to_string());
         json!({ "name": name, "verdict": Verdict::Broken, "text": text })
     });
     let summaries = runs.iter().map(|judged| {

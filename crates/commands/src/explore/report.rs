@@ -149,8 +149,8 @@ impl Answer<'_> {
     }
 
     fn violation_text(&self, found: &Counterexample) -> String {
-        let (property, steps) = (found.breach.property.name(), counted(found.steps.len() as u64, "step"));
-        let mut lines = vec![format!("{property} violated after {steps}: {}", found.breach.detail)];
+        let (guarantee, steps) = (found.breach.guarantee.name(), counted(found.steps.len() as u64, "step"));
+        let mut lines = vec![format!("{guarantee} violated after {steps}: {}", found.breach.detail)];
         lines.extend(
             (1..)
                 .zip(&found.steps)
@@ -158,7 +158,7 @@ impl Answer<'_> {
         );
         if let Some(Saved { failure, confirmed }) = &self.saved {
             lines.push(match confirmed {
-                Some(same) if same.property == found.breach.property => format!("the simulator agrees: {same}"),
+                Some(same) if same.guarantee == found.breach.guarantee => format!("the simulator agrees: {same}"),
                 Some(other) => format!("the simulator stops at another violation: {other}"),
                 None => "the simulator's own checkers find no violation in this run".to_owned(),
             });
@@ -249,7 +249,7 @@ impl Answer<'_> {
         });
         if let (End::Violated(found), Some(saved)) = (&self.report.end, &self.saved) {
             object["violation"] = json!({
-                "property": found.breach.property.name(),
+                "property": found.breach.guarantee.name(),
                 "detail": found.breach.detail,
                 "steps": found.steps,
                 "simulator": saved.confirmed.as_ref().map(violation_to_json),

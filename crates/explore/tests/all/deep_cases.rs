@@ -6,7 +6,7 @@ use std::path::Path;
 use explore::{Bounds, End, Mistakes, Progress, Start, search, walk};
 use ftqueue::{Label, Operation, Write};
 use raft_core::{Duration, Features, Instant, NodeId, Rule};
-use sim::check::Property;
+use sim::check::Guarantee;
 use sim::{Fault, FaultKinds, FaultSpec, Move, Scenario, ScenarioOptions, Settings};
 
 use crate::{BYTES_MAX, case, confirmed, searched};
@@ -62,7 +62,7 @@ fn figure_8_follows_from_two_leaders_that_reached_nobody() {
         Instant(14_000),
         bounds,
         mistakes,
-        Property::LeaderCompleteness,
+        Guarantee::LeaderCompleteness,
     );
     assert!(steps.iter().any(|step| step.ends_with("commits entry 1")), "{steps:#?}");
 }
@@ -85,12 +85,12 @@ fn steps_to_a_lost_commit(
     at: Instant,
     bounds: Bounds,
     mistakes: Mistakes,
-    named: Property,
+    named: Guarantee,
 ) -> Vec<String> {
     let start = |mistakes| Start::saved(scenario.clone(), at, mistakes).unwrap();
     let (found, violation) = confirmed(searched(&start(mistakes), bounds));
-    let properties = [found.breach.property, violation.property];
-    assert_eq!(properties, [named, Property::LeaderCompleteness], "{:#?}", found.steps);
+    let guarantees = [found.breach.guarantee, violation.guarantee];
+    assert_eq!(guarantees, [named, Guarantee::LeaderCompleteness], "{:#?}", found.steps);
     let is_shorter = |progress: &Progress| (progress.depth as usize) < found.steps.len();
     let mended = search(&start(Mistakes::default()), &bounds, BYTES_MAX, is_shorter);
     assert_eq!(mended.end, End::Stopped);
@@ -164,7 +164,7 @@ fn a_wiped_node_that_guesses_believes_the_answers_of_removed_nodes() {
         Instant(7_100_000),
         bounds,
         GUESS,
-        Property::LeaderCompleteness,
+        Guarantee::LeaderCompleteness,
     );
     let wipes = |step: &String| step.starts_with("Node 1 restarts with an empty disk");
     assert!(steps.iter().any(wipes), "{steps:#?}");
@@ -204,7 +204,7 @@ fn a_wiped_node_that_guesses_believes_its_half_received_log() {
         Instant(9_000_000),
         bounds,
         GUESS,
-        Property::StateMachineSafety,
+        Guarantee::StateMachineSafety,
     );
     let mut later = steps.iter();
     for what in [

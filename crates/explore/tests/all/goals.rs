@@ -43,7 +43,7 @@ fn holds(goal: Goal, scenario: &Scenario) -> bool {
             had_two
                 || outcome
                     .violation
-                    .is_some_and(|it| it.property.name() == "Election Safety")
+                    .is_some_and(|it| it.guarantee.name() == "Election Safety")
         }
         Goal::Leads(id) => leaders.values().any(|leader| *leader == id),
         Goal::DroppedEntries => has_dropped,

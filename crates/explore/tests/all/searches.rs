@@ -2,7 +2,7 @@
 
 use explore::{Bounds, CASES, Cluster, End, Milestone, Mistakes, Start, search};
 use raft_core::Rule;
-use sim::check::Property;
+use sim::check::Guarantee;
 
 use crate::{BYTES_MAX, case, confirmed, searched};
 
@@ -96,8 +96,8 @@ fn the_result_is_the_same_on_any_number_of_threads() {
 
 #[test]
 fn without_a_rule_the_shortest_violation_is_found_and_the_simulator_agrees() {
-    use Property::*;
-    for (rule, name, property, steps) in [
+    use Guarantee::*;
+    for (rule, name, guarantee, steps) in [
         (Rule::VoteOnce, "basic", OneVoteATerm, 4),
         (Rule::VoteKeptInTerm, "basic", OneVoteATerm, 6),
         (Rule::LeaderKeepsItsVote, "basic", OneVoteATerm, 8),
@@ -122,8 +122,8 @@ fn without_a_rule_the_shortest_violation_is_found_and_the_simulator_agrees() {
         let start = Start::empty(case(name).cluster, mistakes).unwrap();
         let (found, violation) = confirmed(searched(&start, case(name).bounds));
         assert_eq!(
-            (found.breach.property, violation.property, found.steps.len()),
-            (property, property, steps),
+            (found.breach.guarantee, violation.guarantee, found.steps.len()),
+            (guarantee, guarantee, steps),
             "{rule:?}: {:#?}",
             found.steps
         );

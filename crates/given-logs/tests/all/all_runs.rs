@@ -1,6 +1,6 @@
 //! Compares the answers with runs of a plain model of Raft, which goes forward and tries everything.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 
 use given_logs::report;
 use rand::rngs::ChaCha8Rng;
@@ -24,30 +24,43 @@ fn after_append(own: &Log, entries: &[u8]) -> Log {
     }
 }
 
+/// A log of at most three entries, filled up with zeros. Millions of them are copied and compared.
+type Short = [u8; 3];
+
+fn short(log: &[u8]) -> Short {
+    std::array::from_fn(|index| log.get(index).copied().unwrap_or(0))
+}
+
+fn long(log: &Short) -> Log {
+    log.iter().copied().take_while(|term| *term > 0).collect()
+}
+
 /// Returns all states after one more term, with logs of at most `length` entries. The logs of each state are sorted.
 fn after_term(states: &BTreeSet<Vec<Log>>, term: u8, length: usize) -> BTreeSet<Vec<Log>> {
-    let mut all = states.clone();
     // The log of the leader, and the logs of all nodes. Even the leader's own disk can lag behind.
     let mut open = Vec::new();
     for logs in states {
         for mut sent in logs.iter().filter(|log| can_win(logs, log)).cloned() {
             sent.resize(length, term);
-            open.push((sent, logs.clone()));
+            open.push((short(&sent), Vec::from_iter(logs.iter().map(|log| short(log)))));
         }
     }
-    let mut seen = BTreeSet::from_iter(open.iter().cloned());
+    let mut seen: HashSet<_> = open.iter().cloned().collect();
     while let Some((sent, logs)) = open.pop() {
         for (row, part) in (0..logs.len()).flat_map(|row| (1..=length).map(move |part| (row, part))) {
-            let mut next = logs.clone();
-            next[row] = after_append(&logs[row], &sent[..part]);
-            next.sort();
-            if seen.insert((sent.clone(), next.clone())) {
-                open.push((sent.clone(), next));
+            if !logs[row].starts_with(&sent[..part]) {
+                let mut next = logs.clone();
+                next[row] = short(&sent[..part]);
+                next.sort_unstable();
+                if seen.insert((sent, next.clone())) {
+                    open.push((sent, next));
+                }
             }
         }
-        all.insert(logs);
     }
-    all
+    let reached: HashSet<_> = seen.into_iter().map(|(_, logs)| logs).collect();
+    let reached = reached.iter().map(|logs| logs.iter().map(long).collect());
+    reached.chain(states.iter().cloned()).collect()
 }
 
 /// Returns all sorted choices of `count` among `items`.

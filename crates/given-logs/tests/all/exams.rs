@@ -36,7 +36,7 @@ fn in_figure_7_a_c_and_d_can_be_elected() {
         .iter()
         .map(|(ballot, why)| (*ballot, why.as_str()));
     let expected = [
-        (Ballot::Silent, "is down"),
+        (Ballot::Silent, "has crashed"),
         (Ballot::Yes, "its own vote"),
         (Ballot::Yes, "last term 6 > 4"),
         (Ballot::No, "length 9 < 11"),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::event::Node;
 use crate::run::Run;
-use crate::verdict::{Finding, Guarantee, Judgement, Verdict};
+use crate::verdict::{Finding, Guarantee, Judgement, Observable, Verdict};
 
 /// The first proof, or else the first suspicion, against each guarantee.
 pub(super) struct Findings<'a> {
@@ -12,6 +12,8 @@ pub(super) struct Findings<'a> {
     /// The guarantees about which the lines say anything.
     checked: BTreeSet<Guarantee>,
     found: BTreeMap<Guarantee, Judgement>,
+    /// The length of the doubt with which the text of each suspicion begins, in bytes.
+    doubt_bytes: BTreeMap<Guarantee, usize>,
     /// The highest term in which a node has lost its data. Raft promises nothing about the votes and entries up to this term.
     loss: Option<(u64, Node)>,
 }
@@ -22,6 +24,7 @@ impl<'a> Findings<'a> {
             run,
             checked: BTreeSet::new(),
             found: BTreeMap::new(),
+            doubt_bytes: BTreeMap::new(),
             loss: None,
         }
     }
@@ -79,6 +82,7 @@ impl<'a> Findings<'a> {
             text: format!("{doubt} {}", text()).trim_start().to_owned(),
             finding: Some(self.finding(positions)),
         };
+        self.doubt_bytes.insert(guarantee, doubt.len());
         self.found.insert(guarantee, judgement);
         self.found.get_mut(&guarantee)
     }
@@ -105,10 +109,9 @@ impl<'a> Findings<'a> {
             if finding.lines.len() < 4 {
                 finding.lines.push(said_at);
             }
-            text = match (verdict, own.split_once(": ")) {
-                (Verdict::Broken, _) => own,
-                (_, Some((_, suspicion))) => format!("{suspicion} {text}"),
-                (_, None) => text,
+            text = match verdict {
+                Verdict::Broken => own,
+                _ => format!("{} {text}", own[self.doubt_bytes[&guarantee]..].trim_start()),
             };
         }
         let judgement = Judgement {
@@ -131,11 +134,11 @@ impl<'a> Findings<'a> {
         }
     }
 
-    pub(super) fn judgement(&self, guarantee: Guarantee) -> Judgement {
+    pub(super) fn judgement(&self, Observable { guarantee, missing, .. }: Observable) -> Judgement {
         self.found.get(&guarantee).cloned().unwrap_or_else(|| {
             let (verdict, text) = match self.checked.contains(&guarantee) {
                 true => (Verdict::Held, ""),
-                false => (Verdict::Unknown, what_is_missing(guarantee)),
+                false => (Verdict::Unknown, missing),
             };
             Judgement {
                 guarantee,
@@ -144,19 +147,5 @@ impl<'a> Findings<'a> {
                 finding: None,
             }
         })
-    }
-}
-
-fn what_is_missing(guarantee: Guarantee) -> &'static str {
-    match guarantee {
-        Guarantee::ElectionSafety => "No line shows a leader with its term.",
-        Guarantee::OneVoteATerm => "No line shows a vote.",
-        Guarantee::NoVoteForAWorseLog => "No vote shows the logs of voter and candidate.",
-        Guarantee::LeaderAppendOnly | Guarantee::LogMatching => "The lines do not show the entries of logs.",
-        Guarantee::CommitByMajority => "The files do not have commits together with all messages.",
-        Guarantee::LeaderCompleteness => "The lines do not show a leader's log after an earlier commit.",
-        Guarantee::StateMachineSafety => "The lines do not show committed or applied entries.",
-        Guarantee::Monotonic => "The lines do not show each start of a node with its terms.",
-        Guarantee::Linearizable => "The files have no calls of clients.",
     }
 }

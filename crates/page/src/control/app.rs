@@ -15,6 +15,7 @@
 //! - [`slow_motion`]: slow motion and replays
 //! - [`storage`]: the files of the cluster, and the space for them
 //! - [`time`]: virtual time
+//! - [`you`]: the client of a person on the stage
 
 mod acts;
 mod frames;
@@ -27,9 +28,11 @@ mod own_lessons;
 mod recording;
 mod recovery;
 mod rollback;
+mod shown_story;
 mod slow_motion;
 mod storage;
 mod time;
+mod you;
 
 use std::cell::{Cell, OnceCell, Ref, RefCell};
 use std::rc::Rc;
@@ -55,6 +58,7 @@ use crate::state::panel::Panel;
 use crate::state::results::{ResultLine, Results};
 use crate::state::selection::{Selection, SideTab};
 use crate::state::settings::Settings;
+use crate::state::story::Tempo;
 use frames::Frames;
 use narration::Narration;
 pub(crate) use operations::Caller;
@@ -98,7 +102,9 @@ pub(crate) struct App {
     file_taker: OnceCell<recording::FileTaker>,
     /// The story of the live run.
     pub(crate) narration: Narration,
+    other_stories: shown_story::OtherStories,
     motion: Motion,
+    you: you::You,
     rollback: RollbackState,
     changes: members::Changes,
     timers: Timers,
@@ -120,8 +126,8 @@ pub(crate) struct Signals {
     pub(crate) layout: RwSignal<Layout>,
     /// The parts of the workbench that the simple layout shows now: see [`crate::state::needs`].
     pub(crate) needs: RwSignal<Vec<&'static str>>,
-    /// Whether a person's actions are shown in slow motion.
-    pub(crate) slow_motion: RwSignal<bool>,
+    /// How fast the consequences of a person's actions are shown.
+    pub(crate) tempo: RwSignal<Tempo>,
     /// The settings.
     pub(crate) settings: RwSignal<Settings>,
     /// How the last change in the settings dialog had to be corrected, if it had to be.
@@ -200,7 +206,7 @@ impl App {
                 story: RwSignal::new(0),
                 layout: RwSignal::new(Layout::of_document()),
                 needs: RwSignal::new(Vec::new()),
-                slow_motion: RwSignal::new(Layout::of_document().has_slow_motion()),
+                tempo: RwSignal::new(Layout::of_document().tempo()),
                 settings: RwSignal::new(settings),
                 corrected: RwSignal::new(None),
                 stopped: RwSignal::new(false),
@@ -217,7 +223,9 @@ impl App {
             lit_message: RefCell::default(),
             file_taker: OnceCell::new(),
             narration: Narration::default(),
+            other_stories: shown_story::OtherStories::default(),
             motion: Motion::default(),
+            you: you::You::default(),
             rollback: RollbackState::default(),
             changes: members::Changes::default(),
             timers: Timers::default(),
@@ -246,6 +254,8 @@ impl App {
     pub(crate) fn show(&self, past: Option<Cluster>) {
         previous_page::set_shows_past(past.is_some());
         *self.past.borrow_mut() = past;
+        self.note_shown_run();
+        self.check_chosen_sentence();
         self.count_shown_nodes();
     }
 
@@ -256,11 +266,13 @@ impl App {
             .borrow_mut()
             .set_node_count(count, self.signals.settings.get_untracked().link());
         self.clients.borrow_mut().set_nodes(self.members());
+        self.follow_sides();
         self.count_shown_nodes();
     }
 
     /// Prepares a cluster of an earlier visit, which had so many nodes. A node without data may have lost it since, so it waits for a leader.
     pub(crate) fn expect_logs(&self, count: usize) {
+        self.storage.has_earlier_logs.set(true);
         self.set_node_count(count);
         self.live.borrow_mut().forget_configuration();
         for id in self.members() {
@@ -291,11 +303,16 @@ impl App {
         self.signals.layout.get_untracked() == Layout::Simple
     }
 
+    /// Reports whether the simple layout shows the story, and no lesson in its place.
+    pub(crate) fn shows_story(&self) -> bool {
+        self.is_simple() && !self.signals.needs.read_untracked().contains(&"lesson")
+    }
+
     /// Shows a layout.
     pub(crate) fn set_layout(&self, layout: Layout) {
         layout.apply();
         self.signals.layout.set(layout);
-        self.signals.slow_motion.set(layout.has_slow_motion());
+        self.signals.tempo.set(layout.tempo());
         self.touch();
     }
 

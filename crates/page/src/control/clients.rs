@@ -1,9 +1,8 @@
 //! The clients of the page. They bring operations to the cluster, and send them again after crashes and elections.
 //!
 //! Call [`Clients::submit`] for an operation. After each event, call [`Clients::poll`], send the requests that it
-//! returns and deliver the answers. Call it again at [`Clients::deadline`].
+//! returns and deliver the answers. Call it again at [`Clients::deadline`]. Call [`Clients::set_sides`] when links change.
 
-use std::cell::LazyCell;
 use std::collections::VecDeque;
 
 use cluster::client::{Client, Failure, OperationResult};
@@ -13,6 +12,8 @@ use raft_core::{Duration, Instant, NodeId, Term};
 use trace::ClientEvent;
 
 use super::browser;
+use crate::state::client_trail::Exchange;
+use crate::state::story::call_name;
 
 /// The most operations in progress at once. Further ones wait.
 pub(crate) const CLIENTS_MAX: u16 = 256;
@@ -27,6 +28,8 @@ pub(crate) struct Clients {
     members: Vec<NodeId>,
     down: Vec<NodeId>,
     leader: Option<(NodeId, Term)>,
+    /// The nodes on each side of a cut. Empty if there is none.
+    sides: Vec<Vec<NodeId>>,
     slots: Vec<ClientSlot>,
     waiting: VecDeque<Job>,
     /// The wall time of the last result, or of the moment at which the page continued after it had stood still, in
@@ -34,24 +37,47 @@ pub(crate) struct Clients {
     returned_wall_ms: f64,
     /// What clients did since the last report to the recorder.
     events: Vec<(Instant, u16, ClientEvent)>,
+    /// The messages of a person's calls since the last poll.
+    exchanges: Vec<(Errand, NodeId, Exchange)>,
+}
+
+/// What a call of a person on the stage has beside its operation.
+#[derive(Clone, Copy)]
+pub(crate) struct Errand {
+    /// The episode of the story that it began.
+    pub(crate) episode: u32,
+    /// The call reaches only the side of this node.
+    pub(crate) beside: NodeId,
 }
 
 /// A client and its current operation.
 struct ClientSlot {
     client: Client,
     job: Option<Job>,
+    /// Its last request.
+    asked: Option<(NodeId, RequestId)>,
+    /// Whether its last write was answered, so that its next one needs no new session.
+    has_session: bool,
 }
 
 struct Job {
     operation: Operation,
-    /// Whether it waits for the earlier jobs with this mark, so that they take effect in order.
+    /// Whether it waits for the earlier jobs with this mark on its side, so that they take effect in order.
     is_in_turn: bool,
+    /// Without one, it reaches all nodes.
+    errand: Option<Errand>,
     submitted: Instant,
     submitted_wall_ms: f64,
     answer: Answer,
 }
 
 impl Job {
+    /// Returns the nodes that it reaches, unless these are all.
+    fn side<'a>(&self, sides: &'a [Vec<NodeId>]) -> Option<&'a Vec<NodeId>> {
+        let beside = self.errand?.beside;
+        sides.iter().find(|side| side.contains(&beside))
+    }
+
     /// Ends an operation that was not given to a client yet.
     fn cancelled(self, now: Instant) -> (Answer, SubmitResult) {
         let done = OperationResult {
@@ -96,6 +122,8 @@ pub(crate) struct Work {
     pub(crate) answers: Vec<(Answer, SubmitResult)>,
     /// What clients did, for the recorder.
     pub(crate) events: Vec<(Instant, u16, ClientEvent)>,
+    /// The messages of a person's calls, each with its node.
+    pub(crate) exchanges: Vec<(Errand, NodeId, Exchange)>,
 }
 
 impl Clients {
@@ -105,10 +133,12 @@ impl Clients {
             down: members.clone(),
             members,
             leader: None,
+            sides: Vec::new(),
             slots: Vec::new(),
             waiting: VecDeque::new(),
             returned_wall_ms: 0.0,
             events: Vec::new(),
+            exchanges: Vec::new(),
         }
     }
 
@@ -131,14 +161,20 @@ impl Clients {
         self.waiting.is_empty() && self.slots.iter().all(|slot| slot.job.is_none())
     }
 
-    /// Reports whether an operation waits for its turn.
+    /// Reports whether an operation waits for its turn, and no cut may be the reason.
     pub(crate) fn has_one_in_line(&self) -> bool {
-        self.is_turn_taken() && self.waiting.iter().any(|job| job.is_in_turn)
+        self.sides.is_empty() && self.waiting.iter().any(|job| self.must_wait(job))
     }
 
-    fn is_turn_taken(&self) -> bool {
-        let mut jobs = self.slots.iter().filter_map(|slot| slot.job.as_ref());
-        jobs.any(|job| job.is_in_turn)
+    fn must_wait(&self, job: &Job) -> bool {
+        let mut running = self.slots.iter().filter_map(|slot| slot.job.as_ref());
+        job.is_in_turn && running.any(|other| other.is_in_turn && other.side(&self.sides) == job.side(&self.sides))
+    }
+
+    /// Reports whether the next write needs no new session. A leader without a majority cannot open one.
+    pub(crate) fn has_session(&self) -> bool {
+        let free = self.slots.iter().find(|slot| slot.job.is_none());
+        free.is_some_and(|slot| slot.has_session)
     }
 
     /// Adds an operation. It starts as soon as a client is free; with `is_in_turn`, only when the earlier operations
@@ -148,11 +184,13 @@ impl Clients {
         now: Instant,
         operation: Operation,
         is_in_turn: bool,
+        errand: Option<Errand>,
         answer: Answer,
     ) -> Option<(Answer, SubmitResult)> {
         let job = Job {
             operation,
             is_in_turn,
+            errand,
             submitted: now,
             submitted_wall_ms: browser::wall_ms(),
             answer,
@@ -177,17 +215,45 @@ impl Clients {
         self.returned_wall_ms = browser::wall_ms();
     }
 
-    /// Receives a node's reply.
+    /// Receives a node's reply. It is lost if the call is on another side of a cut.
     pub(crate) fn receive(&mut self, now: Instant, from: NodeId, request: RequestId, reply: Reply) {
-        if let Some(slot) = self.slots.get_mut((request.0 >> 40) as usize) {
-            slot.client.receive(now, from, request, reply);
+        let Some(slot) = self.slots.get_mut((request.0 >> 40) as usize) else {
+            return;
+        };
+        let job = slot.job.as_ref();
+        if job
+            .and_then(|job| job.side(&self.sides))
+            .is_some_and(|side| !side.contains(&from))
+        {
+            return;
+        }
+        if let Reply::NotLeader { leader } | Reply::Lost { leader } = reply
+            && let Some(errand) = job
+                .and_then(|job| job.errand)
+                .filter(|_| slot.asked == Some((from, request)))
+        {
+            self.exchanges.push((errand, from, Exchange::Redirection(leader)));
+        }
+        slot.client.receive(now, from, request, reply);
+    }
+
+    /// Sets the nodes on each side of a cut.
+    pub(crate) fn set_sides(&mut self, now: Instant, sides: Vec<Vec<NodeId>>) {
+        self.sides = sides;
+        for slot in &mut self.slots {
+            slot.confine(&self.members, &self.sides);
+            // A client whose nodes were all down waits for this.
+            let side = slot.job.as_ref().and_then(|job| job.side(&self.sides));
+            if let Some(&up) = side.unwrap_or(&self.members).iter().find(|id| !self.down.contains(id)) {
+                slot.client.node_up(now, up);
+            }
         }
     }
 
     /// Sets the nodes that clients may ask.
     pub(crate) fn set_nodes(&mut self, nodes: Vec<NodeId>) {
         for slot in &mut self.slots {
-            slot.client.set_members(nodes.clone());
+            slot.confine(&nodes, &self.sides);
         }
         let added = nodes.iter().filter(|node| !self.members.contains(node));
         self.down.extend(added);
@@ -238,6 +304,12 @@ impl Clients {
                     Err(Failure::OutcomeUnknown) => ClientEvent::GaveUp,
                 };
                 self.events.push((now, number as u16, event));
+                if let Operation::Write(_) = job.operation {
+                    slot.has_session = matches!(done.result, Ok(_) | Err(Failure::Queue(_)));
+                }
+                if let Some((errand, (node, _))) = job.errand.zip(slot.asked.take()) {
+                    self.exchanges.push((errand, node, Exchange::Ending(done.result.ok())));
+                }
                 self.returned_wall_ms = browser::wall_ms();
                 work.answers.push((
                     job.answer,
@@ -257,10 +329,19 @@ impl Clients {
                 if let Request::Write { session, sequence, .. } = body {
                     self.events.push((now, number, ClientEvent::Sent(session, sequence)));
                 }
+                if let Some(job) = &mut slot.job
+                    && let Some(errand) = &mut job.errand
+                {
+                    // The call goes with the node that it asks, so a later cut finds it there.
+                    (errand.beside, slot.asked) = (node, Some((node, request)));
+                    let sent = Exchange::Request(call_name(&job.operation), slot.client.tries().max(1));
+                    self.exchanges.push((*errand, node, sent));
+                }
                 work.requests.push((node, request, body));
             }
         }
         work.events = self.take_events();
+        work.exchanges = std::mem::take(&mut self.exchanges);
         work
     }
 
@@ -300,15 +381,15 @@ impl Clients {
             }
         }
         work.requests.clear();
-        *self = Clients::new(std::mem::take(&mut self.members));
+        *self = Clients {
+            sides: std::mem::take(&mut self.sides),
+            ..Clients::new(std::mem::take(&mut self.members))
+        };
         work
     }
 
     fn start_next_job(&mut self, now: Instant) -> bool {
-        // Under load, no waiting job has the mark, and the clients need not be searched.
-        let is_turn_taken = LazyCell::new(|| self.is_turn_taken());
-        let can_start = |job: &Job| !job.is_in_turn || !*is_turn_taken;
-        let Some(next) = self.waiting.iter().position(can_start) else {
+        let Some(next) = self.waiting.iter().position(|job| !self.must_wait(job)) else {
             return false;
         };
         let free = self.slots.iter().position(|slot| slot.job.is_none());
@@ -321,12 +402,14 @@ impl Clients {
             return false;
         };
         let slot = &mut self.slots[position];
-        let taken = slot.client.submit(now, job.operation.clone()).is_ok();
+        let operation = job.operation.clone();
+        slot.job = Some(job);
+        slot.confine(&self.members, &self.sides);
+        let taken = slot.client.submit(now, operation.clone()).is_ok();
         if taken {
             self.events
-                .push((now, position as u16, ClientEvent::Invoked(job.operation.clone())));
-            slot.job = Some(job);
-        } else {
+                .push((now, position as u16, ClientEvent::Invoked(operation)));
+        } else if let Some(job) = slot.job.take() {
             self.waiting.insert(next, job);
         }
         taken
@@ -341,7 +424,20 @@ impl Clients {
         if let Some((leader, term)) = self.leader {
             client.leading(now, leader, term);
         }
-        self.slots.push(ClientSlot { client, job: None });
+        self.slots.push(ClientSlot {
+            client,
+            job: None,
+            asked: None,
+            has_session: false,
+        });
         number
+    }
+}
+
+impl ClientSlot {
+    /// Lets the client ask only the members that its job reaches.
+    fn confine(&mut self, members: &[NodeId], sides: &[Vec<NodeId>]) {
+        let side = self.job.as_ref().and_then(|job| job.side(sides));
+        self.client.set_members(side.map_or(members, Vec::as_slice).to_vec());
     }
 }

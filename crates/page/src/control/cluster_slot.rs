@@ -18,7 +18,7 @@ use js_sys::{Function, Object, Promise, Reflect};
 use raft_core::NodeId;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{FileSystemDirectoryHandle, FileSystemGetFileOptions, MessageEvent};
+use web_sys::{FileSystemDirectoryHandle, FileSystemGetFileOptions, FileSystemRemoveOptions, MessageEvent};
 use worker::storage::file_names;
 
 use super::browser;
@@ -480,14 +480,16 @@ fn is_missing(error: &JsValue) -> bool {
     browser::get(error, "name").as_string().as_deref() == Some("NotFoundError")
 }
 
+/// How often the page tries to remove a file that a Worker still has open.
+const REMOVALS_MAX: u32 = 60;
+
 /// Deletes a node's log files. If a Worker that has just ended still has them open, tries again for a few seconds.
 pub(crate) async fn wipe(directory: &str, node: u8) -> Result<(), String> {
-    const TRIES_MAX: u32 = 60;
     // A full disk must not prevent the wipe.
     let _ = create(directory, WIPED_FILE).await;
     let mut names = file_names(NodeId(node)).into_iter().peekable();
     let mut last = String::new();
-    for _ in 0..TRIES_MAX {
+    for _ in 0..REMOVALS_MAX {
         while let Some(name) = names.peek() {
             match remove(directory, name).await {
                 Err(error) if !is_missing(&error) => {
@@ -503,6 +505,23 @@ pub(crate) async fn wipe(directory: &str, node: u8) -> Result<(), String> {
         browser::sleep(50).await;
     }
     Err(format!("the files of node {node} could not be removed: {last}"))
+}
+
+/// Deletes the directory of a cluster. Tries again as [`wipe`] does.
+pub(crate) async fn delete(root: &str) -> Result<(), String> {
+    let (site, name) = root.rsplit_once('/').unwrap_or_default();
+    let options = FileSystemRemoveOptions::new();
+    options.set_recursive(true);
+    let mut last = String::new();
+    for _ in 0..REMOVALS_MAX {
+        let removed = async { JsFuture::from(directory(site).await?.remove_entry_with_options(name, &options)).await };
+        match removed.await {
+            Err(error) if !is_missing(&error) => last = browser::error_text(&error),
+            _ => return Ok(()),
+        }
+        browser::sleep(50).await;
+    }
+    Err(last)
 }
 
 async fn create(path: &str, name: &str) -> Result<JsValue, JsValue> {

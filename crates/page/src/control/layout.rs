@@ -1,4 +1,4 @@
-//! The two layouts of the page: which one is shown, and whether a person wants slow motion in it.
+//! The two layouts of the page: which one is shown, and at which pace.
 //!
 //! `start.js` chooses the layout before the first frame, and writes it to the attribute `data-view` of the root.
 
@@ -7,9 +7,12 @@ use web_sys::Url;
 
 use super::browser;
 use super::site_storage::Store;
+use crate::state::story::Tempo;
 
 /// The key under which the browser stores a person's choice, and its name in the address.
 const KEY: &str = "view";
+/// Each pace with its stored name. The names `on` and `off` are those of the switch *Slow motion*.
+pub(crate) const TEMPOS: [(Tempo, &str); 3] = [(Tempo::Reading, "on"), (Tempo::Quick, "quick"), (Tempo::Full, "off")];
 
 /// An arrangement of the views.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,6 +32,12 @@ impl Layout {
         }
     }
 
+    /// Reports whether the address asks for this layout.
+    pub(crate) fn is_in_address(self) -> bool {
+        let address = browser::window().location().href().and_then(|href| Url::new(&href));
+        address.is_ok_and(|address| address.search_params().get(KEY).as_deref() == Some(self.name()))
+    }
+
     /// Gives the document this layout.
     pub(crate) fn apply(self) {
         let _ = root().set_attribute("data-view", self.name());
@@ -40,15 +49,20 @@ impl Layout {
         let _ = remove_from_address();
     }
 
-    /// Reports whether a person's actions are shown in slow motion in this layout.
-    pub(crate) fn has_slow_motion(self) -> bool {
+    /// Returns how fast this layout shows the consequences of a person's actions.
+    pub(crate) fn tempo(self) -> Tempo {
         let stored = Store::Local.get(&self.slow_motion_key());
-        stored.map_or(self == Layout::Simple, |stored| stored == "on")
+        let known = TEMPOS.iter().find(|(_, name)| Some(*name) == stored.as_deref());
+        match (known, self) {
+            (Some((tempo, _)), _) => *tempo,
+            (None, Layout::Simple) => Tempo::Reading,
+            (None, Layout::Workbench) => Tempo::Full,
+        }
     }
 
-    /// Stores whether a person wants slow motion in this layout.
-    pub(crate) fn remember_slow_motion(self, is_on: bool) {
-        Store::Local.set(&self.slow_motion_key(), if is_on { "on" } else { "off" });
+    /// Stores the pace that a person wants in this layout.
+    pub(crate) fn remember_tempo(self, tempo: Tempo) {
+        Store::Local.set(&self.slow_motion_key(), TEMPOS[tempo as usize].1);
     }
 
     fn slow_motion_key(self) -> String {

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use js_sys::{Array, JSON};
 use leptos::prelude::*;
-use trace::protocol::{About, Bookmark, LearnReport, LessonFile, LessonView, LinkUse, Stroke};
+use trace::protocol::{About, Bookmark, LearnReport, LessonFile, LessonView, LinkUse};
 use web_sys::Url;
 
 use super::site_storage::Store;
@@ -21,7 +21,6 @@ const LINK: &str = "lesson=";
 pub(crate) struct Card {
     pub(crate) name: String,
     pub(crate) about: About,
-    pub(crate) picture: ArcRwSignal<Vec<Stroke>>,
     pub(crate) bookmark: ArcRwSignal<Bookmark>,
 }
 
@@ -62,18 +61,11 @@ pub(crate) fn receive(report: LearnReport) {
         ..
     } = learning();
     match report {
-        LearnReport::Card(name, about, picture) => match card(&name) {
-            Some(card) => card.picture.set(picture),
-            None => {
-                let card = Card {
-                    bookmark: ArcRwSignal::new(bookmark(&name)),
-                    picture: ArcRwSignal::new(picture),
-                    name,
-                    about,
-                };
-                cards.write().push(card);
-            }
-        },
+        LearnReport::Card(name, _) if card(&name).is_some() => {}
+        LearnReport::Card(name, about) => {
+            let bookmark = ArcRwSignal::new(bookmark(&name));
+            cards.write().push(Card { name, about, bookmark });
+        }
         LearnReport::Lesson(view) => {
             if let Some(view) = &view {
                 store_progress(view);
@@ -129,9 +121,9 @@ pub(crate) fn open_name() -> Option<String> {
         .with_untracked(|view| Some(file(&view.as_ref()?.name)?.name))
 }
 
-/// Returns the name of the file that follows another one in the gallery.
-pub(crate) fn name_after(name: &str) -> Option<String> {
-    FILES.with_borrow(|files| Some(files.iter().skip_while(|file| file.name != name).nth(1)?.name.clone()))
+/// Returns the names of the files of the gallery, if they have arrived.
+pub(crate) fn names() -> Vec<String> {
+    FILES.with_borrow(|files| files.iter().map(|file| file.name.clone()).collect())
 }
 
 /// Returns how far the learner has come in a lesson.
@@ -294,7 +286,8 @@ fn key(name: &str) -> String {
     ["lesson-", name].concat()
 }
 
-fn card(name: &str) -> Option<Card> {
+/// Returns a card of the gallery, if it has arrived.
+pub(crate) fn card(name: &str) -> Option<Card> {
     (learning().cards).with_untracked(|cards| cards.iter().find(|card| card.name == name).cloned())
 }
 

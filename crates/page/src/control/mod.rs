@@ -17,6 +17,7 @@ pub(crate) mod history;
 pub(crate) mod language;
 pub(crate) mod layout;
 pub(crate) mod learning;
+pub(crate) mod learning_path;
 pub(crate) mod load;
 pub(crate) mod log_setup;
 pub(crate) mod previous_page;

@@ -1,8 +1,9 @@
-//! Decides whether the cluster can commit anything. It checks which nodes can reach each other, not only how many run.
+//! The status line of the workbench: whether the cluster can commit anything, by the [diagnosis](story::diagnosis).
 
 use std::fmt::{self, Display, Formatter};
 
-use raft_core::{NodeId, Role, Standing, Term};
+use raft_core::{NodeId, Role, Term};
+use story::diagnosis::{lacks_data, may_follow, shortage, takes_part};
 
 use super::cluster::{Cluster, Node};
 use super::quorum::{Majorities, Tally};
@@ -55,21 +56,14 @@ pub enum Condition {
 pub fn availability(cluster: &Cluster) -> Availability {
     let configuration = cluster.configuration();
     let working = (cluster.threshold()).count(configuration, &|id| cluster.node(id).is_some_and(takes_part));
-    let may_lead =
-        |node: &&Node| takes_part(node) && (node.standing == Standing::Voter || node.role() == Some(Role::Leader));
-    let has_majority = |node: &Node| {
-        cluster
-            .tally(&|other| takes_part(other) && cluster.are_linked(node.id, other.id))
-            .is_enough()
-    };
     let hidden = configuration.voters().filter(|id| cluster.node(*id).is_none()).count();
     let lacking = working.weakest();
     let condition = match cluster.leader() {
         _ if cluster.nodes().all(|node| !node.is_up() && node.status.is_none()) => Condition::NoneHasRun,
         _ if hidden > 0 => Condition::PartlyShown(hidden),
-        _ if !lacking.is_enough() && cluster.nodes().any(Node::is_rejoining) => Condition::TooFewWithData,
-        _ if !lacking.is_enough() => Condition::TooFew,
-        _ if !cluster.nodes().filter(may_lead).any(has_majority) => Condition::Split,
+        _ if lacks_data(cluster) && cluster.nodes().any(Node::is_rejoining) => Condition::TooFewWithData,
+        _ if lacks_data(cluster) => Condition::TooFew,
+        _ if shortage(cluster).is_some() => Condition::Split,
         None => Condition::NoLeader,
         Some(leader) if !takes_part(leader) => Condition::LeaderStalls(leader.id),
         Some(leader) if !would_follow(cluster, leader).is_enough() => Condition::LeaderLacksMajority(leader.id),
@@ -124,16 +118,9 @@ impl Display for AvailabilityClaim {
     }
 }
 
-/// Reports whether a node can acknowledge anything.
-fn takes_part(node: &Node) -> bool {
-    node.is_up() && !node.paused && node.lacks_room.is_none() && !node.is_rejoining()
-}
-
 /// Counts the voters that would take new entries from a leader, and whose answers would reach it.
-pub(super) fn would_follow(cluster: &Cluster, leader: &Node) -> Tally {
-    cluster.tally_for(leader, &|node| {
-        takes_part(node) && node.term() <= leader.term() && cluster.are_linked(leader.id, node.id)
-    })
+fn would_follow(cluster: &Cluster, leader: &Node) -> Tally {
+    cluster.tally_for(leader, &|node| takes_part(node) && may_follow(cluster, leader, node))
 }
 
 /// The claim that a node believes that it leads a term, although it is not the cluster's leader.

@@ -97,16 +97,12 @@ impl CaptionClaim {
             CaptionClaim::Paused => ("paused".to_owned(), String::new()),
             CaptionClaim::Leads => ("leader".to_owned(), String::new()),
             CaptionClaim::Outdated => ("old leader".to_owned(), "does not know it yet".to_owned()),
-            CaptionClaim::Listens => ("listens".to_owned(), "has no vote".to_owned()),
-            // Its own vote counts when it is on the disk.
-            CaptionClaim::Candidate(Tally { count: 0, .. }) => ("candidate".to_owned(), String::new()),
-            CaptionClaim::Candidate(tally) => (
-                "candidate".to_owned(),
-                format!("{} of {} votes", tally.count, tally.needed),
-            ),
+            CaptionClaim::Listens => ("learner".to_owned(), "has no vote".to_owned()),
+            CaptionClaim::Candidate(Tally { needed: 1, .. }) => ("candidate".to_owned(), String::new()),
+            CaptionClaim::Candidate(tally) => ("candidate".to_owned(), format!("needs {} votes", tally.needed)),
             CaptionClaim::CutOff => ("cut off".to_owned(), String::new()),
-            CaptionClaim::AsksAround => ("asks around".to_owned(), String::new()),
-            CaptionClaim::Waits(left) => (format!("timer: {} ms", left.0.div_ceil(1_000)), String::new()),
+            CaptionClaim::AsksAround => ("pre-vote".to_owned(), String::new()),
+            CaptionClaim::Waits(left) => (format!("timer: {} ms", trace::timer_ms(left)), String::new()),
         };
         Caption { main, more }
     }

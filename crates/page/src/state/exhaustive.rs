@@ -54,6 +54,14 @@ pub fn is_name_of_run(name: &str) -> bool {
     matches!(kind, Some("Shortest run without " | "Reduced run without "))
 }
 
+/// Says whether a run is a shortest or a reduced one.
+pub fn kind_of_run(run: &BrokenRun) -> &'static str {
+    match run.way {
+        Way::Shortest { .. } => "This is the shortest run.",
+        Way::Reduced { .. } => "This is a reduced run.",
+    }
+}
+
 /// Returns what is known about the length of a run.
 pub fn how_found(run: &BrokenRun) -> String {
     match &run.way {

@@ -26,6 +26,8 @@ pub struct Word {
     pub meaning: String,
     /// Its spellings in texts, in lower case.
     forms: Vec<String>,
+    /// Further names that a search knows, in lower case. They can mean something else in a text, so none is marked.
+    synonyms: Vec<String>,
 }
 
 impl Glossary {
@@ -78,7 +80,7 @@ impl Glossary {
     pub fn search(&self, query: &str) -> Vec<&Word> {
         let query = query.trim().to_lowercase();
         let has = |text: &String| text.to_lowercase().contains(&query);
-        let is_named = |word: &&Word| has(&word.title) || word.forms.iter().any(has);
+        let is_named = |word: &&Word| word.names().any(has);
         let names_timeline = self.word("timeline").is_some_and(|word| is_named(&word));
         let is_mark =
             |word: &Word| names_timeline && TIMELINE.iter().any(|(_, keys)| keys.contains(&word.key.as_str()));
@@ -128,10 +130,17 @@ impl Glossary {
 }
 
 impl Word {
+    /// Returns all names by which a search finds the word.
+    pub fn names(&self) -> impl Iterator<Item = &String> {
+        std::iter::once(&self.title).chain(&self.forms).chain(&self.synonyms)
+    }
+
     fn add_line(&mut self, line: &str) {
-        if let Some(forms) = line.strip_prefix("forms:") {
-            let forms = forms.split(',').map(|form| form.trim().to_lowercase());
-            return self.forms.extend(forms.filter(|form| !form.is_empty()));
+        for (key, list) in [("forms:", &mut self.forms), ("search:", &mut self.synonyms)] {
+            if let Some(names) = line.strip_prefix(key) {
+                let names = names.split(',').map(|name| name.trim().to_lowercase());
+                return list.extend(names.filter(|name| !name.is_empty()));
+            }
         }
         if !self.meaning.is_empty() {
             self.meaning.push(' ');

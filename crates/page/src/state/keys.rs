@@ -24,6 +24,8 @@ pub struct Press<'a> {
     pub focus: Focus,
     /// Whether Enter and the space bar activate the element that has the focus.
     pub on_control: bool,
+    /// Whether the story of the simple layout is shown. The space bar then pauses from anywhere.
+    pub shows_story: bool,
     /// Whether keys that type a character are enabled.
     pub single: bool,
 }
@@ -114,8 +116,7 @@ fn of_name(press: Press<'_>) -> Option<Action> {
     match (press.focus, press.key) {
         // While Enter is held, browsers press a button again and again.
         (_, "Enter") if press.on_control && press.repeat => Some(Action::Done),
-        (Focus::Elsewhere, _) => None,
-        (_, " ") if !press.on_control => Some(Action::Time),
+        (focus, " ") if !press.on_control && (press.shows_story || focus != Focus::Elsewhere) => Some(Action::Time),
         (Focus::Node(id), _) if by != 0 => Some(Action::Neighbour(Some(id), by)),
         (Focus::Cluster, _) if by != 0 && !press.on_control => Some(Action::Neighbour(None, by)),
         (Focus::Slider, "Home" | "End" | "PageUp" | "PageDown" | "Enter" | "Escape") => {
@@ -175,6 +176,7 @@ mod tests {
             composing: false,
             focus: Focus::Cluster,
             on_control: false,
+            shows_story: false,
             single: true,
         }
     }
@@ -220,6 +222,19 @@ mod tests {
         for other in ["", "é", "Tab", "F1", "Dead", "Process", "Unidentified", "12"] {
             assert_eq!(action(plain(other)), None, "{other:?}");
         }
+    }
+
+    #[test]
+    fn the_space_bar_pauses_the_story_from_anywhere_but_a_control() {
+        let space = Press {
+            focus: Focus::Elsewhere,
+            shows_story: true,
+            ..plain(" ")
+        };
+        assert_eq!(action(space), Some(Action::Time));
+        let (on_control, focus) = (true, Focus::Text);
+        assert_eq!(action(Press { on_control, ..space }), None);
+        assert_eq!(action(Press { focus, ..space }), None);
     }
 
     #[test]

@@ -84,7 +84,7 @@ mod tests {
             Cut(entry(3)),
             RemoveNode,
         ];
-        assert_eq!(after(&edits[..7]).unwrap(), "S1: 1 2 2\nS2: down\n");
+        assert_eq!(after(&edits[..7]).unwrap(), "S1: 1 2 2\nS2: crashed\n");
         assert_eq!(after(&edits).unwrap(), "S1: 1 2\n");
         assert_eq!(after(&[AddNode, RemoveNode]), None);
         assert_eq!(after(&[AddNode; 10]), None);

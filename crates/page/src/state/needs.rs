@@ -3,15 +3,18 @@
 //! A step of a lesson needs what it lights, what its text names, and what a learner acts with.
 
 use raft_core::LogIndex;
-use trace::protocol::{Area, LIVE, LessonKind, LessonView, Level};
+use trace::protocol::{ActionKind, Area, LIVE, LessonKind, LessonView, Level};
 
 use super::cluster::Cluster;
 
-/// The actions of a challenge that need the console, and the buttons on the links.
-const OPERATIONS: &str = "run operations";
-const LINKS: &str = "change links";
 /// The actions of a challenge that do not need the inspector.
-const PLAIN_ACTIONS: [&str; 5] = ["crash nodes", "start nodes", "pause nodes", LINKS, OPERATIONS];
+const PLAIN_ACTIONS: [ActionKind; 5] = [
+    ActionKind::Crash,
+    ActionKind::Start,
+    ActionKind::Pause,
+    ActionKind::Links,
+    ActionKind::Operations,
+];
 
 /// Returns the names of the needed parts, as the style sheet knows them. `lesson` is the open one, and `translated`
 /// returns a label of the page in the language of that lesson.
@@ -24,14 +27,15 @@ pub fn needs(
     let in_lesson = |test: &dyn Fn(&LessonView) -> bool| lesson.is_some_and(test);
     let lights = |area: Area| in_lesson(&|view| view.lights.area == Some(area));
     let text = lesson.map(text_of).unwrap_or_default();
+    // Lesson files have no field for most of these parts, and those that people have shared rely on the labels.
     let names = |label: &str| lesson.is_some() && text.contains(&translated(label).to_lowercase());
     // A learner acts in a task, and may play with a situation.
     let acts = in_lesson(&|view| view.task.is_some() || view.about.kind == LessonKind::Situation);
     let is_challenge = in_lesson(&|view| view.about.kind == LessonKind::Challenge);
     // A challenge refuses all other actions, so their controls stay away.
     let score = lesson.and_then(|view| view.task.as_ref()?.score.as_ref());
-    let allowed = || score.iter().flat_map(|score| &score.allowed).map(String::as_str);
-    let may = |action: &str| acts && (!is_challenge || allowed().any(|it| it == action));
+    let allowed = || score.iter().flat_map(|score| &score.allowed).copied();
+    let may = |action: ActionKind| acts && (!is_challenge || allowed().any(|it| it == action));
     let is_branch = shown.moment.as_ref().is_some_and(|moment| moment.run != LIVE);
     let mut statuses = shown.nodes().filter_map(|node| node.status.as_ref());
     let has_changed_members = statuses.any(|status| status.configuration_index > LogIndex::ZERO);
@@ -41,18 +45,19 @@ pub fn needs(
     let time = asks_for_instant || lights(Area::Timeline) || is_challenge || (!lights_logs && names("Timeline"));
     let logs = !time && (lights_logs || (acts && names("Logs")));
     let inspector = names("Inspector") || allowed().any(|action| !PLAIN_ACTIONS.contains(&action));
-    let console = may(OPERATIONS) || inspector || lights(Area::Console) || lights(Area::Queues) || names("Console");
+    let console =
+        may(ActionKind::Operations) || inspector || lights(Area::Console) || lights(Area::Queues) || names("Console");
     let is_free = lesson.is_none();
     let parts = [
         ("lesson", !is_free),
         ("acts", acts),
         (
             "cuts",
-            may(LINKS) || (is_free && shown.nodes().any(|node| !node.cut.is_empty())),
+            may(ActionKind::Links) || (is_free && shown.nodes().any(|node| !node.cut.is_empty())),
         ),
         (
             "members",
-            (is_free && has_changed_members) || score.is_some_and(|it| it.allows_members) || names("Add node"),
+            (is_free && has_changed_members) || allowed().any(|it| it == ActionKind::Members) || names("Add node"),
         ),
         ("rules", has_other_rules || names("Rules") && acts),
         ("console", is_free || console),
@@ -67,9 +72,9 @@ pub fn needs(
             logs && (acts || in_lesson(&|view| view.about.level != Level::FirstContact)),
         ),
         ("verdict", lights(Area::Verdict)),
-        ("transport", is_branch && (is_free || acts)),
-        ("recording", time || (is_branch && is_free)),
-        ("episodes", !is_branch && !time),
+        ("transport", is_branch && acts),
+        ("recording", time),
+        ("episodes", (is_free || !is_branch) && !time),
     ];
     let needed = parts.into_iter().filter(|(_, is_needed)| *is_needed);
     needed.map(|(name, _)| name).collect()

@@ -7,6 +7,7 @@
 
 use cluster::clock::RATE_MIN;
 use raft_core::{Duration, Instant};
+use story::diagnosis::works;
 
 use super::cluster::{Cluster, Node, RunState};
 use super::flights::Flight;
@@ -28,6 +29,8 @@ const CRAWL_MS_MIN: f64 = 70.0;
 const LANDING_MS: f64 = 700.0;
 /// Between two stills nothing is drawn, so time runs so many times faster.
 const BETWEEN_STILLS: f64 = 3.0;
+/// In a replay, the fastest message in flight takes at most so many times [`FLIGHT_MS`].
+const REPLAYED_FLIGHTS_MAX: f64 = 2.0;
 
 /// How time runs until [`Pacer::pace`] is called again.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -76,6 +79,7 @@ pub struct Pacer {
     prompted: Instant,
     /// If a person prefers stills: messages that were sent before this instant have been shown.
     stills_from: Option<Instant>,
+    is_replay: bool,
 }
 
 impl Pacer {
@@ -93,6 +97,17 @@ impl Pacer {
             seen: at,
             prompted: at + Duration(1),
             stills_from: has_stills.then_some(at),
+            is_replay: false,
+        }
+    }
+
+    /// Makes it the pacer of a replay. Its owner knows when the next message leaves, so time need not crawl while a node
+    /// flushes. Real servers can also take many times longer for a message than the settings say.
+    #[must_use]
+    pub fn for_replay(self) -> Pacer {
+        Pacer {
+            is_replay: true,
+            ..self
         }
     }
 
@@ -116,6 +131,20 @@ impl Pacer {
         (1.0 / self.rate(self.flight_min_ms, FLIGHT_MS, self.began_wall_ms)).round() as u32
     }
 
+    /// Returns the pace that lets time stand, so that a person can read. Messages that have just left would cover their
+    /// sender, so the first of them still goes halfway.
+    pub fn hold(&self, cluster: &Cluster, now: Instant, read_since: Option<Instant>) -> Pace {
+        let middles = that_matter(cluster, now, read_since).into_iter().map(middle);
+        let first = middles.min().filter(|_| !self.has_stills());
+        Pace {
+            rate: self.rate(self.flight_min_ms, FLIGHT_MS, self.began_wall_ms),
+            until: Some(first.map_or(now, |middle| middle.max(now))),
+            shows_message: false,
+            is_still: false,
+            unseen: None,
+        }
+    }
+
     /// Goes on after the still at this instant.
     pub fn leave_still(&mut self, now: Instant) {
         self.stills_from = self.stills_from.map(|_| now + Duration(1));
@@ -129,25 +158,27 @@ impl Pacer {
 
     /// Returns how time runs from now on. For `read_since`, see [`meaning`].
     pub fn pace(&mut self, cluster: &Cluster, now: Instant, wall_ms: f64, read_since: Option<Instant>) -> Pace {
-        let matter: Vec<&Flight> = (cluster.flights.between(now, now))
-            .filter(|flight| flight.ends > now && flight.ends != Instant::NEVER)
-            .filter(|flight| matches!(meaning(flight, cluster, read_since), Meaning::Says(_)))
-            .collect();
+        let matter = that_matter(cluster, now, read_since);
         let occasions = self.occasions(cluster, now, read_since);
         let first = occasions.iter().copied().min();
         let unseen = occasions.into_iter().filter(|at| *at <= now).max();
         let is_busy = |node: &Node| node.power == RunState::Starting || is_flushing(node);
         let has_stopped = self.stop.take().is_some_and(|stop| stop <= now);
-        if has_stopped || !matter.is_empty() || cluster.nodes().any(is_busy) {
+        if has_stopped || !matter.is_empty() || (!self.is_replay && cluster.nodes().any(is_busy)) {
             self.crawls_until_wall_ms = self.crawls_until_wall_ms.max(wall_ms + CRAWL_MS_MIN);
         }
         let without_still = (matter.iter()).filter(|flight| self.stills_from.is_some_and(|from| flight.sent >= from));
-        let middles = without_still.map(|flight| flight.sent + Duration(flight.ends.since(flight.sent).0 / 2));
-        let still = middles.min();
+        let still = without_still.map(|flight| middle(flight)).min();
         let (rate, until) = if unseen.is_some() || wall_ms < self.crawls_until_wall_ms {
             let halfway = first.map(|at| at + Duration((self.flight_min_ms * 1e3 / 2.0) as u64));
             let until = still.into_iter().chain(halfway).min();
-            (self.rate(self.flight_min_ms, FLIGHT_MS, wall_ms), until)
+            let durations = matter.iter().map(|flight| flight.ends.since(flight.sent));
+            let shortest_ms = durations
+                .min()
+                .filter(|_| self.is_replay)
+                .map_or(0.0, Duration::as_millis_f64);
+            let flight_ms = self.flight_min_ms.max(shortest_ms / REPLAYED_FLIGHTS_MAX);
+            (self.rate(flight_ms, FLIGHT_MS, wall_ms), until)
         } else {
             self.stop = first;
             let timeout_ms = longest_timeout(cluster, self.election_max).as_millis_f64();
@@ -185,12 +216,68 @@ impl Pacer {
     }
 }
 
+/// Returns the messages in flight that matter.
+fn that_matter(cluster: &Cluster, now: Instant, read_since: Option<Instant>) -> Vec<&Flight> {
+    (cluster.flights.between(now, now))
+        .filter(|flight| flight.ends > now && flight.ends != Instant::NEVER)
+        .filter(|flight| matches!(meaning(flight, cluster, read_since), Meaning::Says(_)))
+        .collect()
+}
+
+fn middle(flight: &Flight) -> Instant {
+    flight.sent + Duration(flight.ends.since(flight.sent).0 / 2)
+}
+
 /// Reports whether a node waits for its disk. It sends its messages as soon as the flush ends.
 fn is_flushing(node: &Node) -> bool {
-    let is_working = node.is_up() && !node.paused && node.lacks_room.is_none();
-    let status = node.status.as_ref().filter(|_| is_working);
+    let status = node.status.as_ref().filter(|_| works(node));
     status.is_some_and(|status| {
         let durable = status.durable_hard_state;
         status.durable_index < status.last_index || (durable.term, durable.voted_for) != (status.term, status.voted_for)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use cluster::protocol::{MessageId, MessageSummary};
+    use raft_core::{LogIndex, NodeId, Role, Term};
+
+    use super::*;
+    use crate::state::cluster::example;
+
+    /// Returns how many wall milliseconds a replay needs for 100 ms of this state, after the first look.
+    fn replayed_ms(cluster: &Cluster) -> f64 {
+        let settings = Settings {
+            delay_ms: 0.0,
+            ..Settings::default()
+        };
+        let (mut pacer, now) = (
+            Pacer::new(&settings, Instant(0), 0.0, false).for_replay(),
+            Instant(1_000),
+        );
+        pacer.note_seen(now);
+        100.0 / pacer.pace(cluster, now, 2.0 * FIRST_LOOK_MS, None).rate
+    }
+
+    #[test]
+    fn slow_flushes_and_messages_of_servers_do_not_make_a_replay_endless() {
+        let mut cluster = example(&[(Role::Candidate, 2), (Role::Follower, 1)]);
+        cluster.set(NodeId(1), |node| node.status.as_mut().unwrap().last_index = LogIndex(1));
+        assert!(cluster.nodes().any(is_flushing));
+        assert!(replayed_ms(&cluster) < 1_500.0);
+        cluster.flights.insert(Flight {
+            id: MessageId {
+                from: NodeId(1),
+                boot: 1,
+                number: 1,
+            },
+            to: NodeId(2),
+            sent: Instant(0),
+            due: Instant(100_000),
+            ends: Instant(100_000),
+            arrives: true,
+            summary: MessageSummary::TimeoutNow { term: Term(2) },
+        });
+        assert!((600.0..1_500.0).contains(&replayed_ms(&cluster)));
+    }
 }

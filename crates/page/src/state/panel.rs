@@ -1,5 +1,8 @@
 //! What the recorder has reported about the runs. It sends each part again only when that part changes.
 
+#[cfg(test)]
+mod flight_tests;
+
 use cluster::protocol::Arriving;
 use raft_core::Instant;
 use trace::protocol::{

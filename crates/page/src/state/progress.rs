@@ -43,7 +43,7 @@ pub fn merged(before: &Bookmark, now: &Bookmark, stored: Bookmark) -> Bookmark {
     merged
 }
 
-/// Returns the name of a lesson in addresses: that of its file, without the number that orders the gallery.
+/// Returns the name of a lesson in addresses: that of its file, without the number that orders the files.
 pub fn short_name(file: &str) -> &str {
     let numbered = file
         .split_once('-')

@@ -5,6 +5,7 @@ use raft_core::{Instant, LogIndex, NodeId};
 
 use super::cluster::{Cluster, Node};
 use super::results::ResultLine;
+use super::story::Headline;
 
 /// Stands for the number of the leader. An element can then keep its question while the leader changes.
 pub const LEADER: &str = "LEADER";
@@ -19,6 +20,15 @@ pub fn completed(question: &str, cluster: &Cluster) -> String {
 /// Returns the question about a value of a node, such as its `term`. Without a node, it is about the leader.
 pub fn of_node(value: &str, node: Option<NodeId>) -> String {
     format!("{value} of node {}", number(node))
+}
+
+/// Returns the question about the headline.
+pub fn of_headline(headline: &Headline) -> String {
+    match *headline {
+        Headline::Election(candidate) => of_node("role", Some(candidate)),
+        Headline::Leads { leader, .. } | Headline::OutOfReach(leader) => of_node("leads", Some(leader)),
+        _ => of_node("leads", None),
+    }
 }
 
 /// Returns the question about a place in a node's log: whether its entry is committed, or why it has none.

@@ -36,12 +36,12 @@ pub enum VerdictBadge {
 /// Returns the badges for a verdict.
 pub fn pills(verdict: &Verdict) -> Vec<VerdictBadge> {
     let mut pills = Vec::new();
-    if let Some((at, text)) = &verdict.violation {
-        let guarantee = text.split(" at ").next().unwrap_or(text);
+    if let Some(violation) = &verdict.violation {
+        let (at, guarantee) = (violation.at, violation.guarantee.name());
         // The harm says more than the name of the first guarantee that failed on the way to it.
         let two_leaders = (verdict.two_leaders).map(|(term, one, other)| format!("{one} and {other} both won {term}"));
         pills.push(VerdictBadge::Broken {
-            at: *at,
+            at,
             why: verdict
                 .cause
                 .clone()
@@ -50,8 +50,8 @@ pub fn pills(verdict: &Verdict) -> Vec<VerdictBadge> {
                     Some(_) => format!("first violation at {at}"),
                     None => format!("at {at}"),
                 }),
-            what: (verdict.lost_write.clone().or(two_leaders)).unwrap_or_else(|| guarantee.to_owned()),
-            title: text.clone(),
+            what: (verdict.lost_write.clone().or(two_leaders)).unwrap_or_else(|| format!("{guarantee} violated")),
+            title: violation.to_string(),
         });
         // Nothing that is checked later can change this verdict.
         return pills;
@@ -113,6 +113,9 @@ fn calls(count: u64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use trace::Guarantee;
+    use trace::protocol::ReportedViolation;
+
     use super::*;
 
     /// Returns the texts of a verdict's badges.
@@ -162,10 +165,11 @@ mod tests {
     #[test]
     fn red_says_what_was_broken_and_when_and_nothing_else() {
         let red = Verdict {
-            violation: Some((
-                Instant(7_000),
-                "Linearizable violated at 0.007000 s: no order".to_owned(),
-            )),
+            violation: Some(ReportedViolation {
+                guarantee: Guarantee::Linearizable,
+                at: Instant(7_000),
+                detail: "no order".to_owned(),
+            }),
             unjudged: Some("it was cut short".to_owned()),
             ..green()
         };

@@ -36,8 +36,8 @@ pub(super) fn open(node: NodeId) {
     let app = app();
     opening().returns.set(!app.shows_past());
     app.request(Request::Play(None));
-    if app.shown().moment.as_ref().is_none_or(|moment| moment.run == LIVE) {
-        app.look_at_live(app.shown_at());
+    if app.shown_run() == LIVE || app.slowed().is_some() {
+        app.look_at_run(app.shown_run(), app.shown_at());
     }
     opening().node.set(Some(node));
     dialog::open(DIALOG);

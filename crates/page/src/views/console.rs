@@ -19,6 +19,7 @@ use super::widgets::{self, act, flag, text};
 use crate::control::app::{App, Caller, app};
 use crate::control::browser::{self, wall_ms};
 use crate::control::layout::Layout;
+use crate::control::learning::learning;
 use crate::control::site_storage::Store;
 use crate::state::results::{ResultLine, sort_by_duration};
 use crate::state::{commands, questions, words};
@@ -171,7 +172,7 @@ pub(crate) fn Console() -> impl IntoView {
 /// Runs commands one after the other: each starts when the one before it has its result.
 fn run_all(commands: Vec<String>) {
     if let [command] = &commands[..] {
-        return app().enter(&super::queue_box::completed(command), Caller::Person, |_| {});
+        return super::queue_box::enter(command);
     }
     NEXT.with_borrow_mut(|next| next.extend(commands));
     if !ARE_RUNNING.replace(true) {
@@ -239,10 +240,31 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
     let list = NodeRef::<Div>::new();
     let results = app().signals.lines;
     let is_sorted = RwSignal::new(false);
+    // A lesson has a cluster of its own, except in a task for the live one.
+    let lesson = Memo::new(|_| {
+        learning()
+            .lesson
+            .with(|view| view.as_ref().filter(|view| !view.is_live).map(|view| view.name.clone()))
+    });
+    let run = Memo::new(|_| {
+        app().signals.story.track();
+        app()
+            .shows_story()
+            .then(|| app().shown_run())
+            .filter(|run| *run != trace::protocol::LIVE)
+    });
+    let last_of_other_cluster = Memo::new(move |before: Option<&Option<u64>>| {
+        lesson.track();
+        run.track();
+        before.and_then(|_| results.with_untracked(|lines| lines.last().map(|line| line.number)))
+    });
     let lines = move || {
-        let mut lines = results.get();
-        if is_sorted.get() && app().signals.layout.get() == Layout::Workbench {
-            sort_by_duration(&mut lines);
+        let (mut lines, last_of_other_cluster) = (results.get(), last_of_other_cluster.get());
+        match app().signals.layout.get() {
+            // Here the last result stands below the queue, so it must be about that queue.
+            Layout::Simple => lines.retain(|line| Some(line.number) > last_of_other_cluster),
+            Layout::Workbench if is_sorted.get() => sort_by_duration(&mut lines),
+            Layout::Workbench => {}
         }
         lines
     };

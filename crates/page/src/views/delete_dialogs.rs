@@ -1,4 +1,4 @@
-//! The questions before something is deleted for good: a node's disk, or clusters that are not open in any tab.
+//! The questions before something is deleted for good: a node's disk, this cluster, or clusters that are not open in any tab.
 
 use std::cell::Cell;
 
@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use raft_core::NodeId;
 use trace::UserAction;
 
-use super::dialog::{DELETE, WIPE, close, open};
+use super::dialog::{DELETE, START_OVER, WIPE, close, open};
 use super::widgets::{act, flag, text};
 use crate::control::app::{app, delete_doomed};
 
@@ -28,12 +28,13 @@ pub(crate) fn ask_to_delete() {
     open(DELETE);
 }
 
-/// Both dialogs, closed.
+/// The dialogs, closed.
 #[component]
 pub(crate) fn DeleteDialogs() -> impl IntoView {
     view! {
         <WipeDialog />
         <DeleteDialog />
+        <StartOverDialog />
     }
 }
 
@@ -64,6 +65,20 @@ fn DeleteDialog() -> impl IntoView {
             <div class="dialog-buttons">
                 <button autofocus on:click=act(|| close(DELETE))>"Cancel"</button>
                 <button class="danger" on:click=act(|| { close(DELETE); delete_doomed(); })>"Delete"</button>
+            </div>
+        </dialog>
+    }
+}
+
+#[component]
+fn StartOverDialog() -> impl IntoView {
+    view! {
+        <dialog id="start-over-dialog" aria-labelledby="start-over-title">
+            <h2 id="start-over-title">"Start over with an empty cluster?"</h2>
+            <p>"This deletes the logs and queues of all nodes, and the saved branches. It cannot be undone."</p>
+            <div class="dialog-buttons">
+                <button autofocus on:click=act(|| close(START_OVER))>"Cancel"</button>
+                <button class="danger" on:click=act(|| { close(START_OVER); app().start_over(); })>"Start over"</button>
             </div>
         </dialog>
     }

@@ -17,6 +17,8 @@ pub(crate) const PROMISES: &str = "promises-dialog";
 pub(crate) const WIPE: &str = "wipe-dialog";
 /// The question before clusters are deleted.
 pub(crate) const DELETE: &str = "delete-dialog";
+/// The question before the page's own cluster is deleted.
+pub(crate) const START_OVER: &str = "start-over-dialog";
 
 /// Opens a dialog.
 pub(crate) fn open(id: &str) {

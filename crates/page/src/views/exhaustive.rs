@@ -6,7 +6,7 @@ use trace::protocol::{BrokenRun, Possibility, SearchBounds, Way};
 
 use super::widgets::{self, Flag, Text, act, item};
 use crate::control::broken_runs::{self, broken_runs};
-use crate::state::exhaustive::{effort, grouped, how_found, name_of_run, named_bounds};
+use crate::state::exhaustive::{effort, grouped, how_found, kind_of_run, name_of_run, named_bounds};
 
 /// The button that opens a run without this rule, with the progress of its search. `about` is the id of the rule's title.
 pub(super) fn show_what_breaks(rule: Rule, about: String, then: fn()) -> AnyView {
@@ -43,16 +43,14 @@ pub(crate) fn HowFound() -> impl IntoView {
 }
 
 fn notice(run: &BrokenRun) -> AnyView {
-    let (kind, details) = match &run.way {
-        Way::Shortest { bounds, steps } => (
-            "This is the shortest run.",
-            Some(
-                view! { <details><summary>"Steps and bounds"</summary>{step_list(steps)}{bound_list(bounds)}</details> },
-            ),
+    let details = match &run.way {
+        Way::Shortest { bounds, steps } => Some(
+            view! { <details><summary>"Steps and bounds"</summary>{step_list(steps)}{bound_list(bounds)}</details> },
         ),
-        Way::Reduced { .. } => ("This is a reduced run.", None),
+        Way::Reduced { .. } => None,
     };
-    view! { <div class="notice how-found"><b>{kind}</b>" "<span>{how_found(run)}</span>{details}</div> }.into_any()
+    view! { <div class="notice how-found"><b>{kind_of_run(run)}</b>" "<span>{how_found(run)}</span>{details}</div> }
+        .into_any()
 }
 
 /// What the search of all states has decided about a goal.

@@ -79,7 +79,7 @@ fn switch(feature: Feature) -> impl IntoView {
 pub(super) fn purpose(feature: Feature) -> &'static str {
     match feature {
         Feature::PreVote => {
-            "A node starts a new term only after it has won a trial round. So one that was cut off disturbs nobody."
+            "A node starts a new term only after it has won a pre-vote. So one that was cut off disturbs nobody."
         }
         Feature::CheckQuorum => "A leader that hears no majority steps down. A node that hears a leader gives no vote.",
         Feature::StretchTimeouts => "Election timeouts grow with the measured delays, at most tenfold.",

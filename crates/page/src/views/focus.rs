@@ -62,6 +62,7 @@ fn follow() {
         if has_it_yet || is_nowhere() {
             let next = element.get_attribute("data-next").filter(|_| by_key);
             let next = next.and_then(|selector| browser::find(&selector));
+            let next = next.filter(|next| next.offset_parent().is_some());
             focus(next.map_or(panel, Element::from));
         }
     }

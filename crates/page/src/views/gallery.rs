@@ -1,69 +1,26 @@
-//! The gallery *Learn*: a card for each lesson, situation, misconception and challenge. It covers the large panels.
+//! The gallery *Learn*: a search, the path of lessons, and the tools. It covers the large panels.
+
+mod path;
 
 use leptos::prelude::*;
 use raft_core::NodeId;
-use trace::protocol::{About, LessonKind, Level};
 use web_sys::KeyboardEvent;
 
-use super::widgets::{self, act, item, list, pressed};
+use self::path::Shown;
+use super::widgets::{self, act, pressed};
 use super::{question_views, share};
 use crate::control::app::app;
-use crate::control::browser;
 use crate::control::language::translated;
-use crate::control::learning::{self, Card, learning};
+use crate::control::learning::{self, learning};
 use crate::control::site_storage::Store;
-use crate::state::progress;
+use crate::control::{browser, learning_path};
+use crate::state::learning_path::has_words;
 
 /// What the dialog *Alter* offers.
 const ALTERATIONS: &str = "Change a nextIndex, cut a log, or let a removed leader step down early";
 
 /// The key under which the browser stores that the gallery was offered.
 const OFFERED: &str = "learn-offered";
-
-/// A heading, its explanation, and which cards stand below it.
-type Group = (&'static str, &'static str, fn(&About) -> bool);
-
-/// The first two groups assume nothing, and are in sight without scrolling.
-const GROUPS: [Group; 8] = [
-    ("Start here", "lessons that assume nothing", |it| {
-        it.kind == LessonKind::Lesson && it.level == Level::FirstContact
-    }),
-    (
-        "First challenges",
-        "reach a goal with as few actions as you can",
-        |it| it.kind == LessonKind::Challenge && it.level == Level::FirstContact,
-    ),
-    ("The paper", "lessons about the rules of Raft", |it| {
-        it.kind == LessonKind::Lesson && it.level == Level::Paper
-    }),
-    ("Storage and time", "lessons about disks and timers", |it| {
-        it.kind == LessonKind::Lesson && it.level == Level::StorageAndTime
-    }),
-    (
-        "Situations",
-        "a cluster in that very state, for you to play and change",
-        |it| it.kind == LessonKind::Situation && it.source.is_empty(),
-    ),
-    (
-        "Real bugs",
-        "what went wrong in other systems, with and without the rule that prevents it",
-        |it| it.kind == LessonKind::Situation && !it.source.is_empty(),
-    ),
-    ("Misconceptions", "what many believe, and a run that refutes it", |it| {
-        it.kind == LessonKind::Misconception
-    }),
-    ("Harder challenges", "they need the rules of the paper", |it| {
-        it.kind == LessonKind::Challenge && it.level != Level::FirstContact
-    }),
-];
-
-const FILTERS: [(&str, Option<LessonKind>); 5] = [
-    ("All", None),
-    ("Lessons", Some(LessonKind::Lesson)),
-    ("Situations", Some(LessonKind::Situation)),
-    ("Misconceptions", Some(LessonKind::Misconception)),
-    ("Challenges", Some(LessonKind::Challenge)),
-];
 
 /// The button that shows or hides the gallery: in the top line, and among the tabs of a narrow window.
 #[component]
@@ -131,30 +88,23 @@ fn set_offered(is_offered: bool) {
 /// The whole gallery.
 #[component]
 pub(crate) fn Gallery() -> impl IntoView {
-    let (kind, searched) = (RwSignal::new(None), RwSignal::new(String::new()));
-    let has_words = move |text: &str| {
-        let (text, searched) = (text.to_lowercase(), searched.get().to_lowercase());
-        searched.split_whitespace().all(|word| text.contains(word))
-    };
-    let fits = move |about: &About| {
-        kind.get().is_none_or(|kind| about.kind == kind)
-            && has_words(&[about.title.as_str(), &about.summary, &about.paper].join(" "))
-    };
-    // An old search would hide the first lessons.
+    let query = RwSignal::new(String::new());
+    let shown = Shown::new(query);
     Effect::new(move |_| {
         if learning().shows_gallery.get() {
-            searched.set(String::new());
+            learning_path::fetch();
+            // An old search would hide the next lesson.
+            query.set(String::new());
         }
     });
-    let filters = FILTERS.map(|(name, wanted)| {
-        view! { <button aria-pressed=move || pressed(kind.get() == wanted) on:click=act(move || kind.set(wanted))>{name}</button> }
+    // The last step of a lesson leads on along the path, also if an address has opened the lesson.
+    Effect::new(move |was_open: Option<bool>| {
+        let is_open = learning().lesson.read().is_some();
+        if is_open && was_open != Some(true) {
+            learning_path::fetch();
+        }
+        is_open
     });
-    let emptiness = move || match learning().cards.get() {
-        cards if cards.is_empty() => "The lessons are being fetched…",
-        cards if cards.iter().any(|card| fits(&card.about)) => "",
-        _ if has_words(&translated(ALTERATIONS)) => "No card has these words, but “Alter the run” does.",
-        _ => "No card has these words.",
-    };
     let escape = widgets::on(|event: KeyboardEvent| {
         if event.key() == "Escape" {
             event.prevent_default();
@@ -164,102 +114,51 @@ pub(crate) fn Gallery() -> impl IntoView {
     view! {
         <section id="gallery" class="gallery" aria-label="Learn" tabindex="-1" hidden=|| !learning().shows_gallery.get() on:keydown=escape>
             <div class="gallery-head">
-                <div>
-                    <h2>"Learn Raft by breaking it"</h2>
-                    <p>"Each card opens a real run. Predict what happens, watch it, and change it."</p>
-                </div>
-                <span class="num">{count_done}</span>
+                <h2>"Learn Raft by breaking it"</h2>
                 <button aria-label="Close the gallery" on:click=act(close)>"×"</button>
+                <p>"Each lesson is a real run. Predict what happens, watch it, and change it."</p>
             </div>
-            <div class="gallery-tools">
-                <div class="group" role="group" aria-label="Kinds of cards">{filters.collect_view()}</div>
-                <input type="search" aria-label="Search the gallery" placeholder="vote, snapshot, §5.4" prop:value=move || searched.get()
-                    on:input=widgets::on(move |event: web_sys::Event| searched.set(event_target_value(&event))) />
-                <div class="gallery-own">
-                    <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up logs"</button>
-                    <button data-do="alter-run" aria-haspopup="dialog" title=ALTERATIONS
-                        on:click=act(|| question_views::call(|views| (views.open_alterations)(NodeId::NOBODY)))>"Alter the run"</button>
-                    <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
-                    <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
-                    <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>
-                </div>
+            <div class="gallery-search">
+                <input type="search" aria-label="Search the gallery" placeholder="Search: partition, votedFor, §5.4.2" prop:value=move || query.get()
+                    on:input=widgets::on(move |event: web_sys::Event| query.set(event_target_value(&event))) />
+                <p role="status">{move || status(shown, &query.get())}</p>
             </div>
-            <p role="status">{emptiness}</p>
-            {GROUPS.map(|it| group(it, fits)).collect_view()}
+            {path::lessons(shown)}
+            {tools(shown)}
         </section>
     }
 }
 
-fn count_done() -> String {
-    let cards = learning().cards.get();
-    let done = cards
-        .iter()
-        .filter(|card| progress::is_done(&card.about, &card.bookmark.read()));
-    format!("{} of {} done", done.count(), cards.len())
-}
-
-fn group((title, note, belongs): Group, fits: impl Fn(&About) -> bool + Send + 'static) -> AnyView {
-    let cards = list(Box::new(move || {
-        let shown = learning()
-            .cards
-            .get()
-            .into_iter()
-            .filter(|it| belongs(&it.about) && fits(&it.about));
-        shown.map(|it| item(it.name.clone(), move || card(it))).collect()
-    }));
-    view! {
-        <div class="card-group">
-            <h3><b>{title}</b> <span>{note}</span></h3>
-            <div class="cards">{cards}</div>
-        </div>
-    }
-    .into_any()
-}
-
-fn card(
-    Card {
-        name,
-        about,
-        picture,
-        bookmark,
-    }: Card,
-) -> AnyView {
-    let strokes = move || {
-        let strokes = picture.get().into_iter();
-        strokes
-            .map(|stroke| view! { <path class=stroke.class d=stroke.path /> })
-            .collect_view()
-    };
-    let About {
-        title,
-        summary,
-        minutes,
-        paper,
-        steps,
-        is_ablated,
-        ..
-    } = about.clone();
-    let progress = move || {
-        let bookmark = bookmark.get();
-        let is_done = progress::is_done(&about, &bookmark);
-        view! {
-            <progress aria-hidden="true" max=steps value=bookmark.done.len() hidden={is_done || bookmark.done.is_empty()}></progress>
-            <span class={if is_done { "reached ok" } else { "reached" }}>{progress::text(&about, &bookmark)}</span>
+/// Returns the result of the search, or else the progress on the path.
+fn status(shown: Shown, query: &str) -> String {
+    let lessons = shown.done.get();
+    let done = lessons.iter().filter(|is_done| **is_done).count();
+    match shown.found.get() {
+        _ if shown.is_empty() => "The lessons are being fetched…".to_owned(),
+        Some(found) if !found.is_empty() => format!("Found: {}", found.len()),
+        Some(_) if has_words(&translated(ALTERATIONS), query) => {
+            "No card has these words, but “Alter the run” does.".to_owned()
         }
-    };
-    let opened = name.clone();
+        Some(_) => "No card has these words.".to_owned(),
+        None if done == 0 => "The first lesson assumes nothing.".to_owned(),
+        None => format!("{done} of {} lessons done", lessons.len()),
+    }
+}
+
+/// Shows the tools. They wait for the path, which would push them away from under the pointer.
+fn tools(shown: Shown) -> AnyView {
     view! {
-        <button class="card" data-lesson=name on:click=act(move || app().open_named_lesson(opened.clone()))>
-            <svg viewBox="0 0 240 110" aria-hidden="true">{strokes}</svg>
-            <b data-own-text="">{title}</b>
-            <span class="summary" data-own-text="">{summary}</span>
-            <span class="facts">
-                <span>{format!("{minutes} min")}</span>
-                <span>{paper}</span>
-                <span class="warn" hidden=!is_ablated>"rule off"</span>
-                {progress}
-            </span>
-        </button>
+        <div class="gallery-part" hidden=move || shown.is_empty()>
+            <h3>"Tools"</h3>
+            <div class="gallery-own">
+                <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up logs"</button>
+                <button data-do="alter-run" aria-haspopup="dialog" title=ALTERATIONS
+                    on:click=act(|| question_views::call(|views| (views.open_alterations)(NodeId::NOBODY)))>"Alter the run"</button>
+                <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
+                <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
+                <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>
+            </div>
+        </div>
     }
     .into_any()
 }

@@ -36,7 +36,7 @@ fn fetch() {
 }
 
 /// Returns the glossary. A view that calls this is drawn again when the glossary arrives.
-fn glossary() -> Arc<Glossary> {
+pub(super) fn glossary() -> Arc<Glossary> {
     GLOSSARY.with(|signal| signal.get()).unwrap_or_default()
 }
 
@@ -44,10 +44,18 @@ fn glossary() -> Arc<Glossary> {
 ///
 /// Only the first marked word is a tab stop; F2 goes on from there. So the text must not stand inside a button.
 pub(crate) fn explained(text: &str) -> AnyView {
+    explained_if(text, Box::new(|_| true))
+}
+
+/// Says whether the word with a key is marked.
+type Choice = Box<dyn Fn(&str) -> bool + Send>;
+
+/// Shows a text as [`explained`] does, but marks only some words.
+pub(crate) fn explained_if(text: &str, is_marked: Choice) -> AnyView {
     let text = text.to_owned();
     let pieces = move || {
         let mut tab_stop = Some("0");
-        let piece = |(piece, key): (&str, Option<&str>)| match key {
+        let piece = |(piece, key): (&str, Option<&str>)| match key.filter(|key| is_marked(key)) {
             Some(key) => {
                 view! { <span class="word" data-word=key.to_owned() tabindex=tab_stop.take()>{piece.to_owned()}</span> }
                     .into_any()

@@ -1,66 +1,71 @@
 //! The list of guarantees behind the verdict.
 
 use leptos::prelude::*;
+use trace::Guarantee;
 
 use super::dialog::{PROMISES as DIALOG, close};
 use super::widgets::{act, panel_text};
 use crate::state::panel::Panel;
 
-/// Each guarantee: the name that the checkers use, its meaning, and the section of the Raft paper.
-const PROMISES: [(&str, &str, &str); 13] = [
-    ("Election Safety", "A term has at most one leader.", "figure 3"),
+/// Each guarantee that the page checks, with its meaning and the section of the Raft paper.
+const PROMISES: [(Guarantee, &str, &str); 13] = [
+    (Guarantee::ElectionSafety, "A term has at most one leader.", "figure 3"),
     (
-        "One Vote a Term",
+        Guarantee::OneVoteATerm,
         "A node votes at most once in a term, even after a crash.",
         "§5.2",
     ),
     (
-        "Leader Append-Only",
+        Guarantee::LeaderAppendOnly,
         "A leader only adds entries to its log.",
         "figure 3",
     ),
     (
-        "Log Matching",
+        Guarantee::LogMatching,
         "Logs that agree on one entry agree on all entries before it.",
         "figure 3",
     ),
     (
-        "Leader Completeness",
+        Guarantee::LeaderCompleteness,
         "A leader has every entry that was ever committed.",
         "figure 3",
     ),
     (
-        "State Machine Safety",
+        Guarantee::StateMachineSafety,
         "Two nodes never apply different entries at the same index.",
         "figure 3",
     ),
     (
-        "Committed is Durable",
+        Guarantee::CommittedIsDurable,
         "A committed entry is on the disks of a majority, and stays there.",
         "§5.3",
     ),
     (
-        "Acknowledged is Durable",
+        Guarantee::AcknowledgedIsDurable,
         "A node writes to disk before it sends what depends on it.",
         "figure 2",
     ),
     (
-        "Recovered Whole",
+        Guarantee::RecoveredWhole,
         "A restarted node still has everything that it flushed.",
         "figure 2",
     ),
     (
-        "Monotonic",
+        Guarantee::Monotonic,
         "The term on a node's disk never decreases. Its commit index decreases only when it restarts.",
         "§5.1",
     ),
-    ("Applied Once", "A write that a client sends again counts once.", "§8"),
     (
-        "Linearizable",
+        Guarantee::AppliedOnce,
+        "A write that a client sends again counts once.",
+        "§8",
+    ),
+    (
+        Guarantee::Linearizable,
         "Clients are answered as by one queue that does one operation at a time.",
         "§8",
     ),
-    ("Items Accounted", "Every item comes out once, in order.", "§8"),
+    (Guarantee::ItemsAccounted, "Every item comes out once, in order.", "§8"),
 ];
 
 /// The dialog, closed.
@@ -77,7 +82,7 @@ pub(crate) fn Guarantees() -> impl IntoView {
             ),
         };
         match (&verdict.violation, &verdict.unjudged) {
-            (Some((_, text)), _) => format!("A guarantee was violated: {text}."),
+            (Some(violation), _) => format!("A guarantee was violated: {violation}."),
             (None, Some(why)) => format!("This run cannot be checked: {why}."),
             (None, None) => format!(
                 "All guarantees hold for {} committed entries. {calls}",
@@ -90,8 +95,8 @@ pub(crate) fn Guarantees() -> impl IntoView {
             <h2 id="promises-title">"What is checked"</h2>
             <p>{panel_text(judged)}</p>
             <dl class="promises">
-                {PROMISES.iter().map(|(name, means, paper)| view! {
-                    <dt>{*name}</dt><dd>{*means}" "<small>{*paper}</small></dd>
+                {PROMISES.iter().map(|(guarantee, means, paper)| view! {
+                    <dt>{guarantee.name()}</dt><dd>{*means}" "<small>{*paper}</small></dd>
                 }).collect_view()}
             </dl>
             <p class="hint">"The checkers see only what the nodes report, write and answer. They share no code with the nodes, and work while the cluster runs."</p>
@@ -103,8 +108,8 @@ pub(crate) fn Guarantees() -> impl IntoView {
 /// Says in plain words what the violation of the shown run means.
 pub(super) fn what_happened(panel: &Panel) -> String {
     let violation = panel.verdict.violation.as_ref();
-    match violation.and_then(|(_, text)| PROMISES.iter().find(|(name, ..)| text.starts_with(name))) {
-        Some(("Recovered Whole", ..)) => {
+    match violation.and_then(|first| PROMISES.iter().find(|(guarantee, ..)| *guarantee == first.guarantee)) {
+        Some((Guarantee::RecoveredWhole, ..)) => {
             "A node restarted and had forgotten something that it must keep: its vote, its term or entries.".to_owned()
         }
         Some((_, means, _)) => format!("This promise was broken: {means}"),

@@ -8,6 +8,7 @@ use super::gallery::{LearnButton, LearnOffer};
 use super::mode::ModePill;
 use super::rules::AblatedPill;
 use super::share::Share;
+use super::simple::Headline;
 use super::theme::ThemeButton;
 use super::verdict::VerdictPills;
 use super::widgets::{act, flag, text};
@@ -38,7 +39,7 @@ pub(crate) fn Header() -> impl IntoView {
                 {text(move |app| available(app).text)}
             </p>
         </div>
-        <p class="nodes-run">{text(nodes_run)}</p>
+        <Headline />
         <ModePill />
         <div class="verdicts" data-why="verdict"><VerdictPills /></div>
         <AblatedPill />
@@ -48,16 +49,6 @@ pub(crate) fn Header() -> impl IntoView {
         <button class="gear" on:click=act(|| dialog::open(dialog::SETTINGS))>"Settings"</button>
         <ThemeButton />
         <button class="help-button" aria-label="Help" title="All marks and keys (?)" on:click=act(|| dialog::open(dialog::KEYS))>"?"</button>
-    }
-}
-
-/// Says how many nodes run, for the simple layout.
-fn nodes_run(app: &App) -> String {
-    let cluster = app.shown();
-    let run = cluster.members_only().filter(|node| node.runs()).count();
-    match cluster.members_only().count() {
-        1 => String::new(),
-        all => format!("{run} of {all} nodes running"),
     }
 }
 

@@ -4,7 +4,6 @@ use leptos::prelude::*;
 
 use super::dialog::{KEYS as DIALOG, close};
 use super::glossary::{Legend, WordList, WordPopover};
-use super::hints::{HintList, HintListButton};
 use super::widgets::act;
 
 /// All keys with their effects, by the place of the focus.
@@ -49,7 +48,7 @@ const KEYS: &[(&str, &[(&str, &str)])] = &[
         &[
             ("Enter, Space", "crash or restart it"),
             ("P", "pause or resume it"),
-            ("I", "isolate it, or let it rejoin"),
+            ("I", "isolate it, or repair its links"),
             ("M", "open its menu, like a right-click"),
             ("← →", "previous node, next node"),
         ],
@@ -82,12 +81,11 @@ const KEYS: &[(&str, &[(&str, &str)])] = &[
     ),
 ];
 
-/// The dialog, the list of things to try and the popover for words, all closed.
+/// The dialog, the legend and the popover for words, all closed.
 #[component]
 pub(crate) fn KeyHelp() -> impl IntoView {
     view! {
         <dialog id="help-dialog" class="help" aria-labelledby="help-title">
-            <HintListButton />
             <h2 id="help-title" tabindex="-1" autofocus>"What you see"</h2>
             <WordList />
             <h2>"Keys"</h2>
@@ -103,7 +101,6 @@ pub(crate) fn KeyHelp() -> impl IntoView {
             <p class="hint">"Scripts can control the cluster with " <code>"window.ftqueue"</code> ": status(), submit(\"push 1 42\"), crash(3), restart(3), trace()."</p>
             <div class="dialog-buttons"><button on:click=act(|| close(DIALOG))>"Close"</button></div>
         </dialog>
-        <HintList />
         <Legend />
         <WordPopover />
     }

@@ -18,6 +18,8 @@ use crate::state::selection::SideTab;
 thread_local! {
     /// Whether the last key that was pressed did something.
     static DONE: Cell<bool> = const { Cell::new(false) };
+    /// Whether a pointer has moved the focus to its element. A later key press hides that from `:focus-visible`.
+    static WAS_POINTED_AT: Cell<bool> = const { Cell::new(false) };
 }
 
 /// The factor of one step faster or slower.
@@ -32,6 +34,9 @@ pub(crate) fn install() {
     });
     let _ = browser::document().add_event_listener_with_callback("keydown", listener.as_ref().unchecked_ref());
     listener.forget();
+    browser::on(&browser::window(), "focusin", || {
+        WAS_POINTED_AT.set(browser::find(":focus-visible").is_none());
+    });
 }
 
 /// Reports whether an input method is composing, or has just finished. Such a key belongs to it. Some browsers report
@@ -54,7 +59,7 @@ fn handle_key(event: &KeyboardEvent) -> bool {
     if dialog::is_open() && !event.repeat() {
         return false;
     }
-    let focused = browser::document().active_element();
+    let mut focused = browser::document().active_element();
     let key = event.key();
     if key == "Escape" && !composes(event) && focused.as_ref().is_some_and(close_around) {
         return true;
@@ -63,6 +68,15 @@ fn handle_key(event: &KeyboardEvent) -> bool {
         return true;
     }
     let settings = leptos::prelude::GetUntracked::get_untracked(&app().signals.settings);
+    let shows_story = app().shows_story() && browser::find("#gallery:not([hidden])").is_none();
+    // After a click on Push, the space bar must pause and not push again. Without the focus, its release presses nothing.
+    let is_clicked = |element: &Element| WAS_POINTED_AT.get() && is(element, "button:not([role=menu] *, details *)");
+    if key == " "
+        && shows_story
+        && let Some(button) = focused.take_if(|element| is_clicked(element))
+    {
+        let _ = button.unchecked_into::<HtmlElement>().blur();
+    }
     let found = action(Press {
         key: &key,
         shift: event.shift_key(),
@@ -74,6 +88,7 @@ fn handle_key(event: &KeyboardEvent) -> bool {
         on_control: focused
             .as_ref()
             .is_some_and(|element| is(element, "button, a, summary, input")),
+        shows_story,
         single: settings.single_keys,
     });
     found.is_some_and(carry_out)

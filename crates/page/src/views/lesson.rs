@@ -18,6 +18,7 @@ use super::glossary::explained;
 use super::widgets::{Flag, Item, Text, act, item, list, pressed, request};
 use crate::control::app::app;
 use crate::control::learning::{self, learning};
+use crate::control::learning_path::name_after;
 use crate::state::variant::Variant;
 
 /// The whole panel.
@@ -86,11 +87,11 @@ fn Foot() -> impl IntoView {
         (false, false) if is_asking(view) => "Show answer",
         (false, false) => "Skip",
         (true, _) if view.name == PREVIEW => "End preview",
-        (true, _) if learning::name_after(&view.name).is_some() => "Next card",
+        (true, _) if name_after(&view.name).is_some() => "Next card",
         (true, _) => "Gallery",
     };
     let next = act(move || {
-        let after = untrack(|| with_lesson(|view| is_last(view).then(|| learning::name_after(&view.name))));
+        let after = untrack(|| with_lesson(|view| is_last(view).then(|| name_after(&view.name))));
         match after {
             None => go_on(),
             Some(_) if untrack(|| with_lesson(|view| view.name == PREVIEW)) => app().write_lesson(),

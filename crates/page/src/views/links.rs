@@ -11,6 +11,12 @@ use crate::control::app::{App, app};
 /// nodes, and the leader's place.
 type Reach = fn(one: usize, other: usize, count: usize, leader: usize) -> bool;
 
+/// Separates the leader and the next nodes, too few for a majority, from the others.
+fn in_halves(one: usize, other: usize, count: usize, leader: usize) -> bool {
+    let is_with_leader = |position: usize| (position + count - leader) % count < count / 2;
+    is_with_leader(one) == is_with_leader(other)
+}
+
 /// Returns the partitions for a cluster of `count` nodes: each with its name, and which nodes reach each other.
 fn partitions(count: usize) -> Vec<(String, Reach)> {
     let mut found: Vec<(String, Reach)> = vec![("All reach all".to_owned(), |_, _, _, _| true)];
@@ -21,14 +27,7 @@ fn partitions(count: usize) -> Vec<(String, Reach)> {
         } else {
             ""
         };
-        found.push((
-            format!("Split {larger}–{smaller}{leads}"),
-            |one, other, count, leader| {
-                // The leader and the next nodes, but too few for a majority.
-                let is_with_leader = |position: usize| (position + count - leader) % count < count / 2;
-                is_with_leader(one) == is_with_leader(other)
-            },
-        ));
+        found.push((format!("Split {larger}–{smaller}{leads}"), in_halves));
     }
     if count > 1 {
         found.push(("Leader alone".to_owned(), |one, other, _, leader| {
@@ -71,9 +70,19 @@ pub(crate) fn Partitions() -> impl IntoView {
     }
 }
 
+/// Cuts the leader and too few others off from the rest.
+pub(super) fn cut_in_halves() {
+    // *You* need the room to the left of the first node, so the wall avoids that gap.
+    divide(&app(), |one, other, count, leader| {
+        let ends_there = count > 3 && (leader == 0 || leader + count / 2 == count);
+        in_halves(one, other, count, (leader + count - usize::from(ends_there)) % count)
+    });
+}
+
 /// Repairs all links.
 pub(super) fn repair_all() {
     set_cuts(&app(), |_, _| Some(false));
+    app().leave_cut();
 }
 
 /// Cuts every link between nodes that must not reach each other, and repairs all others.

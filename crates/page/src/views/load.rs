@@ -1,7 +1,5 @@
 //! The panel of the load generator.
 
-use std::cell::Cell;
-
 use leptos::prelude::*;
 
 use super::field;
@@ -10,15 +8,6 @@ use super::widgets::{self, act, flag, text};
 use crate::control::app::app;
 use crate::control::load::{self, LoadPanel, Mix, Numbers};
 use crate::state::settings::Range;
-
-thread_local! {
-    static PANEL: Cell<Option<LoadPanel>> = const { Cell::new(None) };
-}
-
-/// Returns the settings and results of the panel, once it exists.
-pub(super) fn panel() -> Option<LoadPanel> {
-    PANEL.get()
-}
 
 /// The whole panel.
 #[component]
@@ -31,7 +20,6 @@ pub(crate) fn Load() -> impl IntoView {
         numbers: RwSignal::new(Numbers::default()),
         outcomes: RwSignal::new(Vec::new()),
     };
-    PANEL.set(Some(panel));
     let LoadPanel {
         running,
         rate,

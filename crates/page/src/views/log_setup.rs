@@ -10,7 +10,6 @@ use super::widgets::{self, Flag, Text, act};
 use super::{dialog, log_terms};
 use crate::control::app::app;
 use crate::control::browser;
-use crate::control::layout::Layout;
 use crate::control::learning::learning;
 use crate::control::log_setup::{LogSetup, linked_in_address};
 
@@ -73,16 +72,16 @@ pub(super) fn start() {
     browser::on(&browser::window(), "hashchange", open_link);
 }
 
-/// Closes the dialog, and plays a run in the workbench.
+/// Closes the dialog, and plays a run.
 fn run(wanted: LogsRun) {
     if learning().lesson.with_untracked(Option::is_some) {
         app().close_lesson();
     }
+    app().await_run();
     setup().run(wanted, || {
         dialog::close(DIALOG);
-        app().set_layout(Layout::Workbench);
         log_terms::show(true);
-        if !browser::prefers_reduced_motion() {
+        if !app().is_simple() && !browser::prefers_reduced_motion() {
             app().request(Request::PlayChanges);
         }
     });
@@ -137,7 +136,7 @@ pub(super) fn LogSetupDialog() -> impl IntoView {
                     <textarea id="logs-text" rows="9" wrap="off" spellcheck="false" autocapitalize="off" aria-describedby="logs-refusal"
                         aria-invalid=|| is_outdated().to_string() prop:value=move || setup.text.get() on:input=typed></textarea>
                     <p id="logs-refusal" class="refused" role="status">{move || setup.refusal.get()}</p>
-                    <p class="hint"><span>"After a log, you can add:"</span>" "<code>"term 5 vote 2 commit 3 down"</code></p>
+                    <p class="hint"><span>"After a log, you can add:"</span>" "<code>"term 5 vote 2 commit 3 crashed"</code></p>
                     {notes}
                 </div>
                 <p class="hint" hidden=move || setup.report.read().is_some() || is_outdated()>"The answers are on their way…"</p>

@@ -84,11 +84,11 @@ pub(crate) fn Logs() -> impl IntoView {
                 "Logs"
                 <span class="signs">
                     <span data-word="committed"><i class="full"></i>"committed "</span>
-                    <span data-word="uncommitted"><i class="coming"></i>"not yet "</span>
+                    <span data-word="uncommitted"><i></i>"not yet "</span>
                     <span data-word="writing"><i class="writing"></i>"being written "</span>
                     <span data-word="match"><b>"▴"</b>"match "</span>
                     <span data-word="next"><b>"▵"</b>"next "</span>
-                    <span data-word="repeat" hidden=widgets::flag(move |_| !handle.has_repeats.get())><b class="again">"2"</b>"sent again, counts once"</span>
+                    <span data-word="repeat" hidden=widgets::flag(move |_| !handle.has_repeats.get())><b class="again">"↻"</b>"sent again, counts once"</span>
                 </span>
                 <span class="grow"></span>
                 <button hidden=follows on:click=widgets::act(move || handle.latest())>"latest"</button>

@@ -7,7 +7,7 @@ use js_sys::Math;
 use leptos::prelude::*;
 use raft_core::{Feature, NodeId, Standing};
 use trace::UserAction;
-use trace::protocol::Score;
+use trace::protocol::ActionKind;
 
 use super::dialog::{close, open};
 use super::ring_geometry::{ASPECT, centre_of, node_radius};
@@ -24,14 +24,14 @@ thread_local! {
 }
 
 /// Reports whether the page shows a challenge that refuses some action.
-fn challenge_refuses(allows: fn(&Score) -> bool) -> bool {
+fn challenge_refuses(kinds: &[ActionKind]) -> bool {
     learning().lesson.with(|lesson| {
         let task = lesson
             .as_ref()
             .filter(|lesson| !lesson.is_elsewhere)
             .and_then(|lesson| lesson.task.as_ref());
         task.and_then(|task| task.score.as_ref())
-            .is_some_and(|score| !allows(score))
+            .is_some_and(|score| kinds.iter().any(|kind| !score.allowed.contains(kind)))
     })
 }
 
@@ -40,7 +40,7 @@ pub(super) fn change(id: NodeId, goal: Standing) {
     let app = app();
     // The page cannot switch anything on in server processes. Their leader refuses by itself.
     let cannot_switch = (browser::processes().is_some() && !app.shows_past())
-        || untrack(|| challenge_refuses(|score| score.allows_members && score.allows_extensions));
+        || untrack(|| challenge_refuses(&[ActionKind::Members, ActionKind::Extensions]));
     if app.options().features.change_members || cannot_switch {
         return app.set_standing(id, goal);
     }
@@ -56,7 +56,7 @@ pub(super) fn add(goal: Standing) {
 /// The buttons in the corners of the ring.
 #[component]
 pub(crate) fn AddButtons() -> impl IntoView {
-    let is_refused = || challenge_refuses(|score| score.allows_members);
+    let is_refused = || challenge_refuses(&[ActionKind::Members]);
     view! {
         <button class="add-node on" data-do="add-node" title="Start another node. It catches up, and then votes."
             hidden=is_refused on:click=act(|| add(Standing::Voter))>"Add node"</button>

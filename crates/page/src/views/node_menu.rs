@@ -38,7 +38,7 @@ pub(super) const PAUSE: NodeAct = NodeAct {
 pub(super) const ISOLATE: NodeAct = NodeAct {
     label: |app, id| {
         if app.shown().is_isolated(id) {
-            "Rejoin"
+            "Repair its links"
         } else {
             "Isolate"
         }
@@ -143,26 +143,11 @@ const RULES: NodeAct = NodeAct {
     is_possible: |_, _| true,
 };
 
-/// The menu of the workbench, which has buttons for the rest.
-const IN_WORKBENCH: &[&[NodeAct]] = &[&[
-    CRASH,
-    PAUSE,
-    ISOLATE,
-    INSPECT,
-    MAKE_LEADER,
-    MAKE_LEARNER,
-    MAKE_DEAF,
-    REMOVE,
-    WIPE,
-    ALTER,
-    DOWNLOAD_STATE,
-    DOWNLOAD_ACTIVITY,
-]];
-/// The menu of the simple layout, in groups: faults, members, and the rest.
-const IN_SIMPLE: &[&[NodeAct]] = &[
+/// The items of the menu, in groups: faults, members, and the rest.
+const GROUPS: &[&[NodeAct]] = &[
     &[CRASH, PAUSE, ISOLATE, MAKE_DEAF, FIRE_TIMER, WIPE],
     &[ADD_NODE, REMOVE, MAKE_LEADER, MAKE_LEARNER],
-    &[RULES, ALTER, INSPECT],
+    &[RULES, ALTER, INSPECT, DOWNLOAD_STATE, DOWNLOAD_ACTIVITY],
 ];
 
 impl NodeAct {
@@ -184,7 +169,6 @@ pub(super) fn press(id: NodeId) {
 /// The menu of a node, closed.
 #[component]
 pub(super) fn NodeMenu(id: NodeId, menu_id: String) -> impl IntoView {
-    let layout = app().signals.layout;
     let button = move |(position, node_act): (usize, &'static NodeAct)| {
         let NodeAct { label, does, .. } = *node_act;
         view! {
@@ -194,19 +178,11 @@ pub(super) fn NodeMenu(id: NodeId, menu_id: String) -> impl IntoView {
             </button>
         }
     };
-    let items = move || {
-        let groups = if layout.get() == Layout::Simple {
-            IN_SIMPLE
-        } else {
-            IN_WORKBENCH
-        };
-        let acts = groups.iter().flat_map(|group| group.iter().enumerate());
-        acts.map(button).collect_view()
-    };
+    let acts = GROUPS.iter().flat_map(|group| group.iter().enumerate());
     view! {
         <div id=menu_id popover="auto" role="menu" class="menu" aria-label=format!("Menu of {id}")
             on:toggle=widgets::on(|event| menu::focus_menu(&event)) on:keydown=widgets::on(|event| menu::move_in_menu(&event))>
-            {items}
+            {acts.map(button).collect_view()}
         </div>
     }
 }

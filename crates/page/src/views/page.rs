@@ -27,12 +27,13 @@ use super::settings::Settings;
 use super::share::FileToOpen;
 use super::sheet::Sheet;
 use super::side::Side;
-use super::simple::{self, Copies, Episodes, Headline, LayoutButton, PaceControls, StoryPanel};
+use super::simple::{self, CutButton, Episodes, LayoutButton, LogTable, StageFoot, StoryPanel, Walls, You};
 use super::splitter::Splitters;
 use super::timeline::Timeline;
 use super::toolbar::Toolbar;
 use super::{canvas, focus, keys};
 use crate::control::app::app;
+use crate::control::language::translated;
 use crate::control::{browser, history, script_api};
 
 /// The selector of a place, and the view that goes there.
@@ -59,15 +60,19 @@ pub(crate) fn mount() {
             view! { <Partitions /><StartAll /><RulesButton /> }.into_any()
         }),
         (".ring-stage", || {
-            view! { <Memberships /><Lasso /><Ring /><Copies /> }.into_any()
+            view! { <Memberships /><Lasso /><Walls /><Ring /><You /> }.into_any()
         }),
         (".ring-space", || {
             view! { <AddButtons /><WhyButton /><RingNotes /> }.into_any()
         }),
         (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
-        (".cluster", || view! { <Headline /><PaceControls /> }.into_any()),
+        (".cluster", || {
+            view! { <CutButton /><StageFoot /><LogTable in_lesson=true /> }.into_any()
+        }),
         (".middle", || view! { <Logs /><Queues /> }.into_any()),
-        (".side", || view! { <Side /><StoryPanel /> }.into_any()),
+        (".side", || {
+            view! { <Side /><LogTable in_lesson=false /><StoryPanel /> }.into_any()
+        }),
         (".bar", || view! { <Toolbar /> }.into_any()),
         (".time-panel", || view! { <Runs /> }.into_any()),
         (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),
@@ -83,7 +88,7 @@ pub(crate) fn mount() {
     ];
     mount_each(&mounts);
     simple::start();
-    app().start_story();
+    app().start_story(|sentence| translated(&sentence.claim.to_string()));
     asking::start();
     keys::install();
     focus::keep_in_panels();

@@ -51,7 +51,7 @@ fn pictures() -> Pictures {
 /// Opens the dialog, with the last election.
 pub(super) fn open() {
     let app = app();
-    let story = app.narration.story.borrow();
+    let story = app.shown_story();
     let episodes = story
         .episodes()
         .iter()
@@ -60,7 +60,7 @@ pub(super) fn open() {
         .map(|episode| PictureOf::Episode {
             title: episode.title.clone(),
             from: episode.began,
-            until: episode.ended.unwrap_or_else(|| app.now()),
+            until: episode.ended.unwrap_or_else(|| app.story_end()),
         });
     let subjects = [PictureOf::Election, PictureOf::Logs].into_iter().chain(episodes);
     pictures().subjects.set(subjects.collect());

@@ -1,19 +1,19 @@
 //! The queue in the simple layout: its items, and the buttons *Push* and *Pop*. They are part of the console.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 
 use cluster::protocol::QueueSummary;
-use ftqueue::{Label, QueueId};
+use ftqueue::{Answer, Label, Operation, QueueId, Write};
 use leptos::prelude::*;
 use raft_core::NodeId;
 
-use super::widgets::{Item, act, flag, item, list, text};
+use super::widgets::{self, Item, act, flag, item, list, text};
 use crate::control::app::{App, Caller, app};
 use crate::control::learning::learning;
 use crate::control::load;
-use crate::state::copies::{self, Shown};
 use crate::state::questions;
-use crate::state::story::Suggestion;
+use crate::state::queue_items::{self, ShortCommand, Shown, short_command};
+use crate::state::story::{Headline, Suggestion, headline};
 
 /// The items that *Push* offers, one after the other.
 const ITEMS: [i64; 12] = [42, 7, 19, 5, 23, 88, 3, 61, 14, 36, 9, 70];
@@ -25,13 +25,13 @@ const PLACES: usize = 5;
 thread_local! {
     /// How often a person has pressed *Push*.
     static PUSHES: Cell<usize> = const { Cell::new(0) };
-    /// While the queue is being created: the first press that waits for it.
-    static WAITS_FROM: Cell<Option<usize>> = const { Cell::new(None) };
+    /// The items that wait while the queue is being created.
+    static WAITING: RefCell<Vec<i64>> = const { RefCell::new(Vec::new()) };
 }
 
 /// Calls `look` with the queue that the simple layout shows.
 pub(super) fn with_queue<T>(app: &App, look: impl FnOnce(Option<&QueueSummary>) -> T) -> T {
-    look(copies::shown_queue(
+    look(queue_items::shown_queue(
         &app.shown(),
         app.narration.queue.get(),
         load::LABEL,
@@ -41,7 +41,7 @@ pub(super) fn with_queue<T>(app: &App, look: impl FnOnce(Option<&QueueSummary>) 
 /// Returns the items of a queue as elements. Each keeps its element while it stays, so only a new one fades in.
 /// `node` has this copy; without one, it is the cluster's.
 pub(super) fn item_views(queue: Option<&QueueSummary>, node: Option<NodeId>, boxes: usize) -> Vec<Item> {
-    let shown = queue.map(|queue| copies::items(queue, boxes)).unwrap_or_default();
+    let shown = queue.map(|queue| queue_items::items(queue, boxes)).unwrap_or_default();
     let element = |(position, it): (usize, &Shown)| {
         let (class, text) = match it {
             Shown::Item(value) => ("", value.to_string()),
@@ -74,7 +74,34 @@ pub(super) fn QueueBox() -> impl IntoView {
             item_views(queue.filter(|_| app.is_simple()), None, PLACES)
         })
     }));
-    view! { <div class="queue-box"><h3>{title}</h3><div class="queue-items">{items}</div></div> }
+    let has_several = |app: &App| app.is_simple() && queue_items::queues(&app.shown()).len() > 1;
+    let choices = list(Box::new(move || {
+        let app = app();
+        app.signals.changes.track();
+        let cluster = app.shown();
+        let all = queue_items::queues(&cluster).iter().filter(|_| has_several(&app));
+        all.map(|queue| choice(queue.qid)).collect()
+    }));
+    let choose = widgets::on(|event: web_sys::Event| {
+        app()
+            .narration
+            .queue
+            .set(event_target_value(&event).parse().ok().map(QueueId));
+        app().touch();
+    });
+    view! {
+        <div class="queue-box">
+            <h3 hidden=flag(has_several)>{title}</h3>
+            <select aria-label="The queue" hidden=flag(move |app| !has_several(app)) on:change=choose>{choices}</select>
+            <div class="queue-items">{items}</div>
+        </div>
+    }
+}
+
+fn choice(qid: QueueId) -> Item {
+    item(qid.to_string(), move || {
+        view! { <option value=qid.to_string() prop:selected=flag(move |app| shown_qid(app) == Some(qid))>{format!("Queue {qid}")}</option> }
+    })
 }
 
 /// The two buttons.
@@ -82,7 +109,7 @@ pub(super) fn QueueBox() -> impl IntoView {
 pub(super) fn PushPop() -> impl IntoView {
     let class = text(|app| {
         let is_free = app.is_simple() && learning().lesson.read().is_none();
-        let is_next = is_free && app.suggestion() == Some(Suggestion::Push);
+        let is_next = is_free && app.stage_suggestion() == Some(Suggestion::Push);
         if is_next { "quick next" } else { "quick" }.to_owned()
     });
     view! {
@@ -94,12 +121,16 @@ pub(super) fn PushPop() -> impl IntoView {
     }
 }
 
-/// Returns the command for a line of the simple layout. There, a number alone pushes this item.
-pub(super) fn completed(line: &str) -> String {
+/// Runs a line that a person has typed. In the simple layout, it may leave out the id of the shown queue.
+pub(super) fn enter(line: &str) {
     let app = app();
-    match (line.trim().parse::<i64>(), shown_qid(&app).filter(|_| app.is_simple())) {
-        (Ok(item), Some(qid)) => format!("push {qid} {item}"),
-        _ => line.to_owned(),
+    match short_command(line).filter(|_| app.is_simple()) {
+        Some(ShortCommand::Push(item)) => push_item(item),
+        Some(ShortCommand::Use(name)) => {
+            let qid = shown_qid(&app).unwrap_or(QueueId(1));
+            app.enter(&format!("{name} {qid}"), Caller::Person, |_| {});
+        }
+        None => app.enter(line, Caller::Person, |_| {}),
     }
 }
 
@@ -111,41 +142,73 @@ fn shown_qid(app: &App) -> Option<QueueId> {
     with_queue(app, |queue| queue.map(|queue| queue.qid))
 }
 
-/// Pushes the next item. Creates a queue first if there is none.
+/// Pushes the next item.
 pub(super) fn push() {
-    let press = PUSHES.replace(PUSHES.get() + 1);
+    push_item(offered(PUSHES.replace(PUSHES.get() + 1)));
+}
+
+/// Pushes an item. Creates a queue first if there is none.
+fn push_item(item: i64) {
     let app = app();
     app.leave_replay();
     app.touch();
-    if WAITS_FROM.get().is_some() {
-        return;
-    }
+    let is_creating = WAITING.with_borrow(|waiting| !waiting.is_empty());
     // The answer to a person can come before the report of the leader.
     let created = app.narration.created.get().filter(|_| !app.shows_past());
-    if let Some(qid) = shown_qid(&app).or(created) {
-        return send_push(qid, press);
+    if let Some(qid) = shown_qid(&app).or(created).filter(|_| !is_creating) {
+        return send_push(qid, item);
     }
-    WAITS_FROM.set(Some(press));
+    if app.shows_past() && app.shows_story() {
+        // A branch gives no answers to the page, but it keeps the order of the calls, and numbers its queues in turn.
+        let count = app.shown().nodes().map(|node| node.queues.count).max();
+        app.enter(&format!("create_queue {LABEL}"), Caller::Button, |_| {});
+        return send_push(QueueId(count.unwrap_or(0) + 1), item);
+    }
+    WAITING.with_borrow_mut(|waiting| waiting.push(item));
+    if is_creating {
+        return;
+    }
     // A person has asked for the push. The story tells the creation only if that has to wait.
-    let caller = if app.shown().leader().is_some() {
+    let caller = if app.shown().leader().is_some() && app.shown().sides().is_empty() {
         Caller::Script
     } else {
         Caller::Person
     };
     app.enter(&format!("create_queue {LABEL}"), caller, |outcome| {
-        let presses = WAITS_FROM.take().unwrap_or_default()..PUSHES.get();
+        let items = WAITING.take();
         match outcome.value.and_then(|qid| u64::try_from(qid).ok()) {
             Some(qid) => {
                 self::app().note_created(QueueId(qid));
-                presses.for_each(|press| send_push(QueueId(qid), press));
+                items.into_iter().for_each(|item| send_push(QueueId(qid), item));
             }
-            None => PUSHES.set(presses.start),
+            None => PUSHES.set(PUSHES.get().saturating_sub(items.len())),
         }
     });
 }
 
-fn send_push(qid: QueueId, press: usize) {
-    app().enter(&format!("push {qid} {}", offered(press)), Caller::Button, |_| {});
+/// Calls `then` as soon as a push needs only one entry: the queue exists, and the client has a session. Both take a majority.
+pub(super) fn prepare_push(then: fn()) {
+    let app = app();
+    let label = with_queue(&app, |queue| queue.map(|queue| queue.label));
+    let is_ready = label.is_some() && app.clients.borrow().has_session();
+    let can_commit = matches!(headline(&app.shown()), Headline::Leads { .. }) && !app.is_time_stopped();
+    if is_ready || !can_commit || app.shows_past() {
+        return then();
+    }
+    // For a label that exists, this only opens the session.
+    let create = Operation::Write(Write::CreateQueue {
+        label: label.unwrap_or(LABEL),
+    });
+    app.submit(create, move |returned| {
+        if let Ok(Answer::Qid(qid)) = returned.done.result {
+            self::app().note_created(qid);
+        }
+        then();
+    });
+}
+
+fn send_push(qid: QueueId, item: i64) {
+    app().enter(&format!("push {qid} {item}"), Caller::Button, |_| {});
 }
 
 /// Takes the oldest item.

@@ -64,7 +64,7 @@ pub(crate) fn Queues() -> impl IntoView {
             <h2>
                 "Queues" <span>{text(move |app| of(app, chosen.get()))}</span>
                 <span class="grow"></span>
-                <span class="copies key"><i class="same" data-word="same">"1"</i>"same " <i class="other" data-word="differs">"≠1"</i>"behind or different " <i class="down" data-word="down">"1"</i>"down"</span>
+                <span class="copies key"><i class="same" data-word="same">"1"</i>"same " <i class="other" data-word="differs">"≠1"</i>"behind or different " <i class="down" data-word="down">"1"</i>"crashed"</span>
                 <select aria-label="Whose queues" on:change=choose>
                     <option value="">"leader"</option>
                     {move || (1..=members.get() as u8).map(|id| view! { <option value=id>{NodeId(id).to_string()}</option> }).collect_view()}
@@ -116,7 +116,7 @@ impl Shown {
         // The later queues are those in use. Below all the first ones, nobody would see them.
         let (first, later) = (node.queues.queues).split_at(node.queues.queues.len().min(QUEUES_SHOWN_MAX));
         Shown {
-            note: (!node.is_up()).then_some("This node is down. It had these queues."),
+            note: (!node.is_up()).then_some("This node has crashed. It had these queues."),
             queues: later.iter().chain(first).map(queue).collect(),
             more: node.queues.count.saturating_sub(node.queues.queues.len() as u64),
         }
@@ -194,7 +194,7 @@ fn row(queue: Queue) -> impl IntoView {
                 "down",
                 words::DOWN,
                 id.0.to_string(),
-                "is down; it rebuilds its queues from its log when it starts",
+                "has crashed; it rebuilds its queues from its log when it starts",
             ),
         };
         let why = newest.map_or(questions::of_node("commitIndex", Some(id)), |item| question(item, id));

@@ -248,12 +248,13 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
         node => canvas::term_variable(node.map_or(Term(0), Node::term)),
     });
     let menu_id = format!("menu-{}", id.0);
-    let seat = match count {
+    let size = match count {
         0..=LARGE_MAX => "seat",
         7..=9 => "seat several",
         10..=DRAWN_MAX => "seat close",
         _ => "seat dot",
     };
+    let seat = text(move |app| [size, if app.lit_node() == Some(id) { " lit" } else { "" }].concat());
     view! {
         <div class=seat style:left=left style:top=top style:--out-x=(x - 0.5).to_string() style:--out-y=(y - ASPECT / 2.0).to_string()
             style:--node=(2.0 * node_radius(count)).to_string() style:--c=colour>
@@ -272,6 +273,9 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
                 <span aria-hidden="true">{seen(|look| look.sign)}</span>
                 <span class="letter" aria-hidden="true">{seen(|look| look.letter)}</span>
             </button>
+            <div class="node-term" aria-hidden="true" data-why=questions::of_node("term", Some(id))>
+                <span>"term"</span>" "{seen(|look| look.term.0.to_string())}
+            </div>
             <div class="node-tags" aria-hidden="true">
                 <span class="stretch" data-word="stretch">{seen(|look| look.stretch)}</span>
                 <span>{seen(|look| look.tag.to_owned())}</span>

@@ -71,9 +71,14 @@ fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, app: &App,
         let known = node.status.as_ref().and_then(|status| status.leader);
         leader.role() == Some(Role::Leader) && known == Some(leader.id) && node.term() == leader.term()
     };
+    // No line crosses a wall.
+    let sides = if app.shows_story() { cluster.sides() } else { Vec::new() };
+    let are_apart = |one: &Node, other: &Node| {
+        (sides.iter()).any(|side| side.nodes.contains(&one.id) != side.nodes.contains(&other.id))
+    };
     let linked = || cluster.nodes().filter(|node| !node.is_removed());
     for one in linked() {
-        for other in linked().filter(|other| other.id > one.id) {
+        for other in linked().filter(|other| other.id > one.id && !are_apart(one, other)) {
             let (colour, alpha, line_px, dashes): (&str, _, _, &[f64]) = if !cluster.are_linked(one.id, other.id) {
                 (&palette.faint, 1.0, 1.4, &[3.0, 6.0])
             } else if is_simple && !(one.runs() && other.runs()) {

@@ -248,12 +248,15 @@ impl Sheet<'_> {
         self.context.set_global_alpha(1.0);
     }
 
-    /// Returns the centre and the half size of each caption of a node, in pixels.
+    /// Returns the centre and the half size of each caption and term of a node, in pixels.
     fn captions(&self) -> Vec<(Point, Point)> {
         let Some(stage) = self.context.canvas().map(|canvas| canvas.get_bounding_client_rect()) else {
             return Vec::new();
         };
-        let all = (1..=self.count).filter_map(|id| browser::find(&format!("[data-node=\"{id}\"] ~ .node-caption")));
+        let find = |id: usize, part: &str| browser::find(&format!("[data-node=\"{id}\"] ~ {part}"));
+        let all = (1..=self.count)
+            .flat_map(|id| [find(id, ".node-term"), find(id, ".node-caption")])
+            .flatten();
         let shown = all
             .map(|it| it.get_bounding_client_rect())
             .filter(|it| it.width() > 0.0);

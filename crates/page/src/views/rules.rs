@@ -262,7 +262,7 @@ fn row(Described { rule, title, sentence }: Described) -> impl IntoView {
                     disabled=flag(move |app| is_locked(app) || !rules::can_switch_off(rule)) />
                 <b id=id.clone() data-own-text="">{title}</b><small>{rule.paper()}</small><span data-own-text="">{sentence}</span>
             </label>
-            {show_me(rule, DIALOG, id.clone())}
+            {show_me(rule, id.clone())}
             {question_views::slot(move |views| (views.what_breaks)(rule, about.clone(), leave_for_timeline))}
         </div>
     }
@@ -273,11 +273,11 @@ fn leave_for_timeline() {
     panel_tabs::show(PanelTab::Time);
 }
 
-/// The button that leaves a dialog for the lesson without this rule, if there is one. `about` is the id of its description.
-pub(super) fn show_me(rule: Rule, from: &'static str, about: String) -> Option<AnyView> {
+/// The button that leaves the dialog for the lesson without this rule, if there is one. `about` is the id of its description.
+fn show_me(rule: Rule, about: String) -> Option<AnyView> {
     let name = rules::lesson_without(rule)?;
     let show = act(move || {
-        dialog::close(from);
+        dialog::close(DIALOG);
         app().open_named_lesson(name.to_owned());
     });
     Some(view! { <button aria-describedby=about on:click=show>"Show me"</button> }.into_any())

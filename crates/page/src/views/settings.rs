@@ -11,6 +11,7 @@ use super::widgets::{self, act, flag, text};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::state::settings::{NUMBERS, Settings as Chosen};
+use crate::state::story::Tempo;
 
 /// The dialog, closed.
 #[component]
@@ -41,8 +42,8 @@ pub(crate) fn Settings() -> impl IntoView {
             <ExtensionSettings />
             <h3>"Time"</h3>
             <label class="row"><span>"Slow motion"</span>
-                <input type="checkbox" aria-label="Slow motion after my actions" prop:checked=|| app().signals.slow_motion.get()
-                    on:change=widgets::on(|event| app().set_slow_motion(event_target_checked(&event))) />
+                <input type="checkbox" aria-label="Slow motion after my actions" prop:checked=|| app().signals.tempo.get() != Tempo::Full
+                    on:change=widgets::on(|event| app().set_tempo(if event_target_checked(&event) { Tempo::Reading } else { Tempo::Full })) />
             </label>
             <p class="hint">"After each of your actions, the cluster runs slowly until the consequence has ended. Each layout has its own switch."</p>
             <h3>"Keys"</h3>

@@ -91,7 +91,7 @@ fn take_drops() {
                 app().teach(TeachRequest::ReadLink(letters));
             }
             if let Some(link) = link {
-                app().open_run(&ToRecorder::OpenLink(link));
+                app().open_linked_run(link);
             }
         });
         let _ = browser::document().add_event_listener_with_callback(name, listener.as_ref().unchecked_ref());

@@ -4,9 +4,9 @@ use leptos::prelude::*;
 use raft_core::NodeId;
 use trace::protocol::Request;
 
-use super::hints::TryNext;
 use super::inspector;
 use super::instant::{grabbed, held_operations, name_of_grabbed};
+use super::next_step::NextStep;
 use super::node_menu::{self, NodeAct};
 use super::panel_tabs::{self, PanelTab};
 use super::widgets::{act, flag, item, panel_list, text};
@@ -34,7 +34,7 @@ pub(crate) fn Sheet() -> impl IntoView {
     });
     view! {
         <div hidden=flag(is_chosen)>
-            <TryNext />
+            <NextStep is_on_stage=false />
             <p class="hint">"Tap a node's row, an arrow or a log entry. It is explained here."</p>
         </div>
         <div class="chosen" hidden=flag(|app| !is_chosen(app))>

@@ -7,8 +7,8 @@ use super::asking;
 use super::confirmations::Offers;
 use super::console::Console;
 use super::future::AskTheFuture;
-use super::hints::TryNext;
 use super::inspector::Inspector;
+use super::next_step::NextStep;
 use super::notices::Notices;
 use super::paper::Paper;
 use super::widgets::{self, Flag, act, flag, text};
@@ -81,7 +81,7 @@ pub(crate) fn Side() -> impl IntoView {
         </div>
         <div class="notices" role="alert"><Notices /></div>
         <Offers />
-        <div class="side-hints" hidden=flag(move |_| ![SideTab::Console, SideTab::Inspector].contains(&chosen.get()))><TryNext /></div>
+        <div class="side-step" hidden=flag(move |_| ![SideTab::Console, SideTab::Inspector].contains(&chosen.get()))><NextStep is_on_stage=false /></div>
         <section id="console" class="commands" role="tabpanel" aria-label="Console" hidden=is_hidden(SideTab::Console)><Console /></section>
         <section id="inspector" class="inspector" role="tabpanel" aria-label="Inspector" tabindex="0" hidden=is_hidden(SideTab::Inspector)>
             <Inspector />

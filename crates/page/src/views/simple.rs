@@ -3,21 +3,29 @@
 //! Both layouts have the same document. `www/later/simple.css` hides what a layout does not show, and reads from the
 //! attribute `data-needs` which parts of the workbench are needed now.
 
-mod copies;
 mod episodes;
 mod headline;
 mod lanes;
-mod pace_controls;
+mod last_visit;
+mod log_table;
+mod player;
+mod sentence;
 mod story;
+mod wall;
+mod you;
 
 use leptos::prelude::*;
 use trace::protocol::LessonView;
 
-pub(super) use self::copies::Copies;
 pub(super) use self::episodes::Episodes;
 pub(super) use self::headline::Headline;
-pub(super) use self::pace_controls::PaceControls;
+pub(super) use self::log_table::LogTable;
+use self::player::Player;
+use self::sentence::StageSentence;
 pub(super) use self::story::StoryPanel;
+pub(super) use self::wall::{CutButton, Walls};
+pub(super) use self::you::You;
+use super::next_step::NextStep;
 use super::panel_tabs::{self, PanelTab};
 use super::widgets::{act, text};
 use crate::control::app::app;
@@ -27,6 +35,12 @@ use crate::control::layout::Layout;
 use crate::control::learning::learning;
 use crate::control::teaching::editor;
 use crate::state::needs::needs;
+
+/// What stands below the ring: the sentence, the controls of time, and the next thing to try.
+#[component]
+pub(super) fn StageFoot() -> impl IntoView {
+    view! { <div class="stage-foot"><StageSentence /><Player /><NextStep is_on_stage=true /></div> }
+}
 
 /// The button that shows the other layout.
 #[component]
@@ -78,6 +92,11 @@ pub(super) fn start() {
         app().signals.needs.set(needed.get());
         // Canvases may have another size now.
         untrack(|| app().touch());
+    });
+    Effect::new(|| {
+        app().signals.layout.track();
+        app().signals.needs.track();
+        untrack(|| app().follow_layout());
     });
     browser::on(&browser::window(), "resize", || {
         app().touch();

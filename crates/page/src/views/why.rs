@@ -42,7 +42,7 @@ pub(crate) fn WhyNot() -> impl IntoView {
             .verdict
             .violation
             .as_ref()
-            .is_some_and(|(at, _)| *at <= now);
+            .is_some_and(|first| first.at <= now);
         why(&cluster, now, selected)
             .map(|why| if is_violated { why.after_violation() } else { why })
             .filter(|why| is_settled || !why.held || selected.is_some())
@@ -74,7 +74,7 @@ fn copies(copies: Vec<(NodeId, Copy)>) -> impl IntoView {
             Copy::Counted => ("counted", "has it on its disk, and the leader knows"),
             Copy::There => ("there", "has it, but the leader does not count this copy yet"),
             Copy::Missing => ("missing", "does not have it"),
-            Copy::Down => ("down", "is down"),
+            Copy::Down => ("down", "has crashed"),
         };
         view! { <i class=class role="img" data-word=words::copy(copy) aria-label=format!("{id} {means}")>{id.0.to_string()}</i> }
     };

@@ -63,15 +63,7 @@ fn every_claim_is_true_at_every_instant_of_every_card() {
         "NotInLeadersLog",
         "CommittedUnawares",
         "Elsewhere",
-        "AlsoWon",
         "Chosen",
-        "Kept",
-        "Lost",
-        "WonWhenAsked",
-        "Stuck",
-        "CaughtUp",
-        "Harmless",
-        "ShareTerm",
         "CatchesUp",
         "HandsOver",
     ]);
@@ -99,7 +91,6 @@ fn check_seeds(seeds: std::ops::Range<u64>) {
         "Unflushed",
         "Stood",
         "Split",
-        "Kept",
         "Joint",
         "WaitsForDown",
         "WaitsForSilent",
@@ -204,27 +195,4 @@ check: node 1 leads
     let mut findings = Findings::default();
     check_card("late replies", CARD, &mut findings);
     findings.conclude(&["MayFinish", "NothingNew", "Quorum"]);
-}
-
-#[test]
-fn the_hints_name_the_node_that_received_a_snapshot() {
-    let pushes: String = (0..55).map(|item| format!("do: push 1 {item}\n")).collect();
-    let card = format!(
-        "title: Far behind
-nodes: 3
-snapshots: 5
-step:
-do: start all
-do: fire the timer of node 1
-do: create_queue 7
-wait: the cluster agrees
-do: crash node 3
-{pushes}wait: node 1 has committed push 1 54
-do: start node 3
-wait: the cluster agrees
-"
-    );
-    let mut findings = Findings::default();
-    check_card("far behind", &card, &mut findings);
-    findings.conclude(&["GotSnapshot"]);
 }

@@ -5,3 +5,6 @@ mod claims;
 mod colours;
 mod situations;
 mod story;
+mod tab;
+mod told_runs;
+mod visits;

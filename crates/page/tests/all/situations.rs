@@ -1,64 +1,30 @@
 //! Situations of the gallery, step by step: a recorder plays them, and the page's state describes what it reports.
 
-use cluster::clock::{Clock, ClockSetting};
 use page::state::availability::availability;
-use page::state::cluster::Cluster;
-use page::state::panel::Panel;
 use page::state::variant::Variant;
-use page::state::verdict::{VerdictBadge, pills};
-use raft_core::{NodeId, Rules};
-use recorder::Recorder;
-use trace::protocol::{Bookmark, FromRecorder, LearnReport, LearnRequest, LessonFile, LessonView, ToRecorder};
+use raft_core::Rules;
+use trace::protocol::{Bookmark, LearnRequest, LessonFile, ToRecorder};
+
+use crate::tab::Tab;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/texts/en/lessons");
-const LIVE_NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
-/// The state of a page with an open situation.
-struct Learner {
-    recorder: Recorder,
-    panel: Panel,
-    lesson: LessonView,
-    /// The nodes of the situation, or `None` while the page shows the live cluster.
-    shown: Option<Cluster>,
-}
-
-impl Learner {
-    fn open(name: &str) -> Learner {
+impl Tab {
+    fn with_situation(name: &str) -> Tab {
         let file = LessonFile {
             name: name.to_owned(),
             text: std::fs::read_to_string(format!("{FOLDER}/{name}.txt")).unwrap(),
             translation: None,
         };
-        let mut learner = Learner {
-            recorder: Recorder::new(LIVE_NODES.to_vec(), Clock::new(ClockSetting::starting_at(0.0))),
-            panel: Panel::default(),
-            lesson: LessonView::default(),
-            shown: None,
-        };
+        let mut tab = Tab::new();
         // With reduced motion, a step shows its last instant at once.
-        learner.request(LearnRequest::ReduceMotion(true));
-        learner.request(LearnRequest::Open(file, Bookmark::default()));
-        learner
+        tab.request(LearnRequest::ReduceMotion(true));
+        tab.request(LearnRequest::Open(file, Bookmark::default()));
+        tab
     }
 
-    /// Sends a request to the recorder, and stores its reports.
     fn request(&mut self, request: LearnRequest) {
-        self.recorder.receive(ToRecorder::Learn(request));
-        while self.recorder.work(1 << 16) {}
-        self.recorder.frame(1.0);
-        for message in self.recorder.recording.take_out() {
-            match self.panel.update(message) {
-                Some(FromRecorder::Learn(LearnReport::Lesson(lesson))) => self.lesson = *lesson.unwrap_or_default(),
-                Some(FromRecorder::Shown(shown)) => {
-                    self.shown = shown.map(|shown| Cluster::at(*shown, &Cluster::new(LIVE_NODES)));
-                }
-                _ => {}
-            }
-        }
-    }
-
-    fn cluster(&self) -> &Cluster {
-        self.shown.as_ref().expect("the page shows the situation")
+        self.send(ToRecorder::Learn(request));
     }
 
     /// Asserts that the question or a caption of the step contains a text.
@@ -72,7 +38,7 @@ impl Learner {
 
 #[test]
 fn a_situation_grows_from_three_nodes_to_five() {
-    let mut learner = Learner::open("230-three-to-five");
+    let mut learner = Tab::with_situation("230-three-to-five");
     let variant = Variant {
         features: learner.lesson.features,
         rules: learner.panel.ablation.rules,
@@ -104,7 +70,7 @@ fn a_situation_grows_from_three_nodes_to_five() {
 
 #[test]
 fn a_real_bug_has_its_source_and_loses_its_rule_only_in_the_later_step() {
-    let mut learner = Learner::open("251-bug-etcd-stale-leader");
+    let mut learner = Tab::with_situation("251-bug-etcd-stale-leader");
     learner.reads("In 2014");
     assert_eq!(
         learner.lesson.about.source,
@@ -115,9 +81,6 @@ fn a_real_bug_has_its_source_and_loses_its_rule_only_in_the_later_step() {
     learner.request(LearnRequest::Go(1));
     learner.reads("answered that it has 1");
     assert_ne!(learner.panel.ablation.rules, Rules::default());
-    let badges = pills(&learner.panel.verdict);
-    assert!(
-        matches!(&badges[..], [VerdictBadge::Broken { what, .. }] if what.contains("Linearizable violated")),
-        "{badges:?}"
-    );
+    let verdict = learner.verdict();
+    assert!(verdict.starts_with("✗ Linearizable violated"), "{verdict}");
 }

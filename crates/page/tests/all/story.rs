@@ -1,9 +1,12 @@
 //! Holds the story against simulated clusters. `STORY_SEEDS=200..5000` tries other seeds.
 
+mod cut;
 mod golden;
 mod oracle;
+mod reading;
 mod slow_motion;
 mod stage;
+mod together;
 mod truth;
 
 use std::collections::BTreeSet;
@@ -13,7 +16,7 @@ use ftqueue::{Label, Operation, QueueId, Read, Write};
 use page::state::cluster::{Cluster, Node};
 use page::state::members::longest_timeout;
 use page::state::recovery::reported_loss;
-use page::state::story::{Deed, Episode, Headline, SENTENCES_MAX, Statement, Suggestion, headline};
+use page::state::story::{Claim, Deed, Episode, Headline, SENTENCES_MAX, Sentence, Suggestion, headline};
 use raft_core::{Change, Duration, Feature, Features, NodeId, Rule, Standing};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
@@ -21,29 +24,15 @@ use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
 use translation::{Catalogue, Translator};
 
 use golden::{calm, follow};
-use stage::{Sight, Stage, isolation, kind, repair, start_all};
+use stage::{Sight, Stage, isolation, kind, repair, split, start_all};
 
 const SECONDS: u32 = 6;
 
 /// The kinds of claims that the seeds cannot reach. Other tests here have them.
-const NOT_DRAWN: [&str; 1] = ["Unseen"];
-/// The first sentence with one of these words must explain it.
-const EXPLAINED: [&str; 12] = [
-    "leader",
-    "heartbeat",
-    "timer",
-    "round",
-    "vote",
-    "term",
-    "majority",
-    "log",
-    "entry",
-    "commit",
-    "snapshot",
-    "learner",
-];
+const NOT_DRAWN: [&str; 3] = ["Redirects", "Retried", "Unseen"];
 /// No text may have one of these.
-const BANNED: [&str; 9] = [
+const BANNED: [&str; 10] = [
+    "trial",
     "no-op",
     "session",
     "match",
@@ -180,6 +169,9 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
     if seed.is_multiple_of(4) && !stage.is_wrecked() {
         bring_back_a_node(&mut stage, &mut dice, timeout);
     }
+    if seed % 2 == 1 && !stage.is_wrecked() {
+        call_at_a_cut(&mut stage, &mut dice, timeout);
+    }
     let mut errors = std::mem::take(&mut stage.errors);
     errors.extend(faults_of_form(stage.story.episodes()));
     errors.truncate(3);
@@ -201,8 +193,7 @@ fn await_ending(stage: &mut Stage, configured: Duration) {
 /// Reports whether the story has last said that the cluster waits for a recovery, and the page still offers it.
 fn awaits_recovery(stage: &Stage) -> bool {
     let last = stage.story.episodes().last().and_then(|last| last.sentences.last());
-    last.is_some_and(|told| matches!(told.claim.statement, Statement::LacksData { .. }))
-        && reported_loss(&stage.cluster).is_some()
+    last.is_some_and(|told| matches!(told.claim, Claim::LacksData { .. })) && reported_loss(&stage.cluster).is_some()
 }
 
 /// Cuts a node off from a mended cluster, and brings it back. Random deeds hardly ever do just that.
@@ -226,29 +217,41 @@ fn bring_back_a_node(stage: &mut Stage, dice: &mut Dice, timeout: Duration) {
     }
 }
 
-/// Returns what is wrong with the lengths of episodes, and with their explanations.
+/// Cuts a mended cluster in two, calls on both sides, and repairs it.
+fn call_at_a_cut(stage: &mut Stage, dice: &mut Dice, timeout: Duration) {
+    for mend in [start_all, repair] {
+        stage.act(mend(&stage.cluster));
+        await_ending(stage, timeout);
+    }
+    let mut side = stage.cluster.members();
+    side.retain(|_| dice.below(2) == 0);
+    stage.act(split(&stage.cluster, &side));
+    for item in 1_000..1_003 {
+        let leader = stage.cluster.leader().map(|leader| leader.id);
+        stage.beside = leader.filter(|_| item == 1_000).or(dice.node(&stage.cluster, |_| true));
+        stage.act([Deed::Call(Operation::Write(Write::Push { qid: QueueId(1), item }))]);
+        if dice.below(3) > 0 {
+            await_ending(stage, timeout);
+        }
+    }
+    stage.act(repair(&stage.cluster));
+    await_ending(stage, timeout);
+}
+
+/// Returns what is wrong with the lengths of episodes and sentences, and with the nodes that these light.
 fn faults_of_form(episodes: &[Episode]) -> Vec<String> {
     let too_long = episodes.iter().filter(|episode| episode.sentences.len() > 6);
     let mut errors: Vec<String> = too_long.map(|episode| format!("too long: {episode:?}")).collect();
-    // The first screen has no room for explanations, and its one sentence needs none.
-    let claims = episodes
-        .iter()
-        .flat_map(|episode| &episode.sentences)
-        .map(|sentence| &sentence.claim);
-    let told = claims.filter(|claim| !matches!(claim.statement, Statement::Elected { .. }));
-    let text = told.map(|claim| claim.to_string() + " ").collect::<String>();
-    let words: Vec<&str> = text.split(' ').collect();
-    for word in EXPLAINED {
-        let uses = words.windows(2).filter(|pair| pair[0].to_lowercase().starts_with(word));
-        let explained: Vec<bool> = uses.map(|pair| pair[1].starts_with('(')).collect();
-        if explained
-            .iter()
-            .enumerate()
-            .any(|(position, is_explained)| *is_explained != (position == 0))
+    for Sentence { claim, .. } in episodes.iter().flat_map(|episode| &episode.sentences) {
+        let text = claim.to_string();
+        if text.split(' ').count() > 16 || text.contains('(') {
+            errors.push(format!("hard to read: {text}"));
+        }
+        if claim
+            .actor()
+            .map_or(text.contains("Node "), |id| !text.contains(&id.to_string()))
         {
-            errors.push(format!(
-                "“{word}” must be explained at its first use, and only there: {text}"
-            ));
+            errors.push(format!("{:?} is lit for: {text}", claim.actor()));
         }
     }
     errors
@@ -291,8 +294,8 @@ fn every_claim_is_true_whatever_a_person_and_the_faults_do() {
     );
     check_texts(&texts);
 
-    let source = include_str!("../../src/state/story/claim.rs")
-        .split_once("pub enum Statement")
+    let source = include_str!("../../../story/src/episodes/claim.rs")
+        .split_once("pub enum Claim")
         .unwrap()
         .1;
     let variants = source.lines().filter_map(|line| line.strip_prefix("    "));
@@ -378,15 +381,13 @@ fn nodes_that_start_are_not_a_lost_majority() {
 }
 
 #[test]
-fn a_rollback_drops_later_sentences_and_their_explanations() {
+fn a_rollback_drops_later_sentences() {
     let scenario = calm(5, Features::default());
     let mut stage = Stage::new(&scenario, Sight::default());
     stage.run(Duration::from_millis(1_000));
     let crash = Suggestion::CrashLeader(stage.cluster.leader().unwrap().id);
     follow(&mut stage, &crash);
     let whole = stage.story.episodes().to_vec();
-    let timeout = whole[1].sentences[1].clone();
-    assert!(timeout.claim.to_string().contains("timer ("), "{timeout:?}");
 
     stage.story.roll_back(whole[1].began);
     let kept = stage.story.episodes();

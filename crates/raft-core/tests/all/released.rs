@@ -18,3 +18,12 @@ mod e1f0757 {
         main().unwrap();
     }
 }
+
+mod fd78344a {
+    include!("../../../../tests/released/fd78344a/programs/raft_core.rs");
+
+    #[test]
+    fn the_program_for_release_fd78344a_runs() {
+        main().unwrap();
+    }
+}

@@ -25,7 +25,7 @@ pub fn broken_run(rule: Rule, mut goes_on: impl FnMut(Effort) -> bool) -> Result
     let (scenario, violation, way) = found.ok_or("No run is known that violates a guarantee without this rule.")?;
     Ok(BrokenRun {
         rule,
-        guarantee: violation.property.name().to_owned(),
+        guarantee: violation.guarantee,
         at: violation.at,
         way,
         file: sim::file::write(&scenario)?,

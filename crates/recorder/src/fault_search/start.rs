@@ -1,7 +1,7 @@
 //! What all futures of a search share: their first instant and their goal.
 
 use ftqueue::{Answer, Operation};
-use lessons::{Condition, Past};
+use lessons::{Condition, Input, Past};
 use netem::LinkSettings;
 use raft_core::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
@@ -53,27 +53,15 @@ pub(crate) struct Goal {
 impl Goal {
     /// Parses a sentence, or returns what is wrong with it.
     pub(crate) fn parse(text: &str) -> Result<Goal, String> {
-        let lower = text.to_lowercase();
+        let condition: Condition = text.parse()?;
         Ok(Goal {
-            condition: text.parse()?,
-            needs_checkers: lower.contains("guarantee"),
-            needs_every_instant: lower.contains("flight") || lower.contains("time"),
-            needs_earlier_writes: lower.contains("lost"),
-            nodes: named_nodes(&lower),
+            needs_checkers: condition.reads(Input::Verdict),
+            needs_every_instant: condition.reads(Input::EveryInstant),
+            needs_earlier_writes: condition.reads(Input::AnsweredWrites),
+            nodes: condition.node_numbers(),
+            condition,
         })
     }
-}
-
-/// Returns the numbers that follow the word "node" or "nodes".
-fn named_nodes(sentence: &str) -> Vec<i64> {
-    let (mut nodes, mut follows_node) = (Vec::new(), false);
-    for word in sentence.replace([',', '.'], " ").split_whitespace() {
-        match word.parse() {
-            Ok(number) if follows_node => nodes.push(number),
-            _ => follows_node = matches!(word, "node" | "nodes"),
-        }
-    }
-    nodes
 }
 
 /// A [`Start`] from which worlds can be created.

@@ -235,7 +235,7 @@ async fn runs_of(bytes: Vec<u8>, name: &str, room: usize, yielder: &Yielder) -> 
     let failed = judged.and_then(|judged| judged.violation.as_ref());
     Ok(OpenedRuns {
         // The page shows where the run fails.
-        at: failed.map_or(Instant(0), |(at, _)| *at),
+        at: failed.map_or(Instant(0), |violation| violation.at),
         runs: vec![run],
         saved: None,
         is_cut: false,

@@ -170,7 +170,7 @@ impl ReplayedRun {
     /// Returns the violated guarantee, if there is one.
     pub fn violations(&self) -> Vec<String> {
         let verdict = self.recording.verdict();
-        verdict.violation.into_iter().map(|(_, text)| text).collect()
+        verdict.violation.iter().map(ToString::to_string).collect()
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! All actions go into the challenge's own run, which is built again after each.
 
-use lessons::{ActionKind, Simulation, count_actions, judge_attempt};
+use lessons::{Simulation, count_actions, judge_attempt};
 use netem::LinkSettings;
 use raft_core::{Duration, Instant};
 use trace::UserAction;
@@ -119,9 +119,7 @@ impl Learning {
             actions,
             par: open.par,
             refusal: None,
-            allows_members: allowed.clone().any(|kind| *kind == ActionKind::Members),
-            allows_extensions: allowed.clone().any(|kind| *kind == ActionKind::Extensions),
-            allowed: allowed.map(|kind| kind.text().to_owned()).collect(),
+            allowed: allowed.copied().collect(),
             can_undo: actions > 0 || !open.earlier_attempts.is_empty(),
         });
         open.judged_until = Some(end);

@@ -89,13 +89,7 @@ fn up_to(actions: &[(Instant, UserAction)], last: Instant) -> &[(Instant, UserAc
     &actions[..actions.partition_point(|(at, _)| *at <= last)]
 }
 
-pub(super) fn scripted_run(
-    start: &Run,
-    id: RunId,
-    lesson: &Lesson,
-    actions: &[(Instant, UserAction)],
-    end: Instant,
-) -> Run {
+fn scripted_run(start: &Run, id: RunId, lesson: &Lesson, actions: &[(Instant, UserAction)], end: Instant) -> Run {
     let mut run = Run::branch(
         start,
         id,

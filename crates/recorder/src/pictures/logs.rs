@@ -101,7 +101,7 @@ impl LogTable {
             let role = if *runs {
                 view.role.to_string()
             } else {
-                "down".to_owned()
+                "crashed".to_owned()
             };
             let state = translator.text(&format!("{role} · {}", view.term));
             surface.text(Pen::new(&palette.dim), &state, 10.0, y + 28.0);

@@ -2,7 +2,8 @@
 
 use cluster::node::Node;
 use raft_core::{Instant, Rule, Rules};
-use trace::protocol::{Ablation, LIVE, RunId};
+use sim::check::Violation;
+use trace::protocol::{Ablation, LIVE, ReportedViolation, RunId};
 use trace::rules::{self, title, titles};
 use trace::tape::ClusterAt;
 
@@ -75,19 +76,17 @@ impl Run {
         [name.strip_suffix(&ending).unwrap_or(name), &ending].concat()
     }
 
-    /// Returns the instant of the first violation, and the name of the guarantee.
-    pub(crate) fn first_violation(&self) -> Option<(Instant, String)> {
-        if let Some(judged) = &self.judged_elsewhere {
-            let (at, text) = judged.violation.as_ref()?;
-            return Some((*at, text.split(" violated").next()?.to_owned()));
+    /// Returns the first violation.
+    pub(crate) fn first_violation(&self) -> Option<ReportedViolation> {
+        match &self.judged_elsewhere {
+            Some(judged) => judged.violation.clone(),
+            None => self.checked_run.report().violations.first().map(Violation::reported),
         }
-        let violation = self.checked_run.report().violations.into_iter().next()?;
-        Some((violation.at, violation.property.name().to_owned()))
     }
 
     /// Returns the instant of the first violation, if a rule was off or a node was altered before it.
     fn provoked_violation(&self) -> Option<Instant> {
-        let (at, _) = (!self.marks().is_empty()).then(|| self.first_violation())??;
+        let at = (!self.marks().is_empty()).then(|| self.first_violation())??.at;
         (self.is_altered(at) || !self.rules_off(at).is_empty()).then_some(at)
     }
 
@@ -174,6 +173,8 @@ impl Recording {
         change(self, filter);
         // In a challenge, the next action is often meant for the same instant.
         let moves = is_first && !filter.protects(self.view.run);
+        // A story leads to the violation by itself.
+        let moves = moves && !self.stories.are_wanted;
         self.violation_watch.acted = moves.then_some((self.view.run, self.view.at));
         self.violation_watch.since_ms = None;
     }

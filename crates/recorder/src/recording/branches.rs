@@ -36,6 +36,12 @@ impl Recording {
     /// Acts on the selected message, and explains its new fate.
     pub(crate) fn alter_message(&mut self, action: MessageAction, filter: &mut dyn ActionFilter) {
         let Some((to, message)) = self.view.grabbed else { return };
+        if self.view.scripted.contains(&message) {
+            return self.notify(
+                "This run follows a script, so its messages cannot be changed. Act on a node to start a branch."
+                    .to_owned(),
+            );
+        }
         let act = UserAction::AlterMessage { to, message, action };
         self.act_on_node(to, ToNode::AlterMessage { message, action }, act, filter);
         let Some(Subject::Flight(chosen)) = self.timeline.scene.chosen else {
@@ -98,6 +104,7 @@ impl Recording {
         };
         let Some(run) = self.runs.get_mut(&id) else { return };
         run.act(act);
+        run.is_acted_on = true;
         run.extend(at + GOES_ON);
         (self.view.run, self.view.at) = (id, Some(at));
         self.keep_playing();
@@ -139,6 +146,7 @@ impl Recording {
             rebuilt.name = std::mem::take(&mut run.name);
             rebuilt.notes = std::mem::take(&mut run.notes);
             rebuilt.branched_from = run.branched_from;
+            rebuilt.is_acted_on = true;
             *run = rebuilt;
         }
         self.view.is_stale = true;
@@ -157,8 +165,11 @@ impl Recording {
         let branch = RunId(self.next_run);
         let seed = at.0 ^ (u64::from(branch.0) << 48);
         let frames = parent.checked_run.tape.frames_in_flight(at);
-        let mut run = Run::branch(parent, branch, at, frames, Some(parent.in_progress(at)), seed);
+        let in_progress = parent.in_progress(at);
+        let confinements = self.confinements(parent, at, &in_progress.calls);
+        let mut run = Run::branch(parent, branch, at, frames, Some(in_progress), seed);
         run.extend(at);
+        confinements.iter().for_each(|act| run.act(act));
         self.next_run += 1;
         self.runs.insert(branch, run);
         Some(branch)

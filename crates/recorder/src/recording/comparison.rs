@@ -155,11 +155,12 @@ fn guarantees(here: &Run, there: &Run) -> Option<String> {
     if here.marks().is_empty() && there.marks().is_empty() || !is_judged(here) || !is_judged(there) {
         return None;
     }
-    Some(match (here.first_violation(), there.first_violation()) {
+    let violated = |run: &Run| run.first_violation().map(|first| first.guarantee.name());
+    Some(match (violated(here), violated(there)) {
         (None, None) => "both runs keep all guarantees".to_owned(),
-        (Some((_, upper)), None) => format!("the upper run violates {upper}; the lower run keeps all guarantees"),
-        (None, Some((_, lower))) => format!("the upper run keeps all guarantees; the lower run violates {lower}"),
-        (Some((_, upper)), Some((_, lower))) => {
+        (Some(upper), None) => format!("the upper run violates {upper}; the lower run keeps all guarantees"),
+        (None, Some(lower)) => format!("the upper run keeps all guarantees; the lower run violates {lower}"),
+        (Some(upper), Some(lower)) => {
             format!("the upper run violates {upper}; the lower run violates {lower}")
         }
     })

@@ -3,7 +3,7 @@
 //! Each of these parts is sent only when it has changed.
 
 use cluster::Epoch;
-use cluster::protocol::Arriving;
+use cluster::protocol::{Arriving, MessageId};
 use raft_core::{Instant, NodeId, Rules};
 use trace::UserAction;
 use trace::protocol::{
@@ -14,6 +14,7 @@ use trace::protocol::{
 use super::Recording;
 use crate::run::Run;
 use crate::shown_nodes;
+use crate::verdict::violating_steps;
 
 /// The most client calls that the console lists of a branch or an opened run.
 const CALLS_SHOWN_MAX: usize = 3;
@@ -27,7 +28,9 @@ pub(crate) struct View {
     /// The run that the shown one is compared with.
     pub(crate) compared: Option<RunId>,
     /// The selected message and its receiver.
-    pub(super) grabbed: Option<(NodeId, cluster::protocol::MessageId)>,
+    pub(super) grabbed: Option<(NodeId, MessageId)>,
+    /// The shown messages that a move of the scenario delivers. No node has them yet, so no action reaches them.
+    pub(super) scripted: Vec<MessageId>,
     /// The shown instant as the page got it; `None` for the present of the live run.
     pub(super) shown: Option<Shown>,
     /// The nodes that were shown before, to list what has changed since.
@@ -121,16 +124,7 @@ impl Recording {
                     .flat_map(|node| node.arriving().map(|arriving| (node.view().id, arriving)))
                     .collect();
                 // A receiver reports a message only when time continues; its sender has already reported it.
-                let sent = live.event_index.on_the_way(self.now).map(|flight| {
-                    let arriving = Arriving {
-                        message: flight.id,
-                        sent: flight.sent,
-                        arrives: flight.ends,
-                        summary: flight.summary,
-                    };
-                    (flight.to, arriving)
-                });
-                for (to, arriving) in sent {
+                for (to, arriving) in sent_messages(live, self.now) {
                     if known.iter().all(|(_, other)| other.message != arriving.message) {
                         known.push((to, arriving));
                     }
@@ -177,13 +171,15 @@ impl Recording {
         let judgement = run.checked_run.report();
         let violation = judgement.violations.first().filter(|first| !run.hides(first.at));
         let wrong_step = judgement.wrong_step.filter(|step| !run.hides(step.at));
+        let worse_vote = judgement.worse_vote.filter(|vote| !run.hides(vote.at));
         // Before the live run starts and commits an entry, there is nothing to check.
         let is_behind = run.id == LIVE && run.checked_run.has_started() && judgement.committed.0 > 0;
         let behind_us = self.now.since(run.checked_run.tape.reached()).0;
         Verdict {
             unjudged: (judgement.unjudged)
                 .or_else(|| run.why_data_may_be_lost().filter(|_| judgement.violations.is_empty())),
-            violation: violation.map(|violation| (violation.at, violation.to_string())),
+            violation: violation.map(|violation| violation.reported()),
+            violating_steps: violating_steps(worse_vote.as_ref(), violation),
             wrong_step: wrong_step.map(|step| (step.at, step.to_string())),
             lost_write: judgement.lost_write,
             cause: judgement.cause,
@@ -232,6 +228,7 @@ impl Recording {
 
     /// Rebuilds the shown instant and sends it to the page.
     pub(super) fn send_shown(&mut self) {
+        self.view.scripted.clear();
         let (run, at) = self.shown();
         let end = self.end_of(run);
         if run.id == LIVE && self.view.at.is_none() {
@@ -274,7 +271,9 @@ impl Recording {
                 node.cut = cuts.cut_from(node.id, moment.at);
             }
         }
+        let scripted = add_scripted_messages(self.run_at(run, at), &mut shown);
         self.view.rules = self.rules_at(run, &moment);
+        self.view.scripted = scripted;
         self.view.comparison = self.comparison(at, &shown.nodes);
         self.timeline.show(Some(at), end);
         // An incomplete instant is shown again. It must not become the previous one of itself.
@@ -284,4 +283,34 @@ impl Recording {
         self.view.shown = Some(shown.clone());
         self.out.push(FromRecorder::Shown(Some(Box::new(shown))));
     }
+}
+
+/// Returns the messages that are in flight according to their senders, each with its receiver.
+fn sent_messages(run: &Run, at: Instant) -> impl Iterator<Item = (NodeId, Arriving)> {
+    run.event_index.on_the_way(at).map(|flight| {
+        let arriving = Arriving {
+            message: flight.id,
+            sent: flight.sent,
+            arrives: flight.ends,
+            summary: flight.summary,
+        };
+        (flight.to, arriving)
+    })
+}
+
+/// Adds the messages that the simulator holds for a later move of the scenario, and returns them.
+fn add_scripted_messages(run: &Run, shown: &mut Shown) -> Vec<MessageId> {
+    let mut added = Vec::new();
+    if run.scenario.as_ref().is_some_and(|scenario| !scenario.moves.is_empty()) {
+        for (to, arriving) in sent_messages(run, shown.at) {
+            let lacks_it = |node: &&mut ShownNode| {
+                node.id == to && node.arriving.iter().all(|known| known.message != arriving.message)
+            };
+            if let Some(receiver) = shown.nodes.iter_mut().find(lacks_it) {
+                receiver.arriving.push(arriving);
+                added.push(arriving.message);
+            }
+        }
+    }
+    added
 }

@@ -1,9 +1,9 @@
 //! Replays parts of runs to get their events.
 
 use raft_core::Instant;
-use trace::RunEvent;
+use trace::{ClientEvent, RunEvent};
 
-use super::Run;
+use super::{ExternalEvent, Run};
 use crate::event_stream::{EventStream, Section, Source, TapeReplay};
 use crate::task::{self, Yielder};
 
@@ -33,6 +33,18 @@ impl Run {
         let off_tape = off_tape.filter_map(|(at, what)| Some(RunEvent { at, what: what.what()? }));
         let reader = self.checked_run.tape.reader(from, until);
         Source::Tape(Box::new(TapeReplay::new(&members, reader, off_tape.collect())))
+    }
+
+    /// Returns the events of all client calls, also those of a scenario, each with its client.
+    pub(crate) fn all_client_events(&self) -> impl Iterator<Item = (Instant, u16, ClientEvent)> {
+        let events = self.off_tape.iter().chain(self.scenario_calls.iter());
+        events.filter_map(|(at, what)| what.client_event().map(|(client, event)| (at, client, event)))
+    }
+
+    /// Returns the instants at which a branch was recovered.
+    pub(crate) fn recoveries(&self) -> impl Iterator<Item = Instant> {
+        let events = self.off_tape.iter();
+        events.filter_map(|(at, what)| matches!(what, ExternalEvent::Recovered(_)).then_some(at))
     }
 
     /// Returns the events at one instant. It replays only the tape, which is fast.

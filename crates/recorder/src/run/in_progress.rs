@@ -83,7 +83,10 @@ impl Run {
         }
         for (when, act) in branch.acts.iter().filter(|(when, _)| *when <= at) {
             match act {
-                UserAction::Submit(operation) | UserAction::Simulate(SimulatedFault::SubmitTo(_, operation)) => {
+                UserAction::Submit(operation)
+                | UserAction::Simulate(
+                    SimulatedFault::SubmitTo(_, operation) | SimulatedFault::SubmitBeside(_, operation),
+                ) => {
                     submitted.push(operation);
                 }
                 UserAction::Simulate(SimulatedFault::GiveUp) => (submitted, since) = (Vec::new(), *when),

@@ -78,7 +78,7 @@ fn future_start(recording: &Recording, goal: &str) -> Result<FutureStart, String
         violation: recording
             .verdict()
             .violation
-            .and_then(|(since, text)| (since <= at).then_some(text)),
+            .and_then(|first| (first.at <= at).then(|| first.to_string())),
     });
     if state.len() > STATE_BYTES_MAX {
         return Err("The logs and queues are too large for a search. Choose an earlier instant.".to_owned());

@@ -1,7 +1,7 @@
 //! Names the rule that would have prevented a violation. If several rules were off, the run is repeated with each of them on in turn.
 
 use raft_core::{Instant, Rule};
-use trace::protocol::RunId;
+use trace::protocol::{ReportedViolation, RunId};
 
 use super::Searches;
 use super::schedule::{Schedule, repeat, schedule_of};
@@ -19,7 +19,7 @@ pub(super) struct Search {
     /// The current trial.
     task: Option<Task<Vec<Run>>>,
     /// The violation of the first trial.
-    repeated: Option<(Instant, String)>,
+    repeated: Option<ReportedViolation>,
     preventing: Vec<Rule>,
 }
 
@@ -66,14 +66,14 @@ fn continue_trial(recording: &Recording, search: &mut Search) -> Option<()> {
     search.trials.pop();
     let found = runs.last()?.first_violation();
     if let Some(rule) = restored {
-        let (at, guarantee) = search.repeated.as_ref()?;
+        let repeated = search.repeated.as_ref()?;
         // The rules that are still off can violate another guarantee later.
-        if found.is_none_or(|(when, other)| when > *at && other != *guarantee) {
+        if found.is_none_or(|other| other.at > repeated.at && other.guarantee != repeated.guarantee) {
             search.preventing.push(rule);
         }
     } else {
-        let (_, guarantee) = recording.run_shown().first_violation()?;
-        search.repeated = Some(found.filter(|(_, same)| *same == guarantee)?);
+        let guarantee = recording.run_shown().first_violation()?.guarantee;
+        search.repeated = Some(found.filter(|same| same.guarantee == guarantee)?);
     }
     Some(())
 }

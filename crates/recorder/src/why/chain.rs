@@ -199,7 +199,7 @@ impl<'a> Chain<'a> {
     /// Explains the verdict on the whole run.
     fn verdict(&mut self, at: Instant) {
         let verdict = self.recording.verdict();
-        let Some((violated, text)) = verdict.violation else {
+        let Some((violated, text)) = verdict.violation.map(|first| (first.at, first.to_string())) else {
             match verdict.unjudged {
                 Some(why) => self.add(at, Claim::Checkers(why)),
                 None => self.add(at, Claim::Held(verdict.committed, verdict.judged)),

@@ -17,7 +17,7 @@ pub(super) type Changes = (Option<Instant>, Option<Instant>);
 pub(super) fn around(recording: &Recording, topic: &Topic, at: Instant) -> Changes {
     let index = &recording.run_shown().event_index;
     let id = match topic {
-        Topic::Verdict => return nearest(recording.verdict().violation.map(|(at, _)| at), at),
+        Topic::Verdict => return nearest(recording.verdict().violation.map(|first| first.at), at),
         Topic::Call(..) => return (None, None),
         _ => topic.node().or(index.leader(at).map(|(_, leader)| leader)),
     };

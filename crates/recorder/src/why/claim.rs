@@ -71,8 +71,8 @@ pub enum Claim {
     Voted(NodeId, NodeId, Term),
     /// The node caught up after the loss of its disk, and counts its vote in a term as given to this leader.
     SpentVote(NodeId, NodeId, Term),
-    /// The node won a term with these votes.
-    Won(NodeId, Term, Vec<NodeId>),
+    /// The node won a term with these votes, of so many voters.
+    Won(NodeId, Term, Vec<NodeId>, usize),
     /// The node learned that another one leads a term.
     Follows(NodeId, NodeId, Term),
     /// The node took a term from the message of another one.

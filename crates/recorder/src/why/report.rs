@@ -49,7 +49,7 @@ fn cause(link: &Link) -> Cause {
                 Claim::Learned(..),
             ) => format!("committed up to {leader_commit}"),
             (MessageSummary::Heartbeat { .. }, _) => "heartbeat".to_owned(),
-            (summary, _) => summary.label(),
+            (summary, _) => trace::message_words::in_election(&summary).map_or_else(|| summary.label(), str::to_owned),
         },
     });
     Cause {
@@ -69,7 +69,7 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
         return match *topic {
             Topic::Leads(_) => format!("Why does {id} not lead?"),
             Topic::Item(_, _, item) => format!("Why is item {item} not on {id}?"),
-            _ => format!("Why is {id} down?"),
+            _ => format!("Why does {id} not run?"),
         };
     };
     let view = node.view();

@@ -161,7 +161,7 @@ impl FromStr for Topic {
             None if words.has(&["timer", "timeout"]) => Topic::Timer(node()?),
             None if words.has(&["lead", "leads", "leader"]) => Topic::Leads(node()?),
             None if words.has(&["term"]) => Topic::Term(node()?),
-            None if words.has(&["role", "follower", "candidate", "down"]) => Topic::Role(node()?),
+            None if words.has(&["role", "follower", "candidate", "crashed", "run", "down"]) => Topic::Role(node()?),
             None => return Err(unknown()),
         })
     }

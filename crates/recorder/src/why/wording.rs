@@ -3,9 +3,9 @@
 use std::fmt::{self, Display, Formatter};
 
 use cluster::protocol::{MessageSummary, Reply};
-use raft_core::{Duration, NodeId};
-use trace::NonVoter;
+use raft_core::NodeId;
 use trace::protocol::milliseconds;
+use trace::{NonVoter, timer_ms};
 
 use super::claim::{Claim, Link, Phase};
 
@@ -13,10 +13,6 @@ use super::claim::{Claim, Link, Phase};
 fn numbers(nodes: &[NodeId]) -> String {
     let numbers: Vec<String> = nodes.iter().map(|node| node.0.to_string()).collect();
     numbers.join(", ")
-}
-
-fn whole_ms(duration: Duration) -> u64 {
-    duration.0.saturating_add(500) / 1_000
 }
 
 impl Display for Link {
@@ -33,14 +29,11 @@ impl Display for Link {
                 write!(
                     f,
                     "A heartbeat of {leader} restarted the timer of {node}, with {} ms.",
-                    whole_ms(*timeout)
+                    timer_ms(*timeout)
                 )
             }
             (Claim::Stood(node, term), Some(MessageSummary::TimeoutNow { .. })) => {
-                write!(
-                    f,
-                    "The leader asked {node} to take over, so it started the election for {term}."
-                )
+                write!(f, "The leader asked {node} to take over, so it started {term}.")
             }
             (claim, _) => claim.fmt(f),
         }
@@ -60,7 +53,7 @@ impl Display for Claim {
                 write!(
                     f,
                     "{node} heard no leader, and its election timer of {} ms ran out.",
-                    whole_ms(*timeout)
+                    timer_ms(*timeout)
                 )
             }
             Claim::TimerFired(node) => write!(f, "The election timer of {node} was ended by hand."),
@@ -70,13 +63,10 @@ impl Display for Claim {
 
             Claim::ReadFromDisk(node) => write!(f, "{node} found it on its disk when it started."),
             Claim::WonPreVote(node, term) => {
-                write!(
-                    f,
-                    "A majority said that it would vote for {node}, so it started the election for {term}."
-                )
+                write!(f, "{node} won the pre-vote, so it started {term}.")
             }
-            Claim::Stood(node, term) => write!(f, "{node} started the election for {term}, and voted for itself."),
-            Claim::AskedForPreVotes(node) => write!(f, "{node} asked the others whether they would vote for it."),
+            Claim::Stood(node, term) => write!(f, "{node} started {term}, and voted for itself."),
+            Claim::AskedForPreVotes(node) => write!(f, "{node} asked for pre-votes."),
             Claim::HandsOver(leader, to, reason) => write!(f, "{leader} began to hand over to {to}: {reason}"),
             Claim::Voted(node, candidate, term) => {
                 write!(f, "{candidate} asked for the vote of {node} in {term}, and got it.")
@@ -85,13 +75,18 @@ impl Display for Claim {
                 f,
                 "{node} may have voted in {term} before it lost its disk, so it counts its vote as given to {leader}."
             ),
-            Claim::Won(node, term, votes) if votes == &[*node] => write!(f, "{node} won {term} with its own vote."),
-            Claim::Won(node, term, votes) => write!(f, "{node} won {term} with the votes of Nodes {}.", numbers(votes)),
+            Claim::Won(node, term, votes, _) if votes == &[*node] => write!(f, "{node} won {term} with its own vote."),
+            Claim::Won(node, term, votes, all) => write!(
+                f,
+                "{node} won {term} with {} of {all} votes, from Nodes {}.",
+                votes.len(),
+                numbers(votes)
+            ),
             Claim::Follows(node, leader, term) => write!(f, "A message of {leader} showed {node} who leads {term}."),
             Claim::AdoptedTerm(node, from, term) => {
                 write!(
                     f,
-                    "A message of {from} had the higher {term}, so {node} entered it as a follower."
+                    "A message of {from} had the newer {term}, so {node} entered it as a follower."
                 )
             }
             Claim::BecameFollower(node, reason) => write!(f, "{node} became a follower: {reason}"),
@@ -100,10 +95,10 @@ impl Display for Claim {
                 write!(
                     f,
                     "A message of {leader} restarted the timer of {node}, with {} ms.",
-                    whole_ms(*timeout)
+                    timer_ms(*timeout)
                 )
             }
-            Claim::TimerSet(node, timeout) => write!(f, "{node} set its election timer to {} ms.", whole_ms(*timeout)),
+            Claim::TimerSet(node, timeout) => write!(f, "{node} set its election timer to {} ms.", timer_ms(*timeout)),
             Claim::HeartbeatTimer(node) => {
                 write!(f, "{node} leads, so its timer only tells it when to send heartbeats.")
             }
@@ -205,7 +200,7 @@ impl Display for Claim {
                 write!(
                     f,
                     "{node} starts an election only when its timer runs out, in {} ms.",
-                    whole_ms(*left)
+                    timer_ms(*left)
                 )
             }
             Claim::LacksVotes(node, votes, voters) => {

@@ -99,8 +99,9 @@ fn a_cut_log_loses_a_committed_entry_and_the_page_goes_to_the_violation() {
     }
     assert_clean(&mut page);
     page.act(alter(Alteration::CutLog(NodeId(2), LAST.prev())));
-    let (at, text) = verdict(&mut page).violation.expect("a violation");
-    assert!(text.starts_with("Leader Completeness"), "{text}");
+    let violation = verdict(&mut page).violation.expect("a violation");
+    assert_eq!(violation.guarantee, trace::Guarantee::LeaderCompleteness, "{violation}");
+    let at = violation.at;
     assert_eq!(
         crate::page::shown(&page.frame_at(5_000.0)).map(|shown| shown.at),
         Some(at)
@@ -251,12 +252,12 @@ fn with_all_logs_cut() -> Page {
 
 #[test]
 fn a_further_branch_remembers_what_was_committed_and_what_was_violated() {
-    let (violated, _) = verdict(&mut with_all_logs_cut()).violation.expect("a violation");
+    let violated = verdict(&mut with_all_logs_cut()).violation.expect("a violation").at;
     for us in [AT + 20_000, violated.0 + 100_000] {
         let mut page = with_all_logs_cut();
         page.look(us);
         assert_eq!(page.act(Crash(NodeId(3))).run.0, 2);
-        let (_, text) = verdict(&mut page).violation.expect("the push is gone here, too");
+        let text = verdict(&mut page).violation.expect("the push is gone here, too").detail;
         assert!(text.contains("without the committed entry 4"), "{text}");
     }
 }

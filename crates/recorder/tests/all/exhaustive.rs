@@ -32,8 +32,8 @@ fn assert_replays(run: BrokenRun) {
         FromRecorder::Verdict(verdict) => verdict.violation.clone(),
         _ => None,
     });
-    let (at, text) = violation.unwrap_or_else(|| panic!("{rule:?} violates nothing"));
-    assert!(at == run.at && text.starts_with(&run.guarantee), "{rule:?}: {text}");
+    let violation = violation.unwrap_or_else(|| panic!("{rule:?} violates nothing"));
+    assert_eq!((violation.at, violation.guarantee), (run.at, run.guarantee), "{rule:?}");
 }
 
 #[test]

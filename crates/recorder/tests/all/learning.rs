@@ -346,25 +346,6 @@ fn a_challenge_plays_what_an_action_caused_and_returns_to_its_instant() {
 }
 
 #[test]
-fn the_picture_of_a_challenge_does_not_depend_on_its_solution() {
-    let picture = |file: LessonFile| {
-        let mut page = Page::after(1);
-        page.receive(ToRecorder::Learn(LearnRequest::Describe(file)));
-        while page.work(1) {}
-        let mut said = page.recording.take_out().into_iter().rev();
-        said.find_map(|message| match message {
-            FromRecorder::Learn(LearnReport::Card(_, _, picture)) => Some(picture),
-            _ => None,
-        })
-    };
-    let (usual, mut other) = (file("erase-an-entry"), file("erase-an-entry"));
-    other.text = usual.text.replace("do: cut from boss to all", "do: crash boss");
-    assert_ne!(other.text, usual.text);
-    let usual = picture(usual).unwrap();
-    assert!(!usual.is_empty() && Some(usual) == picture(other));
-}
-
-#[test]
 fn the_heartbeat_that_tells_the_old_leader_who_leads_is_an_arrow() {
     let mut learner = Learner::open(file("when-the-leader-fails"), Bookmark::default());
     learner.wants(LearnRequest::Go(3));

@@ -254,7 +254,7 @@ fn an_election_says_why_each_other_node_did_not_win() {
     let voter = line(&mut page, "vote-grant").nodes[0];
     let left = status(&page.look(asked.0 - 1), voter).unwrap().deadline.since(asked);
     let said = account(&mut page, 4_900_000);
-    assert!(said.contains(&format!("{leader} was down.")), "{said}");
+    assert!(said.contains(&format!("{leader} had crashed.")), "{said}");
     assert!(
         said.contains(&format!("{voter} had {} of", left.0.div_ceil(1_000))),
         "{said}"
@@ -267,7 +267,7 @@ fn an_election_says_why_each_other_node_did_not_win() {
     page.act(UserAction::FireTimer(followers[1]));
     let said = account(&mut page, 4_900_000);
     assert!(
-        said.contains("of the 3 votes that it needed") && said.contains("it had voted for itself"),
+        said.contains("it needed 3 votes and got") && said.contains("it had voted for itself"),
         "{said}"
     );
 }

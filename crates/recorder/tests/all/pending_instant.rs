@@ -225,5 +225,5 @@ fn a_question_waits_for_an_announced_crash() {
     let Answer::Json(json) = answers(&page.frame_at(5_001.0)).remove(0).1 else {
         panic!("the question has an answer")
     };
-    assert!(String::from_utf8_lossy(&json).contains("Why is Node 1 down?"));
+    assert!(String::from_utf8_lossy(&json).contains("Why does Node 1 not run?"));
 }

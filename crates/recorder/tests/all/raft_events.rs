@@ -1,7 +1,7 @@
 //! Our own runs, written in the format raft-events and read back, must show the same as their replay.
 
 use observed::published::{Reader, Record};
-use observed::{Guarantee, Kind, Verdict};
+use observed::{Guarantee, Kind, Observable, Verdict};
 use recorder::{AnyRun, ReplayedRun};
 use sim::ablations::KnownRun;
 use sim::{Scenario, ScenarioOptions};
@@ -104,7 +104,9 @@ fn ablated_runs_get_the_same_verdicts() {
     for run in known.filter(|run| SHOWN.iter().any(|guarantee| guarantee.name() == run.guarantee)) {
         let runs = both(sim::file::write(&run.scenario()).unwrap());
         compare_nodes(&runs, run.rule.name());
-        let (ours, verdicts) = (broken(&runs[0]), runs[1].verdict());
+        let (mut ours, verdicts) = (broken(&runs[0]), runs[1].verdict());
+        // Our records do not have the logs of a vote.
+        ours.retain(|guarantee| *guarantee != Guarantee::NoVoteForAWorseLog);
         let theirs = verdicts.iter().find(|it| [it.guarantee] == ours[..]).unwrap();
         // The simulator knows which losses of data Raft survives. The format does not, so it only suspects the violation then.
         let is_excused = theirs.text.contains("may have lost its data") && theirs.finding.is_some();
@@ -121,7 +123,7 @@ fn ablated_runs_get_the_same_verdicts() {
 
 #[test]
 fn each_guarantee_offers_one_of_our_rules_by_its_title() {
-    for (name, title) in Guarantee::ALL.map(Guarantee::rule) {
+    for (name, title) in Observable::ALL.map(|it| it.rule) {
         let rule = raft_core::Rule::ALL.iter().find(|rule| rule.name() == name);
         assert_eq!(rule.map(|rule| trace::rules::title(*rule)), Some(title), "{name}");
     }

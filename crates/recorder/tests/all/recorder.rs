@@ -91,7 +91,10 @@ fn a_scenario_opens_on_its_failure() {
     let mut page = Page::new(3, 0);
     page.open("failure.ftq", file::write(&scenario).unwrap());
     assert_eq!(shown(&page.frame()).unwrap().at, violation.at);
-    assert!(page.panel_text().contains(violation.property.name()));
+    assert!(
+        page.panel_text()
+            .contains(&format!("guarantee: {:?}", violation.guarantee))
+    );
     // It is saved as a scenario, not as node inputs.
     let kept = page.make(ExportKind::File);
     assert!(kept.len() < 20_000, "{} bytes", kept.len());

@@ -107,7 +107,8 @@ fn log_of_the_page(entries: u64) -> Vec<Entry<Command>> {
 /// The file and the link were saved at the same instant, and `past.json` is what a script saw there.
 #[test]
 fn a_file_and_a_link_of_each_release_show_what_they_showed() {
-    let names = ["e68f273", "e1f0757"].map(|release| ["page-run.ftqr", "link.txt"].map(|name| (release, name)));
+    let releases = ["e68f273", "e1f0757", "fd78344a"];
+    let names = releases.map(|release| ["page-run.ftqr", "link.txt"].map(|name| (release, name)));
     for (release, name) in names.concat() {
         let shown = opened(|page| open(page, &format!("{release}/{name}")));
         let past = &saved_json(&format!("{release}/past.json"))["past"];

@@ -470,7 +470,7 @@ fn earlier_answers_are_checked_against_the_new_epoch() {
         then.save()
     };
     let panel = verdict_after_going_back(with_less);
-    assert!(panel.contains("Recovered Whole"), "{panel}");
+    assert!(panel.contains("guarantee: RecoveredWhole"), "{panel}");
 }
 
 /// It restores which members ran, which were paused and which links were cut.

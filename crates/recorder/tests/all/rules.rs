@@ -239,7 +239,7 @@ fn actions_of_one_click_share_an_instant_before_their_violation_is_shown() {
     }
     let at = shown(&settles(&mut page)).unwrap().at;
     assert!(at > Instant(500_000));
-    assert_eq!(part!(page, Verdict).violation.unwrap().0, at);
+    assert_eq!(part!(page, Verdict).violation.unwrap().at, at);
     page.look(501_000);
     page.act(UserAction::Crash(NodeId(3)));
     assert_eq!(shown(&settles(&mut page)), None);

@@ -148,7 +148,7 @@ fn a_branch_answers_its_question_and_hides_the_answer_until_then() {
         let view = learn(&mut page, LearnRequest::Answer(u32::from(old) - 1));
         assert_eq!(
             view.question.unwrap().reply.unwrap().facts,
-            [format!("Node {old} is down.")]
+            [format!("Node {old} has crashed.")]
         );
         assert_eq!(page.look(2_500_000).hash, draft.steps[1].anchor.1);
         assert!(page.make(ExportKind::Svg).len() > hidden.len());

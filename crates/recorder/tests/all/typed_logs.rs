@@ -1,8 +1,11 @@
 //! Runs for logs that a person has typed.
 
 use cluster::codec;
+use cluster::protocol::MessageAction;
 use raft_core::Role;
-use trace::protocol::{Answer, ExportKind, FromRecorder, LogCell, LogsReport, LogsRun, Question, Shown, ToRecorder};
+use trace::protocol::{
+    Answer, ExportKind, FromRecorder, LogCell, LogsReport, LogsRun, Question, Request, Shown, ToRecorder,
+};
 use translation::Translator;
 
 use crate::german::catalogue;
@@ -76,6 +79,21 @@ fn the_runs_for_figure_8_are_safe_and_have_links() {
         let said = ask(&mut page, Question::RunLogs(text.to_owned(), wanted));
         assert!(refusal(&said).unwrap().contains(why), "{said:?}");
     }
+}
+
+#[test]
+fn the_way_to_the_logs_shows_its_messages_in_flight_and_refuses_to_change_them() {
+    let mut page = Page::after(1);
+    let id = run(&mut page, FIGURE_8, LogsRun::History).run;
+    let in_flight = (5_000..100_000).step_by(10_000).find_map(|us| {
+        let mut nodes = page.look(us).nodes.into_iter();
+        nodes.find_map(|node| Some((node.id, *node.arriving.first()?)))
+    });
+    let (to, arriving) = in_flight.expect("a request for a vote is on its way");
+    page.wants(Request::Grab(to, arriving.message));
+    let said = page.wants(Request::AlterMessage(MessageAction::Drop));
+    assert!(notices(&said).concat().contains("follows a script"), "{said:?}");
+    assert_eq!(page.look(arriving.arrives.0).run, id);
 }
 
 #[test]

@@ -26,6 +26,38 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// The pause between attempts to reach a former member. It can come back, for example after a restore.
 const FORMER_PAUSE: Duration = Duration::from_secs(2);
 
+/// Why the clients cannot use a node.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) struct Outage {
+    pub(super) cause: Cause,
+    /// The reason, for a person.
+    pub(super) text: String,
+}
+
+/// The kinds of outages.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// The connection has failed, or the node has refused it.
+    NoConnection,
+    /// The node runs, but must not boot.
+    Waits,
+    /// The roster of the node contradicts the address book.
+    OtherHistory,
+}
+
+impl Cause {
+    fn with(self, text: impl Into<String>) -> Outage {
+        let text = text.into();
+        Outage { cause: self, text }
+    }
+}
+
+impl From<Refusal> for Outage {
+    fn from(Refusal(text): Refusal) -> Outage {
+        Cause::NoConnection.with(text)
+    }
+}
+
 /// An event of the network.
 pub(super) enum NetworkEvent {
     /// There is a further node, with this queue of requests. Sent before all other events of the node.
@@ -33,7 +65,7 @@ pub(super) enum NetworkEvent {
     /// A node can be reached.
     Connected(NodeId),
     /// A node cannot be reached, with the reason. Sent after each failed attempt.
-    Disconnected(NodeId, Refusal),
+    Disconnected(NodeId, Outage),
     /// A connected node reports why it cannot serve, or that it can again.
     Obstacle(NodeId, Option<String>),
     /// A message from a node.
@@ -83,7 +115,7 @@ async fn keep_connected(
                     None => return,
                 }
             }
-            Err(why) => why,
+            Err(why) => why.into(),
         };
         if requests.is_closed() || !handle(NetworkEvent::Disconnected(node, ended)) {
             return;
@@ -104,7 +136,7 @@ async fn exchange_messages(
     greeting: &Greeting,
     requests: &mut Receiver<(RequestId, Request)>,
     handle: &impl Fn(NetworkEvent) -> bool,
-) -> Option<Refusal> {
+) -> Option<Outage> {
     let (node, mut keep_alive) = (at.id, KeepAlive::new());
     // The clients hear of the node only when its roster has shown that it shares their history. An earlier version sends none.
     let (mut roster, mut events) = (None::<Roster>, vec![NetworkEvent::Connected(node)]);
@@ -112,7 +144,7 @@ async fn exchange_messages(
     loop {
         let is_known = roster.is_some() || !greeting.has_extensions();
         if let Some(Err(why)) = roster.as_ref().map(|roster| book.check(roster)) {
-            return Some(Refusal(why));
+            return Some(Cause::OtherHistory.with(why));
         }
         if is_known {
             events.drain(..).all(handle).then_some(())?;
@@ -120,10 +152,10 @@ async fn exchange_messages(
         tokio::select! {
             () = keep_alive.due() => {
                 if book.addresses(node).first().is_some_and(|now| now.address() != at.address()) {
-                    return Some(Refusal("it has another address now".to_owned()));
+                    return Some(Cause::NoConnection.with("it has another address now"));
                 }
                 if let Err(why) = keep_alive.ping(&mut socket).await {
-                    return Some(why);
+                    return Some(why.into());
                 }
             }
             count = requests.recv_many(&mut waiting, REQUESTS_MAX), if is_known => {
@@ -132,14 +164,14 @@ async fn exchange_messages(
                 }
                 // The node of this process may have received its first entries meanwhile.
                 if let Some(Err(why)) = roster.as_ref().map(|roster| book.check(roster)) {
-                    return Some(Refusal(why));
+                    return Some(Cause::OtherHistory.with(why));
                 }
                 let messages = waiting.drain(..).map(|(id, body)| {
                     let request = (id, if greeting.knows_keys { body } else { body.without_key() });
                     Message::binary(codec::encode(&request))
                 });
                 if let Err(why) = peers::send_all(&mut socket, messages).await {
-                    return Some(why);
+                    return Some(why.into());
                 }
             }
             received = socket.next() => match received {
@@ -148,7 +180,7 @@ async fn exchange_messages(
                         keep_alive.received();
                         events.push(NetworkEvent::Message(node, message));
                     }
-                    Err(error) => return Some(Refusal(format!("the node sent an unreadable message: {error}"))),
+                    Err(error) => return Some(Cause::NoConnection.with(format!("the node sent an unreadable message: {error}"))),
                 },
                 Some(Ok(Message::Text(text))) if text.starts_with('{') => {
                     if let Ok(latest) = serde_json::from_str(&text) {
@@ -157,15 +189,16 @@ async fn exchange_messages(
                     }
                 }
                 Some(Ok(Message::Text(why))) => {
+                    // This prefix is part of the protocol: released servers send it, too.
                     if why.starts_with(WAITS) {
-                        return Some(Refusal(why.as_str().to_owned()));
+                        return Some(Cause::Waits.with(why.as_str()));
                     }
                     let why = (!why.is_empty()).then(|| why.as_str().to_owned());
                     events.push(NetworkEvent::Obstacle(node, why));
                 }
                 Some(Ok(message)) if !message.is_close() => keep_alive.received(),
-                Some(Err(error)) => return Some(peers::broken(&error)),
-                _ => return Some(Refusal("the node closed the connection".to_owned())),
+                Some(Err(error)) => return Some(peers::broken(&error).into()),
+                _ => return Some(Cause::NoConnection.with("the node closed the connection")),
             },
         }
     }

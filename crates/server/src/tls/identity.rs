@@ -14,7 +14,7 @@ use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, Error, RootCertStore, ServerConfig};
 use tokio_rustls::TlsAcceptor;
 
-use super::{TlsFiles, certificates, date, explain, provider, server_name};
+use super::{OTHER_KINDS, TlsFiles, certificates, date, explain, provider, server_name};
 use crate::system;
 
 /// The interval at which the files are read.
@@ -174,6 +174,10 @@ impl Certificate {
             .with_single_cert(chain.clone(), key)
             .map_err(|error| match error {
                 Error::InconsistentKeys(_) => format!("{key_file} is not the key of {chain_file}. Replace both files"),
+                // rustls has no error of its own for a key that it cannot read.
+                Error::General(_) => {
+                    format!("{key_file} is damaged, or this ftq cannot use its kind of key. {OTHER_KINDS}")
+                }
                 error => format!("{chain_file} with {key_file}: {error}"),
             })?;
         let acceptor = TlsAcceptor::from(Arc::new(config));

@@ -8,9 +8,12 @@ use ftqueue::{
 };
 use raft_core::LogIndex;
 
-use super::Call;
 use super::by_write::ByWrite;
 use super::sessions::Sessions;
+use super::{Call, CheckId};
+
+/// A check that failed, and what it has found.
+pub(super) type Flaw = (CheckId, String);
 
 /// The result of the committed commands, applied one after the other. It shares no code with [`ftqueue`].
 #[derive(Clone, Debug, Default)]
@@ -144,7 +147,7 @@ impl Accounts {
     ///
     /// # Errors
     /// The state machine differs from what the log produces.
-    pub(super) fn back_to(&mut self, index: LogIndex, machine: &FtQueue) -> Result<(), String> {
+    pub(super) fn back_to(&mut self, index: LogIndex, machine: &FtQueue) -> Result<(), Flaw> {
         let mut then = Accounts::found(machine);
         let states_then = |queue: &Queue| {
             let known = queue.states.partition_point(|(at, ..)| *at <= index);
@@ -157,17 +160,23 @@ impl Accounts {
             .filter(|states| !states.is_empty())
             .collect();
         if known.len() != then.queues.len() {
-            return Err(format!(
-                "after applying entry {index}, a member has {} queues, but its log creates {}",
-                then.queues.len(),
-                known.len()
+            return Err((
+                CheckId::here(),
+                format!(
+                    "after applying entry {index}, a member has {} queues, but its log creates {}",
+                    then.queues.len(),
+                    known.len()
+                ),
             ));
         }
         for ((queue, states), qid) in then.queues.iter_mut().zip(known).zip(1..) {
             let held = |state: &(LogIndex, u64, Option<i64>)| (state.1, state.2);
             if states.last().map(held) != queue.states.last().map(held) {
-                return Err(format!(
-                    "after applying entry {index}, a member has other items in queue {qid} than its log produces"
+                return Err((
+                    CheckId::here(),
+                    format!(
+                        "after applying entry {index}, a member has other items in queue {qid} than its log produces"
+                    ),
                 ));
             }
             queue.states = states;
@@ -237,11 +246,11 @@ impl Items {
     ///
     /// # Errors
     /// An item was popped twice.
-    pub fn settle(&mut self, calls: &[Call]) -> Result<(), String> {
+    pub fn settle(&mut self, calls: &[Call]) -> Result<(), Flaw> {
         calls.iter().try_for_each(|call| self.add(call))
     }
 
-    fn add(&mut self, call: &Call) -> Result<(), String> {
+    fn add(&mut self, call: &Call) -> Result<(), Flaw> {
         let answer = call.returned.map(|returned| returned.result);
         if let (Some((qid, items)), Some(Ok(_)) | None) = (call.pushes(), answer) {
             for item in items {
@@ -255,7 +264,10 @@ impl Items {
             (&Operation::Write(Write::Pop { qid }), Some(Ok(Answer::Item(item)))) => {
                 let known = self.pushed.remove(&(qid, item)).is_some();
                 if !known && !self.early.insert((qid, item)) {
-                    return Err(format!("item {item} was popped from queue {qid} twice"));
+                    return Err((
+                        CheckId::here(),
+                        format!("item {item} was popped from queue {qid} twice"),
+                    ));
                 }
             }
             (&Operation::Write(Write::Pop { qid }), None) => *self.unknown_pops.entry(qid).or_default() += 1,
@@ -268,16 +280,20 @@ impl Items {
     ///
     /// # Errors
     /// An item is missing, or was popped too often. The text names it.
-    pub fn account(&mut self) -> Result<(), String> {
+    pub fn account(&mut self) -> Result<(), Flaw> {
         if let Some((qid, item)) = self.early.first() {
-            return Err(format!(
-                "item {item} was popped from queue {qid} more often than it was pushed"
+            return Err((
+                CheckId::here(),
+                format!("item {item} was popped from queue {qid} more often than it was pushed"),
             ));
         }
         for (&(qid, item), _) in self.pushed.iter().filter(|(_, certain)| **certain) {
             let unknown = self.unknown_pops.entry(qid).or_default();
             if *unknown == 0 {
-                return Err(format!("item {item} was pushed to queue {qid} and never popped"));
+                return Err((
+                    CheckId::here(),
+                    format!("item {item} was pushed to queue {qid} and never popped"),
+                ));
             }
             *unknown -= 1;
         }

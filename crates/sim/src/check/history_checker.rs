@@ -9,11 +9,12 @@ use ftqueue::{Answer, Command, FtQueue, Operation, QueueId, Sequence, SessionId,
 use raft_core::{Duration, Instant, LogIndex};
 
 use super::accounting::Applied;
+use super::accounting::Flaw;
 use super::by_write::ByWrite;
 use super::linearizability::judge_after;
 use super::linearizability::without_log::{ALWAYS, Before, Kind, NEVER, Op};
 use super::log_order::Explained;
-use super::{Accounts, Call, History, Items, Property, Verdict, Violation};
+use super::{Accounts, Call, Guarantee, History, Items, Verdict, Violation};
 
 /// Number of calls after which they are judged in the middle of a run. A run with fewer calls is judged as a whole.
 const CALLS_MAX: usize = 32 * 1024;
@@ -158,7 +159,7 @@ impl HistoryChecker {
         });
         self.accounts
             .back_to(index, queues)
-            .map_err(|detail| violated(Property::AppliedOnce, at, detail))?;
+            .map_err(|flaw| violated(Guarantee::AppliedOnce, at, flaw))?;
         (self.applied, self.keeps_all, self.decided) = (index, false, None);
         self.explained.back_to(self.history.calls(), &self.accounts, at, index);
         self.judged = Judged {
@@ -222,11 +223,11 @@ impl HistoryChecker {
         }
         self.judge(at, covered)?;
         self.release_explained()
-            .map_err(|detail| violated(Property::ItemsAccounted, at, detail))
+            .map_err(|flaw| violated(Guarantee::ItemsAccounted, at, flaw))
     }
 
     /// Releases the explained calls.
-    fn release_explained(&mut self) -> Result<(), String> {
+    fn release_explained(&mut self) -> Result<(), Flaw> {
         if self.keeps_all || self.gave_up.is_some() {
             return Ok(());
         }
@@ -352,7 +353,7 @@ impl HistoryChecker {
             Verdict::Not(window) => {
                 return Err(Violation {
                     since: Some(window.from),
-                    ..violated(Property::Linearizable, at, window.to_string())
+                    ..Violation::new(Guarantee::Linearizable, at, None, window.to_string())
                 });
             }
             Verdict::Unknown(why) => self.judged.unjudged = Some(why),
@@ -403,7 +404,7 @@ impl HistoryChecker {
         self.items
             .settle(self.history.calls())
             .and_then(|()| self.items.account())
-            .map_err(|detail| violated(Property::ItemsAccounted, at, detail))
+            .map_err(|flaw| violated(Guarantee::ItemsAccounted, at, flaw))
     }
 }
 
@@ -496,13 +497,10 @@ impl Past {
 /// How much the clocks of clients and nodes may differ.
 pub(crate) const CLOCKS_DIFFER: Duration = Duration::from_millis(500);
 
-fn violated(property: Property, at: Instant, detail: String) -> Violation {
+fn violated(guarantee: Guarantee, at: Instant, (check, detail): Flaw) -> Violation {
     Violation {
-        property,
-        at,
-        since: None,
-        node: None,
-        detail,
+        check,
+        ..Violation::new(guarantee, at, None, detail)
     }
 }
 

@@ -30,7 +30,7 @@ use self::members::to_store;
 use super::storage_loss::StorageLoss;
 use super::voters::{ConfigurationKey, Voters};
 use super::window::Window;
-use super::{Property, Violation};
+use super::{Guarantee, Violation};
 
 /// Number of events between two releases of data that is no longer needed.
 const CHECKS_BETWEEN_RELEASES: usize = 1024;
@@ -187,16 +187,16 @@ impl Checker {
     ///
     /// A violation by a single node is never explained by the lost data of others. Guarantees about the whole cluster
     /// hold as long as a majority has its data.
-    pub fn excuse(&self, property: Property) -> Option<&str> {
+    pub fn excuse(&self, guarantee: Guarantee) -> Option<&str> {
         let is_of_all = matches!(
-            property,
-            Property::ElectionSafety
-                | Property::LogMatching
-                | Property::LeaderCompleteness
-                | Property::StateMachineSafety
-                | Property::CommittedIsDurable
-                | Property::Linearizable
-                | Property::ItemsAccounted
+            guarantee,
+            Guarantee::ElectionSafety
+                | Guarantee::LogMatching
+                | Guarantee::LeaderCompleteness
+                | Guarantee::StateMachineSafety
+                | Guarantee::CommittedIsDurable
+                | Guarantee::Linearizable
+                | Guarantee::ItemsAccounted
         );
         self.storage_loss.excuse().filter(|_| is_of_all)
     }
@@ -293,21 +293,21 @@ impl Checker {
         let (committed_before, applied_before) = (slot.commit_index, slot.last_applied);
         if view.term < slot.term || view.commit_index < committed_before || view.last_applied < applied_before {
             return self.violated(
-                Property::Monotonic,
+                Guarantee::Monotonic,
                 Some(id),
                 format!("the term, commit index or applied index of {id} decreased"),
             );
         }
         if view.term == slot.term && slot.vote.is_some() && view.voted_for != slot.vote {
             return self.violated(
-                Property::OneVoteATerm,
+                Guarantee::OneVoteATerm,
                 Some(id),
                 format!("{id} changed its vote in {}", view.term),
             );
         }
         if view.commit_index > view.last_index() || view.last_applied > view.commit_index {
             return self.violated(
-                Property::Monotonic,
+                Guarantee::Monotonic,
                 Some(id),
                 format!("{id} committed entries that its log lacks, or applied entries that are not committed"),
             );
@@ -361,7 +361,7 @@ impl Checker {
         };
         if !began_to_lead && view.progress.iter().any(fell) {
             let detail = format!("{id} leads {} and lowered the match index of a follower", view.term);
-            return self.violated(Property::Monotonic, Some(id), detail);
+            return self.violated(Guarantee::Monotonic, Some(id), detail);
         }
         let matched = view.progress.iter().map(|progress| (progress.id, progress.match_index));
         self.slots[position(id)].matched = matched.collect();
@@ -407,14 +407,9 @@ impl Checker {
     }
 
     #[cold]
-    fn violated(&self, property: Property, node: Option<NodeId>, detail: String) -> Result<(), Violation> {
-        Err(Violation {
-            property,
-            at: self.now,
-            since: None,
-            node,
-            detail,
-        })
+    #[track_caller]
+    fn violated(&self, guarantee: Guarantee, node: Option<NodeId>, detail: String) -> Result<(), Violation> {
+        Err(Violation::new(guarantee, self.now, node, detail))
     }
 }
 

@@ -17,7 +17,7 @@ use raft_core::{EmptyDisk, Event, Instant, LogIndex, NodeId, Role, Rule, Term, V
 
 use self::extensions::ExtensionChecker;
 use self::messages::{Message, Offers, SentMessages};
-use super::{Checker, ConfigurationKey, Property, Violation};
+use super::{CheckId, Checker, ConfigurationKey, Guarantee, Violation};
 
 /// A step that a rule of Raft does not allow.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub struct WrongStep {
     pub node: NodeId,
     /// The rule. If several forbid the step, it is one that the node ran without.
     pub rule: Rule,
+    /// The check that failed.
+    pub check: CheckId,
     /// What the node did.
     pub detail: String,
 }
@@ -46,11 +48,8 @@ impl fmt::Display for WrongStep {
 impl From<WrongStep> for Violation {
     fn from(step: WrongStep) -> Violation {
         Violation {
-            property: Property::StepsFollowRules,
-            at: step.at,
-            since: None,
-            node: Some(step.node),
-            detail: step.detail,
+            check: step.check,
+            ..Violation::new(Guarantee::StepsFollowRules, step.at, Some(step.node), step.detail)
         }
     }
 }
@@ -59,17 +58,25 @@ impl From<WrongStep> for Violation {
 struct Breach {
     /// The rules whose absence can cause it, the most obvious one first.
     rules: &'static [Rule],
+    check: CheckId,
     detail: String,
+}
+
+impl Breach {
+    /// Creates the breach that the calling check has found.
+    #[track_caller]
+    fn new(rules: &'static [Rule], detail: String) -> Breach {
+        let check = CheckId::here();
+        Breach { rules, check, detail }
+    }
 }
 
 /// Fails with a breach of these rules if `is_wrong`.
 #[inline]
+#[track_caller]
 fn forbid(is_wrong: bool, rules: &'static [Rule], detail: impl FnOnce() -> String) -> Result<(), Breach> {
     if is_wrong {
-        return Err(Breach {
-            rules,
-            detail: detail(),
-        });
+        return Err(Breach::new(rules, detail()));
     }
     Ok(())
 }
@@ -79,8 +86,10 @@ fn forbid(is_wrong: bool, rules: &'static [Rule], detail: impl FnOnce() -> Strin
 pub(crate) struct StepChecker {
     /// The first wrong step. The run continues, because a lost entry or a wrong answer shows more.
     pub(crate) first: Option<WrongStep>,
-    /// The first failure of a [direct](Property::is_direct) check of the extensions.
+    /// The first failure of a [direct](Guarantee::is_direct) check of the extensions.
     pub(crate) first_direct: Option<Violation>,
+    /// The first vote for a worse log. It can come long after the first wrong step, which is often a pre-vote.
+    pub(crate) worse_vote: Option<Violation>,
     extensions: ExtensionChecker,
     sent: SentMessages,
     /// Each node that has been seen, at the index of its id.
@@ -127,7 +136,7 @@ impl StepChecker {
         if must_rejoin && !view.is_rejoining {
             let detail = format!("{} has lost its disk, but starts as a voter", view.id);
             let rules = &[Rule::CatchUpAfterWipe];
-            self.note(at, node, Breach { rules, detail });
+            self.note(at, node, Breach::new(rules, detail));
         }
     }
 
@@ -144,18 +153,47 @@ impl StepChecker {
         {
             self.note(at, node, breach);
         }
+        if self.first.is_some() && self.worse_vote.is_none() {
+            self.look_for_worse_vote(view, facts);
+        }
         if self.first_direct.is_none()
             && !node.is_paused()
-            && let Err((property, breach)) = self.extensions.check(checker, view, facts)
+            && let Err((guarantee, breach)) = self.extensions.check(checker, view, facts)
         {
             self.first_direct = Some(Violation {
-                property,
-                at,
-                since: None,
-                node: Some(view.id),
-                detail: breach.detail.clone(),
+                check: breach.check,
+                ..Violation::new(guarantee, at, Some(view.id), breach.detail.clone())
             });
             self.note(at, node, breach);
+        }
+    }
+
+    /// Takes over what `before` has found up to an instant.
+    pub(crate) fn inherit(&mut self, before: &StepChecker, until: Instant) {
+        self.first = before.first.clone().filter(|step| step.at <= until);
+        self.worse_vote = before.worse_vote.clone().filter(|vote| vote.at <= until);
+    }
+
+    /// Judges only the votes of a step. The other checks end with the first wrong step.
+    fn look_for_worse_vote(&mut self, after: &View<'_, Replica>, facts: &[(Instant, NodeEvent)]) {
+        let (mut received, mut request, mut voted_at) = (0, None, None);
+        for (at, fact) in facts {
+            match fact {
+                NodeEvent::Received { message } => (received, request) = (received + 1, self.sent.get(*message)),
+                // The checks of the first wrong step have added some of its messages.
+                NodeEvent::Sent { message, summary, .. } if self.sent.get(*message).is_none() => {
+                    self.sent.add(*message, Message::of(*summary, after));
+                }
+                NodeEvent::Raft(Event::VoteGranted { .. }) if received > 0 => voted_at = Some(*at),
+                _ => {}
+            }
+        }
+        // With several messages, the state between them is not known.
+        if let (1, Some(request), Some(at)) = (received, request, voted_at)
+            && let Err(breach) = elections::check_support(after, &request)
+        {
+            let vote = Violation::new(Guarantee::NoVoteForAWorseLog, at, Some(after.id), breach.detail);
+            self.worse_vote = Some(vote);
         }
     }
 
@@ -223,12 +261,13 @@ impl StepChecker {
     }
 
     #[cold]
-    fn note(&mut self, at: Instant, node: &Node, Breach { rules, detail }: Breach) {
+    fn note(&mut self, at: Instant, node: &Node, Breach { rules, check, detail }: Breach) {
         let off = rules.iter().find(|rule| !node.rules().has(**rule));
         self.first.get_or_insert(WrongStep {
             at,
             node: node.view().id,
             rule: *off.unwrap_or(&rules[0]),
+            check,
             detail,
         });
     }

@@ -4,14 +4,14 @@ use cluster::node::Node;
 use raft_core::{Instant, LogIndex};
 
 use super::CheckedRun;
-use crate::check::{KnownCommit, LostWrite, Property, Violation};
+use crate::check::{Guarantee, KnownCommit, LostWrite, Violation};
 
 impl CheckedRun {
     /// Takes over the violations of `before` up to an instant, and its last commit by then. The states of the nodes show neither.
     pub fn inherit_verdict(&mut self, before: &CheckedRun, at: Instant) {
         let stands = |violation: &&Violation| violation.at <= at;
         self.violations = before.violations.iter().filter(stands).cloned().collect();
-        self.linearizable = !self.violations.iter().any(|it| it.property == Property::Linearizable);
+        self.linearizable = !self.violations.iter().any(|it| it.guarantee == Guarantee::Linearizable);
         self.cause = before.cause.clone().filter(|_| !self.violations.is_empty());
         self.remember_commit(before.last_commit(at));
     }

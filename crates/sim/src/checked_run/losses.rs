@@ -7,7 +7,7 @@ use raft_core::{Instant, NodeId};
 use trace::RunEvent;
 
 use super::CheckedRun;
-use crate::check::{LossKind, Property, Violation};
+use crate::check::{Guarantee, LossKind, Violation};
 
 impl CheckedRun {
     /// Records that a member lost its data.
@@ -62,13 +62,7 @@ impl CheckedRun {
             let at = self.tape.reached();
             // No node has broken a rule, so the lost data is the cause.
             self.checker.excuse_all(at, "a majority continues without this write");
-            let violation = Violation {
-                property: Property::CommittedIsDurable,
-                at,
-                since: None,
-                node: None,
-                detail,
-            };
+            let violation = Violation::new(Guarantee::CommittedIsDurable, at, None, detail);
             self.violated(violation, on_event);
         }
     }

@@ -98,6 +98,14 @@ impl World<'_> {
                     self.client_works(client);
                 }
             }
+            SimulatedFault::SubmitBeside(id, ref operation) => self.submit_beside(id, operation.clone()),
+            SimulatedFault::Confine(client, _, id) => {
+                let mut callers = self.callers.iter_mut().filter(|caller| !caller.is_idle());
+                if let Some(caller) = callers.find(|caller| caller.number == client) {
+                    caller.beside = Some(id);
+                }
+                self.confine_clients();
+            }
             SimulatedFault::SubmitTo(id, ref operation) => {
                 let Some(client) = self.idlest_client() else {
                     return Ok(());
@@ -121,12 +129,16 @@ impl World<'_> {
             }
             SimulatedFault::LostAnswers(are_lost) => self.loses_answers = are_lost,
             SimulatedFault::Alter(alteration) => self.steps_down_early |= alteration == Alteration::EarlyStepDown,
-            SimulatedFault::TornWrite(_) | SimulatedFault::GiveUp | SimulatedFault::SubmitTo(..) => {}
+            SimulatedFault::TornWrite(_)
+            | SimulatedFault::GiveUp
+            | SimulatedFault::SubmitTo(..)
+            | SimulatedFault::SubmitBeside(..)
+            | SimulatedFault::Confine(..) => {}
         }
     }
 
     /// Returns the client with the fewest unfinished operations.
-    fn idlest_client(&self) -> Option<u16> {
+    pub(super) fn idlest_client(&self) -> Option<u16> {
         let idlest = (0..).zip(&self.callers).min_by_key(|(_, caller)| caller.unfinished());
         idlest.map(|(client, _)| client)
     }
@@ -204,6 +216,7 @@ impl World<'_> {
         let links = &mut self.slots[position].config.links;
         links.retain(|(peer, _)| *peer != to);
         links.push((to, settings));
+        self.confine_clients();
         self.input(position, NodeInput::SetLink { peer: to, settings })?;
         self.record_disk(position);
         let cut = settings.cut;

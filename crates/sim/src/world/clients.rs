@@ -1,7 +1,9 @@
 //! Runs the clients, and describes the cluster in texts.
 
-use ftqueue::QueueId;
-use raft_core::{Duration, Instant, Role};
+use cluster::client::number_of;
+use cluster::protocol::RequestId;
+use ftqueue::{Operation, QueueId};
+use raft_core::{Duration, Instant, NodeId, Role};
 use rand::Rng;
 
 use super::{Event, NodeSlot, World};
@@ -26,6 +28,55 @@ impl World<'_> {
             }
         }
         self.requests = requests;
+    }
+
+    /// Gives an operation to a client that reaches only the side of a node. The operations of one side keep their order.
+    pub(super) fn submit_beside(&mut self, id: NodeId, operation: Operation) {
+        let side = self.side_of(id);
+        let mut callers = self.callers.iter();
+        let there = callers.position(|caller| caller.beside.is_some_and(|other| side.contains(&other)));
+        let client = there.map(|position| position as u16).or(self.idlest_client());
+        if let Some(client) = client.filter(|_| !side.is_empty()) {
+            let caller = &mut self.callers[usize::from(client)];
+            caller.beside = Some(id);
+            caller.confine(&side);
+            self.submit(client, operation);
+        }
+    }
+
+    /// Tells each client that stands on a side which members it reaches now.
+    pub(super) fn confine_clients(&mut self) {
+        for client in 0..self.callers.len() {
+            if let Some(id) = self.callers[client].beside {
+                let side = self.side_of(id);
+                self.callers[client].confine(&side);
+                // A client whose members were all down waits for this.
+                let running = self.nodes().map(|node| node.view().id).find(|id| side.contains(id));
+                if let Some(running) = running {
+                    self.callers[client].client.node_up(self.now, running);
+                    self.client_works(client);
+                }
+            }
+        }
+    }
+
+    /// Reports whether a cut lies between a node and the client of a request.
+    pub(super) fn is_beyond_cut(&self, node: NodeId, request: RequestId) -> bool {
+        let caller = &self.callers[self.caller_of(request)];
+        let beside = caller.beside.filter(|_| caller.number == number_of(request));
+        beside.is_some_and(|id| !self.side_of(id).contains(&node))
+    }
+
+    /// Returns the side of a node, by the links that a person has cut.
+    fn side_of(&self, id: NodeId) -> Vec<NodeId> {
+        let is_cut = |from: NodeId, to: NodeId| {
+            let mut links = self
+                .member(from)
+                .into_iter()
+                .flat_map(|at| &self.slots[at].config.links);
+            links.any(|(peer, link)| *peer == to && link.cut)
+        };
+        trace::side_of(id, &self.ids(), &is_cut)
     }
 
     /// Returns when a message between a client and a node arrives, or `None` if it is lost.

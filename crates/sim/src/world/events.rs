@@ -201,6 +201,10 @@ impl<'a> World<'a> {
                 self.input(position(to), NodeInput::Arrive { from, bytes })
             }
             Event::Closed { from, to } => self.input(position(to), NodeInput::Disconnected(from)),
+            Event::Request { to: node, request, .. }
+            | Event::Reply {
+                from: node, request, ..
+            } if self.is_beyond_cut(node, request) => Ok(()),
             Event::Request { to, request, body } => self.input(position(to), NodeInput::Request { request, body }),
             Event::AdminDue { deadline } => {
                 if deadline == self.admin.deadline() {

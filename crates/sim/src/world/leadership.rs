@@ -5,7 +5,7 @@ use raft_core::{Duration, Features, Instant, NodeId, Role, STRETCH_TENTHS_MIN, T
 
 use super::liveness::COMMITS_WITHIN;
 use super::{World, link_position, position};
-use crate::check::{Property, Violation, Voters};
+use crate::check::{Guarantee, Violation, Voters};
 use crate::leader_time::LeaderTime;
 
 /// The interval at which the world looks for a leader, in microseconds.
@@ -95,7 +95,7 @@ impl World<'_> {
                 "the cluster has no leader {ELECTS_WITHIN} election timeouts after the last fault; {}",
                 self.describe_nodes()
             );
-            return Err(self.violation(Property::ElectsInTime, detail));
+            return Err(self.violation(Guarantee::ElectsInTime, detail));
         }
         Ok(())
     }

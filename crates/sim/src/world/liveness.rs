@@ -8,7 +8,7 @@ use raft_core::{Duration, Instant, NodeId, Role, Term};
 use trace::RunEventKind;
 
 use super::{Event, FAULTS_NUMBER, World, link_position, position};
-use crate::check::{Checker, Property, Violation};
+use crate::check::{Checker, Guarantee, Violation};
 use crate::hash;
 use crate::healthy_set::HealthySet;
 use crate::scenario::{FaultSpec, bit_of};
@@ -79,7 +79,7 @@ impl World<'_> {
             "a healthy majority has committed nothing in {COMMITS_WITHIN} election timeouts; {healthy}; {}",
             self.describe_nodes()
         );
-        Err(self.violation(Property::CommitsInTime, detail))
+        Err(self.violation(Guarantee::CommitsInTime, detail))
     }
 
     /// Draws voters with their data that are a majority of every configuration in force, and mostly no more than that.

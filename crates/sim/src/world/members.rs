@@ -88,6 +88,7 @@ impl World<'_> {
                 self.client_works(client);
             }
         }
+        self.confine_clients();
         self.due.is_stale = true;
     }
 

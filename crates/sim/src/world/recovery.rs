@@ -6,7 +6,7 @@ use raft_core::Duration;
 use trace::RunEventKind;
 
 use super::{NodeSlot, World};
-use crate::check::{Property, Violation};
+use crate::check::{Guarantee, Violation};
 use crate::disk::{SimulatedDisk, UnflushedTail};
 
 impl World<'_> {
@@ -53,7 +53,7 @@ impl World<'_> {
         let source = plan.source.view().id;
         if !plan.risk.may_lose && !checker.has_all_committed(source) {
             let detail = format!("a recovery says that nothing is lost: the log of {source} lacks a committed entry");
-            return Err(self.violation(Property::CommittedIsDurable, detail));
+            return Err(self.violation(Guarantee::CommittedIsDurable, detail));
         }
         self.replace_all_disks(&plan);
         (0..self.slots.len()).try_for_each(|position| self.boot(position))?;
@@ -61,6 +61,6 @@ impl World<'_> {
             return Ok(());
         }
         let detail = format!("the nodes do not agree after a recovery; {}", self.describe_nodes());
-        Err(self.violation(Property::Converges, detail))
+        Err(self.violation(Guarantee::Converges, detail))
     }
 }

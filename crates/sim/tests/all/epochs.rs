@@ -8,7 +8,7 @@ use cluster::record::{Durability, Origin};
 use ftqueue::{Answer, Operation, QueueError, Write};
 use netem::LinkSettings;
 use raft_core::{Duration, Instant, NodeId};
-use sim::check::{Call, Property};
+use sim::check::{Call, Guarantee};
 use sim::checked_run::CheckedRun;
 use sim::{FaultKinds, Scenario, ScenarioOptions, World};
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, TapeSegment};
@@ -114,10 +114,10 @@ impl Epoch {
         self.checked_run.judge_calls(&mut |_| ());
     }
 
-    fn broken(&self) -> Option<Property> {
+    fn broken(&self) -> Option<Guarantee> {
         let judgement = self.checked_run.report();
         assert_eq!(judgement.unjudged, None);
-        judgement.violations.first().map(|it| it.property)
+        judgement.violations.first().map(|it| it.guarantee)
     }
 }
 
@@ -153,7 +153,7 @@ fn an_item_popped_before_a_rollback_cannot_be_popped_again() {
     });
     let mut epoch = Epoch::after(&live);
     epoch.claims(popped.expect("an item was popped"));
-    assert_eq!(epoch.broken(), Some(Property::Linearizable));
+    assert_eq!(epoch.broken(), Some(Guarantee::Linearizable));
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn an_item_whose_push_was_undone_cannot_be_popped() {
     });
     let mut epoch = Epoch::after(&live);
     epoch.claims(pushed.next().expect("an item was pushed"));
-    assert_eq!(epoch.broken(), Some(Property::Linearizable));
+    assert_eq!(epoch.broken(), Some(Guarantee::Linearizable));
 }
 
 /// Members lack something that was acknowledged in the history in force.
@@ -183,7 +183,10 @@ fn members_that_start_with_less_than_the_history_in_force_violate_a_guarantee() 
     }
     while checked_run.replay_next(&mut |_| ()) {}
     let violations = checked_run.report().violations;
-    assert_eq!(violations.first().map(|it| it.property), Some(Property::RecoveredWhole));
+    assert_eq!(
+        violations.first().map(|it| it.guarantee),
+        Some(Guarantee::RecoveredWhole)
+    );
 }
 
 /// Undoes a rollback: the earlier epoch is in force again, with what its members have on their disks.
@@ -230,6 +233,6 @@ fn an_undone_rollback_is_judged_with_everything_before_it() {
     assert_eq!((judgement.unjudged, judgement.violations), (None, Vec::new()));
     assert!(judgement.judged > 400);
     let again = undone(|id| if id == NodeId(2) { BACK_TO } else { Instant::NEVER });
-    let broken: BTreeSet<Property> = again.report().violations.iter().map(|it| it.property).collect();
-    assert_eq!(broken, BTreeSet::from([Property::RecoveredWhole]));
+    let broken: BTreeSet<Guarantee> = again.report().violations.iter().map(|it| it.guarantee).collect();
+    assert_eq!(broken, BTreeSet::from([Guarantee::RecoveredWhole]));
 }

@@ -2,7 +2,7 @@
 
 use cluster::protocol::AdminRequest;
 use raft_core::{Change, Duration, EmptyDisk, Feature, Features, Instant, NodeId, Refusal, Rule, Standing, Timing};
-use sim::check::Property;
+use sim::check::Guarantee;
 use sim::shrink::shrink;
 use sim::{
     Fault, FaultKinds, FaultSpec, RunOutcome, Scenario, ScenarioOptions, UnflushedTail, Wipes, World, ablations, file,
@@ -187,7 +187,10 @@ fn a_cluster_that_elects_nobody_after_the_faults_is_reported() {
         world.act(&UserAction::SetPaused(NodeId(id), true)).unwrap();
     }
     let violation = world.run_until(at(9_000), |_| false).unwrap_err();
-    assert_eq!((violation.property, violation.at), (Property::ElectsInTime, at(6_000)));
+    assert_eq!(
+        (violation.guarantee, violation.at),
+        (Guarantee::ElectsInTime, at(6_000))
+    );
 }
 
 /// Two nodes on slow links split their votes until ten election timeouts after the last fault have passed.

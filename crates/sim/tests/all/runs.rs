@@ -4,7 +4,7 @@
 use ftqueue::{ITEMS_AT_ONCE_MAX, Label, Operation, QueueId, Read, Write};
 use raft_core::{Duration, Features, Instant, NodeId, Rule, Rules, Timing};
 use sim::ablations::{self, hunt};
-use sim::check::Property;
+use sim::check::Guarantee;
 use sim::shrink::{TRIES_MAX, shrink};
 use sim::{
     AckRates, Coverage, Fault, FaultKind, FaultKinds, FaultSpec, RunOutcome, Scenario, ScenarioOptions, UnflushedTail,
@@ -214,7 +214,7 @@ fn a_failure_gets_small_and_stays_the_same_failure() {
 fn a_failure_at_the_end_of_a_run_is_reduced_too() {
     let rule = Rule::CommitBeforeRead;
     let (seed, violation) = hunt(rule, 50, || true).caught().cloned().expect("it is found at once");
-    assert_eq!(violation.property, Property::Linearizable);
+    assert_eq!(violation.guarantee, Guarantee::Linearizable);
     let scenario = ablations::ordinary(rule, seed);
     assert!(violation.at.0 > scenario.settings.duration.0, "it shows at the end");
     let shrunk = shrink(&scenario, &violation, 200, |_| true);

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use porcupine_rs::{Model, Operation, check_operations};
 use raft_core::{Features, Rule};
 use regex::Regex;
-use sim::check::Property;
+use sim::check::Guarantee;
 use sim::{FaultKinds, Scenario, ScenarioOptions, Settings, run};
 use trace::export::Format;
 
@@ -125,7 +125,7 @@ fn agreed_verdict(seed: u64, ablate: Option<Rule>) -> Option<(bool, usize)> {
     let scenario = scenario(seed, ablate);
     let outcome = run(&scenario, |_| true);
     let ours = match &outcome.violation {
-        Some(violation) if violation.property == Property::Linearizable => false,
+        Some(violation) if violation.guarantee == Guarantee::Linearizable => false,
         _ => outcome.linearizable?,
     };
     let calls = calls_in(&export(&scenario, Format::History));

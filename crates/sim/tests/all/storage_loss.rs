@@ -5,7 +5,7 @@
 use cluster::node::Node;
 use netem::LinkSettings;
 use raft_core::{Duration, Instant, NodeId, Role, Rule};
-use sim::check::Property;
+use sim::check::Guarantee;
 use sim::checked_run::{CheckReport, CheckedRun};
 use sim::{FaultKinds, Scenario, ScenarioOptions, World};
 use trace::UserAction;
@@ -141,12 +141,12 @@ impl Story {
     }
 
     #[track_caller]
-    fn is_red(&self, property: Property) {
+    fn is_red(&self, guarantee: Guarantee) {
         let judgement = self.judgement();
         assert_eq!((&judgement.unjudged, &judgement.cause), (&None, &None));
         assert_eq!(
-            judgement.violations.first().map(|it| it.property),
-            Some(property),
+            judgement.violations.first().map(|it| it.guarantee),
+            Some(guarantee),
             "{judgement:?}"
         );
     }
@@ -204,7 +204,7 @@ fn a_violation_that_lost_data_does_not_explain_is_reported() {
     story.lose_data(follower);
     story.push_five();
     story.add_wrong_answer();
-    story.is_red(Property::Linearizable);
+    story.is_red(Guarantee::Linearizable);
 }
 
 /// A member that lost its data is elected, although four others have the entries that it lacks and must not vote for
@@ -222,7 +222,7 @@ fn electing_a_member_without_data_is_a_violation_if_a_majority_has_it() {
         story.run_for(60);
     }
     story.run_for(1_000);
-    story.is_red(Property::LeaderCompleteness);
+    story.is_red(Guarantee::LeaderCompleteness);
 }
 
 /// Two of three members had acknowledged the entries. One of them is down, the other loses its data. A node without the
@@ -341,7 +341,7 @@ fn nothing_is_excused_if_a_majority_remembers_the_later_term() {
         (None, Vec::new())
     );
     story.add_wrong_answer();
-    story.is_red(Property::Linearizable);
+    story.is_red(Guarantee::Linearizable);
 }
 
 /// Raft guarantees nothing after a majority has lost its data. The clients were promised their writes all the same.
@@ -422,7 +422,7 @@ fn the_verdict_says_how_members_lost_their_data() {
     begins(Durability::Memory, false).is_not_judged(&["the logs of Nodes 1, 2, 3 were in memory", "a majority"]);
     begins(Durability::Cleared, false).is_not_judged(&["the files of Nodes 1, 2, 3 were deleted", "a majority"]);
     begins(Durability::Kept, true).is_not_judged(&["the disks of Nodes 1, 2, 3 were wiped", "a majority"]);
-    begins(Durability::Kept, false).is_red(Property::RecoveredWhole);
+    begins(Durability::Kept, false).is_red(Guarantee::RecoveredWhole);
 }
 
 /// A part of a run describes nodes by their states only. It also says which of them lost their data.
@@ -480,7 +480,7 @@ fn losing_flushed_data_is_a_violation_also_if_another_member_lost_its_disk() {
     let segment = TapeSegment::Began { origin, at };
     story.checked_run.add_segment(others[1], 99, segment).unwrap();
     while story.checked_run.replay_next(&mut |_| ()) {}
-    story.is_red(Property::RecoveredWhole);
+    story.is_red(Guarantee::RecoveredWhole);
 }
 
 /// The wiped node knows of its loss, so it must not elect the node that lacks the entries.
@@ -501,7 +501,7 @@ fn a_wiped_node_that_returns_as_a_learner_excuses_nothing() {
         story.run_for(3_000);
         match ablate {
             None => assert_eq!(story.judgement().violations, []),
-            Some(_) => story.is_red(Property::LeaderCompleteness),
+            Some(_) => story.is_red(Guarantee::LeaderCompleteness),
         }
     }
 }

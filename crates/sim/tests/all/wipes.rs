@@ -1,7 +1,7 @@
 //! Tests whole runs in which any disk is wiped at any time.
 
 use raft_core::{Duration, EmptyDisk, Features, Instant, NodeId, Revision};
-use sim::check::Property;
+use sim::check::Guarantee;
 use sim::{
     Fault, FaultKind, FaultKinds, FaultSpec, Histories, RunOutcome, Scenario, ScenarioOptions, Settings, Wipes, file,
     run,
@@ -149,7 +149,7 @@ fn seeds_show_that_a_healthy_majority_needs_new_voters_that_can_vote() {
             "seed {seed}"
         );
         let violation = with_deaf_newcomer(*seed, EmptyDisk::WipedGuessing).violation;
-        violation.is_some_and(|violation| violation.property == Property::CommitsInTime)
+        violation.is_some_and(|violation| violation.guarantee == Guarantee::CommitsInTime)
     };
     assert!((0..2_000).any(|seed| stalls(&seed)));
 }
@@ -199,9 +199,9 @@ fn overtaken_appends_kept_a_healthy_majority_from_electing() {
     let violated = |seed, revision| {
         let mut scenario = Scenario::drawn(seed, ScenarioOptions::default());
         scenario.settings.revision = revision;
-        run(&scenario, |_| true).violation.map(|violation| violation.property)
+        run(&scenario, |_| true).violation.map(|violation| violation.guarantee)
     };
-    let is_stuck = |seed: &u64| violated(*seed, Revision::SmallSnapshotParts) == Some(Property::CommitsInTime);
+    let is_stuck = |seed: &u64| violated(*seed, Revision::SmallSnapshotParts) == Some(Guarantee::CommitsInTime);
     let seed = [581, 866, 1331].into_iter().find(is_stuck).unwrap();
     assert_eq!(violated(seed, Revision::default()), None);
 }

@@ -87,7 +87,7 @@ fn a_missing_rule_is_named_before_it_does_harm() {
             let outcome = run(&without(*rule, seed), |_| true);
             let Some(step) = outcome.wrong_step else { return false };
             assert_eq!(step.rule, *rule, "seed {seed}: {step}");
-            let harm = outcome.violation.filter(|violation| !violation.property.is_direct());
+            let harm = outcome.violation.filter(|violation| !violation.guarantee.is_direct());
             step.detail.contains(words) && harm.is_none_or(|harm| step.at < harm.at)
         })
     };

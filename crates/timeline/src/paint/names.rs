@@ -89,7 +89,7 @@ impl<S: Surface> Painter<'_, S> {
             Some(span) => span.word(),
             // Nothing is known about the time before the recording, or before the node was added.
             None if self.event_index.is_empty() || at < self.event_index.first_of(node) => return,
-            None if self.event_index.spans(node, Instant(0), at).next().is_none() => "down".to_owned(),
+            None if self.event_index.spans(node, Instant(0), at).next().is_none() => "not started".to_owned(),
             None if self.event_index.is_outside(node, at) => "stopped".to_owned(),
             None => "crashed".to_owned(),
         };

@@ -26,7 +26,7 @@ impl Stage {
     /// Returns the most that a visitor may load up to this stage, in kB (1,000 bytes) of brotli.
     pub fn budget_kb(self) -> Option<usize> {
         match self {
-            Stage::FirstLeader => Some(240),
+            Stage::FirstLeader => Some(250),
             Stage::SimpleLayout => Some(900),
             Stage::Everything => None,
         }

@@ -1,5 +1,6 @@
 //! Adds compilation targets to the toolchain.
 
+use std::fs::{self, File};
 use std::path::Path;
 use std::process::Command;
 
@@ -15,6 +16,12 @@ pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 /// # Errors
 /// It cannot be added; the message says how to add it.
 pub fn ensure_target(workspace: &Workspace, target: &str) -> Result<()> {
+    // Several jobs start at once. Two runs of rustup spoil each other's download, and a half-added target looks present.
+    let lock = workspace.target.join("rustup.lock");
+    let _turn = fs::create_dir_all(&workspace.target)
+        .and_then(|()| File::create(&lock))
+        .and_then(|file| file.lock().map(|()| file))
+        .with_context(|| format!("{} cannot be locked", lock.display()))?;
     let output = Command::new("rustc")
         .args(["--print", "target-libdir", "--target", target])
         .current_dir(&workspace.root)

@@ -1,5 +1,6 @@
 //! The groups of checks: which of them each command runs, and which it leaves out.
 
+use anyhow::{Result, bail};
 use clap::ValueEnum;
 use site::workspace::Workspace;
 
@@ -58,6 +59,26 @@ pub fn all(workspace: &Workspace) -> Vec<Group> {
         .filter(|group| ![Group::Journeys, Group::Install].contains(group))
         .filter(is_possible)
         .collect()
+}
+
+/// Checks that Chromium is there or can be installed, if a group needs it. Its stage would notice that only after all compiling.
+///
+/// # Errors
+/// It is missing. The message says how to get it, and how to run the other groups.
+pub fn ensure_chromium(groups: &[Group]) -> Result<()> {
+    let (with, without): (Vec<Group>, Vec<Group>) =
+        (groups.iter()).partition(|group| group.engine() == Some(Engine::Chromium));
+    let Some(remedy) = Engine::Chromium.to_install().filter(|_| !with.is_empty()) else {
+        return Ok(());
+    };
+    if without.is_empty() {
+        bail!("Chromium or chromedriver is missing; {remedy}");
+    }
+    let flags: Vec<String> = without.iter().map(|group| format!("--only {}", group.name())).collect();
+    bail!(
+        "Chromium or chromedriver is missing; {remedy}\nthese groups run without them: cargo xtask test {}",
+        flags.join(" ")
+    )
 }
 
 /// Returns a list of the groups that are not among `ran`, and the commands that run them.

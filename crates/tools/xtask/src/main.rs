@@ -482,6 +482,10 @@ fn test(task: &Test) -> Result<ExitCode> {
         !task.keep_screenshot || groups.contains(&Group::Browser),
         "the group `browser` takes the screenshot; add --only browser"
     );
+    group::ensure_chromium(&groups)?;
+    if os::IS_MACOS {
+        println!("the tests are made for Linux; on macOS, some tests of server processes fail");
+    }
     let stages = checks::run_groups(&workspace, &groups)?;
     println!("\n{stages}\n\n{}", group::left_out(&groups));
     if task.keep_screenshot {

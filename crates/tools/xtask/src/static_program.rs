@@ -13,9 +13,9 @@ use crate::tools::find;
 /// How the program is compiled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Program {
-    /// Optimized, with all commands.
+    /// Optimized, with all commands and all kinds of keys for TLS.
     Release,
-    /// For tests: not optimized, and without `ftq evaluate`. This takes a third of the time.
+    /// For tests: not optimized, and without `ftq evaluate` and aws-lc. This takes a third of the time.
     Tests,
 }
 
@@ -47,7 +47,7 @@ pub fn compile(workspace: &Workspace, program: Program, site: &Path) -> Result<P
         packages::install(&["musl-tools"])?;
     }
     let features = match program {
-        Program::Release => "page,evaluate",
+        Program::Release => "page,evaluate,aws-lc",
         Program::Tests => "page",
     };
     let mut build = workspace.cargo(&["build", "--package", "ftq", "--bin", "ftq", "--target", &target]);

@@ -2,6 +2,7 @@
 //!
 //! Cargo locks its target folder while it compiles. So only a test that starts without cargo can run beside a build.
 
+use std::env;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -14,6 +15,10 @@ use crate::tools::output;
 
 /// A native test that needs more than Rust is ignored, with a reason that ends like this.
 const NEEDS_TOOLS: &str = "cargo xtask test --all";
+
+/// The script that leaves most test programs unoptimized, and the variable that makes cargo call it.
+const WRAPPER: &str = "crates/tools/xtask/compile-test.sh";
+const WRAPPER_VARIABLE: &str = "RUSTC_WRAPPER";
 
 /// The compiled tests of the workspace.
 #[derive(Debug, Default)]
@@ -38,6 +43,10 @@ impl TestPrograms {
         let mut cargo = workspace.cargo_linted(&["build", "--bins", "--tests"]);
         cargo.args(packages).args(workspace.lints.then_some("--examples"));
         cargo.arg("--message-format=json-render-diagnostics");
+        // A wrapper of the user, such as a cache, has priority.
+        if env::var_os(WRAPPER_VARIABLE).is_none() {
+            cargo.env(WRAPPER_VARIABLE, workspace.root.join(WRAPPER));
+        }
         let mut cargo = (cargo.stdout(Stdio::piped()).spawn()).context("cargo cannot be started")?;
         let messages = BufReader::new(cargo.stdout.take().context("cargo's output is not piped")?).lines();
         let mut programs: Vec<_> = (messages.map_while(Result::ok))

@@ -4,6 +4,7 @@ use raft_core::{Instant, Rule};
 use serde::{Deserialize, Serialize};
 
 use super::FutureQuestion;
+use crate::Guarantee;
 
 /// The work of one Worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,7 +80,7 @@ pub struct BrokenRun {
     /// The rule.
     pub rule: Rule,
     /// The name of the guarantee, as the simulator's checkers have found it.
-    pub guarantee: String,
+    pub guarantee: Guarantee,
     /// The instant of the violation.
     pub at: Instant,
     /// How the run was found.

@@ -62,7 +62,7 @@ impl fmt::Display for GivenLogs {
             for (key, value) in details {
                 words.extend(value.map(|value| [key, &value].join(" ")));
             }
-            words.extend(node.is_down.then(|| "down".to_owned()));
+            words.extend(node.is_down.then(|| "crashed".to_owned()));
             writeln!(f, "{}: {}", node.name, words.join(" "))?;
         }
         Ok(())

@@ -32,8 +32,8 @@ pub enum LearnRequest {
 /// A report for the gallery or the lesson panel.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum LearnReport {
-    /// The card of a file: its name, its texts and the picture of its run.
-    Card(String, About, Vec<Stroke>),
+    /// The card of a file: its name and its texts.
+    Card(String, About),
     /// The open lesson; `None` if there is none.
     Lesson(Option<Box<LessonView>>),
     /// Whether the shown instant moves forward by itself.
@@ -100,7 +100,7 @@ pub enum Level {
     StorageAndTime,
 }
 
-/// All lines of one style in the picture on a card.
+/// All lines of one style in the small picture of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stroke {
     /// The classes of the style sheet.
@@ -200,6 +200,55 @@ pub struct TaskView {
     pub score: Option<Score>,
 }
 
+/// The kinds of actions that a challenge can allow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ActionKind {
+    /// Crash a node.
+    Crash,
+    /// Start a node.
+    Start,
+    /// Pause or resume a node.
+    Pause,
+    /// Cut or repair links.
+    Links,
+    /// Drop, hold, release, duplicate or deliver a message.
+    Messages,
+    /// Fire a timer.
+    Timers,
+    /// Submit a queue operation.
+    Operations,
+    /// Wipe a disk, or recover the cluster after that.
+    Wipe,
+    /// Add, remove, promote or demote nodes.
+    Members,
+    /// Transfer the leadership.
+    Transfer,
+    /// Switch extensions on or off.
+    Extensions,
+    /// Set the priority of a node.
+    Priorities,
+}
+
+impl ActionKind {
+    /// Returns the kind in words for a learner.
+    pub fn text(self) -> &'static str {
+        match self {
+            ActionKind::Crash => "crash nodes",
+            ActionKind::Start => "start nodes",
+            ActionKind::Pause => "pause nodes",
+            ActionKind::Links => "change links",
+            ActionKind::Messages => "change messages",
+            ActionKind::Timers => "fire timers",
+            ActionKind::Operations => "run operations",
+            ActionKind::Wipe => "wipe disks",
+            ActionKind::Members => "change members",
+            ActionKind::Transfer => "transfer the leadership",
+            ActionKind::Extensions => "switch extensions",
+            ActionKind::Priorities => "set priorities",
+        }
+    }
+}
+
 /// The score of a challenge.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Score {
@@ -207,12 +256,8 @@ pub struct Score {
     pub actions: u32,
     /// The number of actions in the file's solution; 0 without one.
     pub par: u32,
-    /// The kinds of actions that count, in words.
-    pub allowed: Vec<String>,
-    /// Whether changes of the members count.
-    pub allows_members: bool,
-    /// Whether changes of the extensions count.
-    pub allows_extensions: bool,
+    /// The kinds of actions that count.
+    pub allowed: Vec<ActionKind>,
     /// Whether there is something to take back.
     pub can_undo: bool,
     /// Why the last action was refused, if it was.

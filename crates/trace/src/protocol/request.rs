@@ -81,6 +81,8 @@ pub enum Request {
     ExplainElection(Option<NodeId>),
     /// Recovers the live cluster without a question, if it needs that and exactly these nodes run.
     RecoverLive(Vec<NodeId>),
+    /// Starts to send the story of each shown run but the live one, or stops that.
+    SendStories(bool),
 }
 
 impl Request {

@@ -8,6 +8,7 @@ use raft_core::{Instant, LogIndex, NodeId, Options, Rules, Term};
 use serde::{Deserialize, Serialize};
 
 use super::{ConfirmableAction, RunId};
+use crate::Guarantee;
 
 /// The most entries of each log that are shown of a past instant. They are the last ones.
 pub const ENTRIES_SHOWN_MAX: usize = 512;
@@ -142,13 +143,33 @@ impl fmt::Display for Retained {
     }
 }
 
+/// A violated guarantee, as the page and the commands show it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReportedViolation {
+    /// The guarantee.
+    pub guarantee: Guarantee,
+    /// The instant at which it was found.
+    pub at: Instant,
+    /// What happened, for a person.
+    pub detail: String,
+}
+
+impl fmt::Display for ReportedViolation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} violated at {}: {}", self.guarantee.name(), self.at, self.detail)
+    }
+}
+
 /// What the checkers found in a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
     /// The reason why the run cannot be checked; `None` if it can.
     pub unjudged: Option<String>,
-    /// The time and the description of the first violated guarantee.
-    pub violation: Option<(Instant, String)>,
+    /// The first violated guarantee.
+    pub violation: Option<ReportedViolation>,
+    /// The violations of [`Guarantee::NoVoteForAWorseLog`] and [`Guarantee::CommitByMajority`]. They are steps towards harm, so they are
+    /// never the `violation`.
+    pub violating_steps: Vec<ReportedViolation>,
     /// The time of the first step that breaks a rule of Raft, and a sentence about it. It may have done no harm.
     pub wrong_step: Option<(Instant, String)>,
     /// A sentence about an answered write that the cluster no longer has. There is a violation then, too.

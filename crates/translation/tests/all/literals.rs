@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 19] = [
+const SHOWN: [&str; 21] = [
     "page/src",
+    "story/src",
     "recorder/src",
     "timeline/src",
     "lessons/src",
     "given-logs/src",
+    "guarantee/src",
     "explore/src/path.rs",
     "raft-core/src",
     "cluster/src",
@@ -28,7 +30,7 @@ const SHOWN: [&str; 19] = [
     "sim/src/disk.rs",
 ];
 /// The same for the viewer, which has a catalogue of its own.
-const SHOWN_IN_VIEWER: [&str; 3] = ["viewer/src", "observed/src", "foreign/src/problem.rs"];
+const SHOWN_IN_VIEWER: [&str; 4] = ["viewer/src", "guarantee/src", "observed/src", "foreign/src/problem.rs"];
 /// Endings of the names of files and folders among them whose texts are for programs, scripts or the command line.
 const FOR_OTHERS: [&str; 18] = [
     "tests.rs",

@@ -36,7 +36,12 @@ impl App {
     /// Carries out an action at the shown instant: in the real cluster if this is the present, else in a branch.
     pub(crate) fn act(self: &Rc<Self>, act: UserAction) {
         self.leave_replay();
+        if let UserAction::SetLink { .. } = act {
+            // The person stays with the node that they talk to.
+            self.stand_beside(self.your_node());
+        }
         if self.shows_past() {
+            self.await_branch();
             return self.send_to_recorder(&ToRecorder::Act(act));
         }
         self.tell_action(&act);
@@ -145,7 +150,7 @@ impl App {
             None => format!("{id} crashed"),
             Some((why, _)) => format!("{id} failed: {why}"),
         };
-        announcer::announce(&text);
+        self.announce_event(&text);
         if let Some((why, remedy)) = &failure {
             let advice = match remedy {
                 Remedy::Restart if why == NO_CODE => {
@@ -228,7 +233,7 @@ impl App {
         } else {
             self.end_fault(now, pause_key(id));
         }
-        announcer::announce(&format!("{id} {}", if paused { "paused" } else { "resumed" }));
+        self.announce_event(&format!("{id} {}", if paused { "paused" } else { "resumed" }));
         self.touch();
     }
 
@@ -249,7 +254,7 @@ impl App {
             self.act(self.link_act(id, peer, isolated));
             self.act(self.link_act(peer, id, isolated));
         }
-        announcer::announce(&format!("{id} {}", if isolated { "isolated" } else { "rejoined" }));
+        self.announce_event(&format!("{id} {}", if isolated { "isolated" } else { "rejoined" }));
     }
 
     /// Cuts every link to a node, while its own messages still leave; or repairs these links.
@@ -311,6 +316,7 @@ impl App {
     pub(super) fn links_changed(&self, from: NodeId) {
         let cut = self.fleet.borrow().cut_from(from);
         self.live.borrow_mut().set(from, |node| node.cut = cut);
+        self.follow_sides();
     }
 
     fn begin_fault(&self, at: Instant, key: String, text: String) {

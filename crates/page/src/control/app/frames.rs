@@ -74,7 +74,7 @@ impl App {
     pub(crate) fn draw(&self) {
         let (frames, began_wall_ms) = (&self.frames, wall_ms());
         // In the past, nothing moves by itself.
-        let moving = !self.shows_past() && !self.is_time_stopped() && !self.hides_time();
+        let moving = !self.shows_past() && !self.is_time_stopped() && !self.hides_time() && !self.is_time_held();
         let is_idle = self.clients.borrow().are_idle();
         if let Some((lines, errors_removed)) = self.results.borrow_mut().take_changed(is_idle) {
             self.signals.lines.set(lines);

@@ -87,9 +87,8 @@ impl App {
     /// Reports whether time passes at the shown instant: in the live cluster, or because the past is played.
     pub(crate) fn shown_time_runs(&self) -> bool {
         let (plays, is_stopped) = (learning().is_playing.get(), self.signals.stopped.get());
-        let replays = self.slowed().is_some_and(|slowed| !slowed.is_paused) && self.live_pace().is_none();
         if self.shows_past() {
-            plays || replays
+            plays || self.slowed().is_some_and(|replay| !replay.is_paused)
         } else {
             !is_stopped
         }
@@ -99,6 +98,9 @@ impl App {
     pub(crate) fn toggle_time(self: &std::rc::Rc<Self>) {
         if self.toggle_slow_motion_pause() {
             return;
+        }
+        if self.is_looking_back() {
+            return self.replay_from_here();
         }
         let runs = untrack(|| self.shown_time_runs());
         if self.shows_past() {

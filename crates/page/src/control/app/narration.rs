@@ -6,20 +6,17 @@ use cluster::client::Failure;
 use cluster::protocol::{NodeEvent, Report};
 use ftqueue::{Answer, Operation, QueueId};
 use leptos::prelude::*;
-use raft_core::{Duration, Event, Instant, NodeId};
+use raft_core::{Event, Instant, NodeId};
 use trace::UserAction;
-use trace::protocol::LIVE;
 
 use super::{App, app};
+use crate::control::announcer;
 use crate::control::browser::{self, Alarm};
-use crate::state::cluster::Cluster;
 use crate::state::lanes::Lanes;
-use crate::state::story::{Deed, Story, Suggestion};
+use crate::state::story::{Deed, Sentence, Story, Suggestion};
 
 /// How often an open episode is looked at while no node reports anything, in wall milliseconds.
 const LOOK_MS: f64 = 100.0;
-/// An election that no episode tells yet may have begun this long ago.
-const UNTOLD_MAX: Duration = Duration::from_millis(5_000);
 
 /// The story of the live run.
 #[derive(Default)]
@@ -41,15 +38,20 @@ pub(crate) struct Narration {
     update: Cell<Option<fn(&App)>>,
     /// Set at the same time, for the same reason.
     recover: Cell<Option<TellRecovery>>,
+    /// Returns the text that a person reads. Set at the same time, for the same reason.
+    pub(super) wording: Cell<Option<Wording>>,
 }
 
 type TellRecovery = fn(&App, Instant);
+type Wording = fn(&Sentence) -> String;
 
 impl App {
-    /// Starts to tell the story. Until now, the page has only noted the events of the nodes.
-    pub(crate) fn start_story(&self) {
+    /// Starts to tell the story. Until now, the page has only noted the events of the nodes. `wording` returns a
+    /// sentence in the page's language.
+    pub(crate) fn start_story(&self, wording: Wording) {
         self.narration.update.set(Some(App::update_story));
         self.narration.recover.set(Some(App::tell_recovery));
+        self.narration.wording.set(Some(wording));
         self.update_story();
     }
 
@@ -125,10 +127,17 @@ impl App {
         episode
     }
 
-    /// Returns the one thing to try next, unless a person still watches something.
+    /// Returns the one thing to try next, unless a person still watches something, or has stopped time.
     pub(crate) fn suggestion(&self) -> Option<Suggestion> {
-        let is_free = self.is_simple() && !self.shows_past() && self.slowed().is_none();
+        let is_free = !self.shows_past() && self.slowed().is_none() && !self.signals.stopped.get_untracked();
         is_free.then(|| self.narration.story.borrow().suggestion(&self.live.borrow()))?
+    }
+
+    /// Announces an event to screen readers, unless they read it in the story.
+    pub(super) fn announce_event(&self, text: &str) {
+        if !self.shows_story() {
+            announcer::announce(text);
+        }
     }
 
     /// Reports whether a script or the load waits for an operation.
@@ -170,9 +179,7 @@ impl App {
             lanes.follow(node, changed_at);
         }
         if !sent.is_empty() {
-            let mut episodes = story.episodes().iter();
-            let told_until = episodes.next_back().map_or(Some(Instant(0)), |last| last.ended);
-            lanes.make_room(told_until.unwrap_or(now), Instant(now.0.saturating_sub(UNTOLD_MAX.0)));
+            lanes.make_room_after(story.told_until(now), now);
             let read_since = self.narration.read.get().map(|(_, since)| since);
             for flight in live.flights.between(since, now) {
                 if flight.id.from == id && sent.binary_search(&flight.id).is_ok() {
@@ -181,18 +188,6 @@ impl App {
             }
         }
         has_changed
-    }
-
-    /// Adds the messages of the story to an instant of the live run, if the simple layout shows it.
-    pub(super) fn with_told_messages(&self, mut past: Cluster) -> Cluster {
-        if let Some(moment) = past
-            .moment
-            .as_ref()
-            .filter(|moment| moment.run == LIVE && self.is_simple())
-        {
-            self.narration.lanes.borrow().complete(&mut past.flights, moment.at);
-        }
-        past
     }
 
     /// Ends the lane of a node that has stopped.
@@ -232,6 +227,7 @@ impl App {
     pub(super) fn roll_story_back(&self, at: Instant, is_recovery: bool) {
         self.run_freely();
         self.narration.created.set(None);
+        self.you.trail.borrow_mut().roll_back(at);
         match self.narration.recover.get().filter(|_| is_recovery) {
             Some(recover) => recover(self, at),
             None => self.narration.story.borrow_mut().roll_back(at),
@@ -244,7 +240,7 @@ impl App {
         self.narration.story.borrow_mut().recover(at, &self.live.borrow());
     }
 
-    fn story_changed(&self) {
+    pub(super) fn story_changed(&self) {
         self.signals.story.update(|version| *version += 1);
         self.touch();
     }

@@ -166,7 +166,7 @@ impl App {
         self.arrived(id);
         // The node counts as down until it has read its disk.
         self.end_fault(now, super::acts::crash_key(id));
-        announcer::announce(&format!("{id} started"));
+        self.announce_event(&format!("{id} started"));
         self.touch();
     }
 
@@ -194,8 +194,10 @@ impl App {
         for (_, fact) in &report.facts {
             if let NodeEvent::Raft(event) = fact {
                 match event {
-                    Event::BecameLeader { term, .. } => announcer::announce(&format!("{id} leads {term}")),
-                    Event::CommitAdvanced { to, copies, .. } if !copies.is_empty() => announcer::announce_commit(*to),
+                    Event::BecameLeader { term, .. } => self.announce_event(&format!("{id} leads {term}")),
+                    Event::CommitAdvanced { to, copies, .. } if !copies.is_empty() && !self.shows_story() => {
+                        announcer::announce_commit(*to)
+                    }
                     _ => {}
                 }
             }

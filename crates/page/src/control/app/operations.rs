@@ -7,17 +7,17 @@ use cluster::command_line;
 use cluster::protocol::ToNode;
 use ftqueue::{Answer, Operation, QueueError, Read, Write};
 use raft_core::Instant;
-use trace::UserAction;
+use trace::{SimulatedFault, UserAction};
 
 use super::{App, app};
 use crate::control::browser::{self, wall_ms};
-use crate::control::clients::SubmitResult;
+use crate::control::clients::{Errand, SubmitResult};
 use crate::state::results::ResultOutcome;
 
 /// Who enters a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Caller {
-    /// A person. The story tells the operation, and slow motion shows it.
+    /// A person. The story tells the operation, and slow motion shows it. On the stage, it reaches only their side of a cut.
     Person,
     /// A person, by *Push* or *Pop*. Such operations also take effect in the order of the clicks.
     Button,
@@ -41,7 +41,11 @@ impl App {
         };
         match command_line::parse(&line) {
             Ok(operation) if self.shows_past() => {
-                self.act(UserAction::Submit(operation));
+                self.act(if caller != Caller::Script && self.shows_story() {
+                    UserAction::Simulate(SimulatedFault::SubmitBeside(self.your_node(), operation))
+                } else {
+                    UserAction::Submit(operation)
+                });
                 finish(ResultOutcome::immediate(
                     true,
                     "sent in a branch; the timeline shows the result".to_owned(),
@@ -49,7 +53,9 @@ impl App {
             }
             Ok(operation) => {
                 let episode = (caller != Caller::Script).then(|| self.tell_call(&operation));
-                self.send_operation(operation.clone(), caller, move |returned| {
+                let errand = episode.and_then(|episode| self.errand(episode, &operation));
+                self.leave_cut();
+                self.send_operation(operation.clone(), caller, errand, move |returned| {
                     let (app, mut outcome) = (super::app(), outcome_of(&returned));
                     if let Err(Failure::Queue(error)) = &returned.done.result {
                         outcome.text = app.explain(&operation, error).unwrap_or(outcome.text);
@@ -67,23 +73,24 @@ impl App {
     /// Submits an operation to the live cluster, at its own speed. `then` receives the result.
     pub(crate) fn submit(self: &Rc<Self>, operation: Operation, then: impl FnOnce(SubmitResult) + 'static) {
         self.run_freely();
-        self.send_operation(operation, Caller::Script, then);
+        self.send_operation(operation, Caller::Script, None, then);
     }
 
     fn send_operation(
         self: &Rc<Self>,
         operation: Operation,
         caller: Caller,
+        errand: Option<Errand>,
         then: impl FnOnce(SubmitResult) + 'static,
     ) {
         if matches!(operation, Operation::Write(Write::Push { .. } | Write::PushAll { .. })) {
             self.request_persistent_storage();
         }
         let now = self.now();
-        let refused = self
-            .clients
-            .borrow_mut()
-            .submit(now, operation, caller == Caller::Button, Box::new(then));
+        let refused =
+            self.clients
+                .borrow_mut()
+                .submit(now, operation, caller == Caller::Button, errand, Box::new(then));
         if let Some((answer, returned)) = refused {
             return answer(returned);
         }
@@ -136,7 +143,7 @@ impl App {
     }
 
     /// Serves the clients at the end of the current task, so that many operations travel in one message.
-    fn serve_clients_soon(&self) {
+    pub(super) fn serve_clients_soon(&self) {
         if !self.timers.serving.replace(true) {
             browser::spawn(async {
                 let app = app();
@@ -155,6 +162,7 @@ impl App {
         let now = self.now();
         let mut work = self.clients.borrow_mut().poll(now);
         self.record_client_events(work.events);
+        self.note_exchanges(now, work.exchanges);
         if !work.requests.is_empty() {
             self.pace_request(now);
         }

@@ -149,6 +149,7 @@ impl App {
                 Some(message) => self.handle_recorder_message(message, file),
             }
         }
+        self.play_awaited_run();
         // The rules of a shown instant come in a message of their own.
         if let Some(past) = self.past.borrow_mut().as_mut() {
             past.set_rules(self.panel.borrow().ablation.rules);
@@ -194,6 +195,7 @@ impl App {
                 }
                 self.show(past);
             }
+            FromRecorder::Story(bytes) => self.receive_story(&bytes),
             FromRecorder::Learn(report) => self.handle_learn_report(report),
             FromRecorder::Teach(report) => self.handle_teach_report(report),
             FromRecorder::File { name } if self.file_taker.get().is_some_and(|takes| takes(&name, file)) => {}
@@ -286,13 +288,21 @@ impl App {
     /// Opens the run in this tab's address, if there is one.
     pub(crate) fn open_link(&self) {
         if let Some(link) = link() {
-            self.open_run(&ToRecorder::OpenLink(link));
+            self.open_linked_run(link);
         }
     }
 
-    /// Sends a file or link to the recorder, and shows the workbench, as the person who saved it saw it.
+    /// Opens the run of a link in the workbench, as its sender saw it, unless the address asks for the simple layout.
+    pub(crate) fn open_linked_run(&self, link: String) {
+        if !Layout::Simple.is_in_address() {
+            self.set_layout(Layout::Workbench);
+        }
+        self.open_run(&ToRecorder::OpenLink(link));
+    }
+
+    /// Sends a message that makes the recorder show another run.
     pub(crate) fn open_run(&self, message: &ToRecorder) {
-        self.set_layout(Layout::Workbench);
+        self.end_replay();
         self.send_to_recorder(message);
     }
 

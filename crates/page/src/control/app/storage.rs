@@ -43,8 +43,10 @@ pub(crate) struct StorageWatch {
     /// The clusters that are not open in any tab, and whether the recorder is being asked for them.
     unused: RefCell<Vec<String>>,
     is_asking: Cell<bool>,
-    /// Whether the browser was asked to keep the site's data.
-    was_requested: Cell<bool>,
+    /// Whether anybody has pushed an item in this visit. The first push asks the browser to keep the site's data.
+    has_pushed: Cell<bool>,
+    /// Whether the nodes had logs when the page opened.
+    pub(super) has_earlier_logs: Cell<bool>,
 }
 
 impl StorageWatch {
@@ -122,11 +124,36 @@ impl App {
     /// Firefox would ask the person. The page therefore offers a button there, and only when there is a problem (see
     /// [`update_keep_button`]).
     pub(crate) fn request_persistent_storage(&self) {
-        if self.slot.in_memory().is_none() && !self.storage.was_requested.replace(true) && !asks_a_person() {
+        if self.slot.in_memory().is_none() && !self.storage.has_pushed.replace(true) && !asks_a_person() {
             browser::spawn(async {
                 let _ = storage("persist").await;
             });
         }
+    }
+
+    /// Reports whether the page's own cluster continues from an earlier visit, and nobody has pushed an item since.
+    pub(crate) fn has_only_earlier_items(&self) -> bool {
+        let is_own = self.slot.beside.is_none() && browser::processes().is_none();
+        is_own && self.storage.has_earlier_logs.get() && !self.storage.has_pushed.get()
+    }
+
+    /// Deletes all files of the cluster, and reloads the page.
+    pub(crate) fn start_over(&self) {
+        let Some(root) = self.slot.root(self.founders()) else {
+            return;
+        };
+        // The recorder and the nodes have files open.
+        (self.recorder.borrow_mut()).stop("the cluster is being deleted");
+        for id in self.members() {
+            // A node that is down has no Worker to end.
+            let _ = self.crash(id);
+        }
+        browser::spawn(async move {
+            match cluster_slot::delete(&root).await {
+                Ok(()) => app().open_cluster("", None),
+                Err(why) => app().notify(format!("The cluster was not deleted: {why}. Reload the page.")),
+            }
+        });
     }
 
     /// Starts to check regularly whether the log files of the running nodes still exist.

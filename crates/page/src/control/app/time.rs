@@ -69,6 +69,7 @@ impl App {
             };
             self.set_clock(setting);
         } else {
+            self.you.waits_at_cut.set(false);
             self.run();
             self.follow_story();
         }

@@ -96,6 +96,24 @@ fn a_search_lists_names_before_mentions() {
 }
 
 #[test]
+fn a_search_knows_the_names_of_the_paper_and_synonyms() {
+    for language in ["en", "de"] {
+        let glossary = shipped(language);
+        for (query, key) in [
+            ("votedFor", "voted-for"),
+            ("matchIndex", "match"),
+            ("nextIndex", "next"),
+            ("higher term", "higher-term"),
+            ("duplicate", "repeat"),
+            ("read-only", "read"),
+        ] {
+            assert_eq!(glossary.search(query)[0].key, key, "{language}");
+        }
+        assert!(glossary.find("duplicates").is_empty(), "a synonym is not marked");
+    }
+}
+
+#[test]
 fn a_wrong_line_is_named() {
     for (file, line) in [
         ("<html>", 1),

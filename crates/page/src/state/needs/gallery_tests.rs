@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use lessons::{ActionKind, Answers, Lesson, PlayedStep, Simulation};
+use lessons::{Answers, Lesson, PlayedStep, Simulation};
 use raft_core::{Instant, NodeId};
-use trace::protocol::{LessonKind, LessonView, QuestionView, Score, TaskView};
+use trace::protocol::{ActionKind, LessonKind, LessonView, QuestionView, Score, TaskView};
 use translation::{Catalogue, Translator};
 
 use super::{Cluster, needs, text_of};
@@ -83,7 +83,7 @@ fn a_step_shows_the_numbers_and_marks_that_it_speaks_of() {
         let text = text_of(&view);
         let says = |words: &[&str]| words.iter().any(|word| text.contains(word));
         let (has_logs, has_timeline) = (shown.contains(&"logs"), shown.contains(&"recording"));
-        if (numbers_entries(&text) && !has_logs && !has_timeline) || (says(&["dashed", "dotted"]) && !has_logs) {
+        if (numbers_entries(&text) && !has_logs && !has_timeline) || (says(&["outlined", "dotted"]) && !has_logs) {
             missing.push(format!("{name}: the logs"));
         }
         if says(&["diamond", "row of terms", "timeline"]) && !has_timeline {
@@ -116,7 +116,7 @@ fn a_challenge_shows_the_controls_of_the_actions_that_it_allows() {
     for (name, lesson) in challenges {
         let allowed = &lesson.steps[0].task.as_ref().unwrap().allowed;
         let score = Score {
-            allowed: allowed.iter().map(|kind| kind.text().to_owned()).collect(),
+            allowed: allowed.clone(),
             ..Score::default()
         };
         let view = LessonView {

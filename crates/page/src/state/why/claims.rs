@@ -142,8 +142,16 @@ impl Display for CommitClaim {
             C::OlderTerm(leader, term) => write!(f, "{leader}: {}.", CommitHold::OlderTerm { term: *term }),
             C::NotAllCount => f.write_str("A majority has acknowledged it, but the leader does not count all of these copies yet."),
             C::BothMajorities => f.write_str("The old and the new voters each need a majority."),
-            C::Down(nodes) => write_state(f, nodes, "down"),
-            C::Paused(nodes) => write_state(f, nodes, "paused"),
+            C::Down(nodes) => match nodes.split_last() {
+                None => Ok(()),
+                Some((only, [])) => write!(f, "{only} has crashed."),
+                Some((last, others)) => write!(f, "{} and {last} have crashed.", names(others)),
+            },
+            C::Paused(nodes) => match nodes.split_last() {
+                None => Ok(()),
+                Some((only, [])) => write!(f, "{only} is paused."),
+                Some((last, others)) => write!(f, "{} and {last} are paused.", names(others)),
+            },
             C::Reported(id, reason) => write!(f, "{id}: {reason}."),
             C::KnownUpTo(id, index) => write!(f, "The leader knows of {id}'s log only up to entry {index}."),
             C::NotInLeadersLog(id, index) => write!(f, "The leader's log does not have entry {index} of {id}."),
@@ -174,14 +182,6 @@ impl Display for CommitClaim {
                 "This run has violated a guarantee, so committed entries may be lost or differ between nodes.",
             ),
         }
-    }
-}
-
-fn write_state(f: &mut Formatter<'_>, nodes: &[NodeId], what: &str) -> fmt::Result {
-    match nodes.split_last() {
-        None => Ok(()),
-        Some((only, [])) => write!(f, "{only} is {what}."),
-        Some((last, others)) => write!(f, "{} and {last} are {what}.", names(others)),
     }
 }
 

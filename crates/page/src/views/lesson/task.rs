@@ -112,7 +112,7 @@ fn score(
                 <span hidden={par == 0}>{format!("Shortest known: {par}")}</span>
             </p>
             <p class="how allowed" hidden=is_solved>
-                "You may:" {allowed.into_iter().map(|kind| view! { " "<span>{kind}</span> }).collect_view()}
+                "You may:" {allowed.into_iter().map(|kind| view! { " "<span>{kind.text()}</span> }).collect_view()}
             </p>
             <p class="how" hidden=is_solved>"You act at the shown instant. To act later, choose another on the timeline or press ▶."</p>
         </div>

@@ -166,7 +166,7 @@ fn node_row(row: usize) -> AnyView {
                 {numbered(length, move |at| entry(LogCell { row, index: at + 1 }))}
                 <button class="setup-append" aria-label="Append an entry" on:click=append>"+"</button>
             </div>
-            <label><input type="checkbox" prop:checked=is_down on:change=toggle />"is down"</label>
+            <label><input type="checkbox" prop:checked=is_down on:change=toggle />"has crashed"</label>
         </div>
     }
     .into_any()

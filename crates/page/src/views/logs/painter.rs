@@ -204,11 +204,7 @@ impl Painter<'_> {
                     .round_rect_with_f64(x + 0.7, y + 0.7, cell_px() - 1.4, cell_height() - 1.4, 4.0);
                 dashes(
                     self.context,
-                    if mark == EntryMark::Unflushed {
-                        &[1.5, 2.0]
-                    } else {
-                        &[4.0, 3.0]
-                    },
+                    if mark == EntryMark::Unflushed { &[1.5, 2.0] } else { &[] },
                 );
                 self.context.set_stroke_style_str(colour);
                 self.context.stroke();
@@ -251,7 +247,7 @@ impl Painter<'_> {
         }
     }
 
-    /// Draws a small 2: the client got no answer and sent this write again.
+    /// Draws the mark of a repeat: the client got no answer and sent this write again.
     fn repeat(&self, x: f64, y: f64) {
         let context = self.context;
         context.begin_path();
@@ -260,7 +256,7 @@ impl Painter<'_> {
         context.fill();
         context.set_fill_style_str(&self.palette.panel);
         self.set_font(SMALL);
-        let _ = context.fill_text("2", x, y + 0.5);
+        let _ = context.fill_text("↻", x, y + 0.5);
         self.set_font(FONT);
     }
 

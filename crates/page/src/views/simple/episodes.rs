@@ -35,7 +35,7 @@ pub(crate) fn Episodes() -> impl IntoView {
     let titles = list(Box::new(|| {
         let app = app();
         app.signals.story.track();
-        let (axis, story) = (axis(&app), app.narration.story.borrow());
+        let (axis, story) = (axis(&app), app.shown_story());
         let placed = axis.starts().filter_map(|(number, x)| {
             let episode = story.episodes().iter().find(|it| it.number == number)?;
             Some(title(number, episode.title.clone(), x))
@@ -88,14 +88,14 @@ fn body() -> Option<HtmlElement> {
 }
 
 fn axis(app: &App) -> FoldedAxis {
-    let (story, now) = (app.narration.story.borrow(), app.now());
+    let (story, now) = (app.shown_story(), app.story_end());
     let all = story.episodes();
     let spans = all[all.len().saturating_sub(EPISODES_SHOWN)..]
         .iter()
         .map(|episode| Span {
             number: episode.number,
             from: episode.began,
-            busy_from: app.narration.lanes.borrow().first_message(episode.began).unwrap_or(now),
+            busy_from: app.shown_lanes().first_message(episode.began).unwrap_or(now),
             until: episode.ended.unwrap_or(now),
             title_px: translated(&episode.title).chars().count() as f64 * LETTER_PX + TITLE_GAP_PX,
         });
@@ -105,19 +105,8 @@ fn axis(app: &App) -> FoldedAxis {
 fn title(number: u32, title: String, x: f64) -> Item {
     let left = format!("{}px", x as i32);
     item(format!("{number} {left} {title}"), move || {
-        view! { <button style:left=left title="Replay in slow motion" on:click=act(move || replay(number))>{title}</button> }
+        view! { <button style:left=left title="Replay in slow motion" on:click=act(move || app().replay(number))>{title}</button> }
     })
-}
-
-fn replay(number: u32) {
-    let app = app();
-    let story = app.narration.story.borrow();
-    let episode = story.episodes().iter().find(|episode| episode.number == number);
-    let span = episode.map(|episode| (episode.began, episode.ended));
-    drop(story);
-    if let Some((began, ended)) = span {
-        app.replay(began, ended.unwrap_or_else(|| app.now()));
-    }
 }
 
 /// Returns the place of the pointer on the axis, in pixels.
@@ -128,18 +117,18 @@ fn pointer_x(event: &PointerEvent) -> f64 {
 fn click(x: f64) {
     let axis = axis(&app());
     match axis.at(x).and_then(|(stretch, _)| stretch.episode) {
-        Some(number) if x <= axis.end() => replay(number),
+        Some(number) if x <= axis.end() => app().replay(number),
         _ => look_at(x),
     }
 }
 
-/// Shows the instant at a pixel, or beyond the end the present.
+/// Shows the instant at a pixel, or beyond the axis the end of the story.
 fn look_at(x: f64) {
     let app = app();
     let axis = axis(&app);
     match axis.at(x).filter(|_| x < axis.end()) {
-        Some((_, at)) => app.look_at_live(at),
-        None => app.show_present(),
+        Some((_, at)) => app.look_at_run(app.shown_run(), at),
+        None => app.show_end(),
     }
 }
 

@@ -1,45 +1,77 @@
-//! The state of the cluster in words, above the ring.
+//! The state of the cluster in words, in the top line.
 
 use leptos::prelude::*;
 
-use crate::control::app::App;
-use crate::state::questions::of_node;
+use crate::control::app::{App, app};
+use crate::state::questions::of_headline;
 use crate::state::recovery::data_loss;
 use crate::state::story::headline;
 use crate::views::widgets::text;
 
-/// The headline and one line below it.
+/// From this delay on, the page says that the network is slow. In milliseconds.
+const SLOW_DELAY_MS: f64 = 50.0;
+
+/// What the top line says.
+#[derive(Default, PartialEq)]
+struct Said {
+    state: String,
+    detail: String,
+    /// Whether the detail describes the network. Such a detail stays where space is short.
+    is_about_network: bool,
+    question: String,
+}
+
+/// The headline and its detail.
 #[component]
 pub(crate) fn Headline() -> impl IntoView {
+    let now = Memo::new(|_| {
+        let app = app();
+        app.signals.version.track();
+        said(&app)
+    });
+    let part = move |part: fn(&Said) -> &str| text(move |_| part(&now.read()).to_owned());
     view! {
-        <div class="headline">
-            <h3 data-why=of_node("leads", None)>{text(|app| lines(app).0)}</h3>
-            <p data-why=of_node("leads", None)>{text(|app| lines(app).1)}</p>
-        </div>
+        <p class="headline" data-why=part(|it| &it.question)>
+            <b>{part(|it| &it.state)}</b>" "<span class=part(|it| if it.is_about_network { "network" } else { "" })>{part(|it| &it.detail)}</span>
+        </p>
     }
 }
 
-/// Returns both lines. Until a person has done something, they say what this is, unless the cluster needs help.
-fn lines(app: &App) -> (String, String) {
-    if !app.is_simple() {
-        return Default::default();
-    }
+/// Reports whether the page says what it is, because a person has done nothing and the cluster needs no help.
+pub(super) fn is_first_screen(app: &App) -> bool {
     let cluster = app.shown();
-    let is_whole = cluster.members_only().all(|node| node.runs()) && data_loss(&cluster).is_none();
-    if app.has_person_acted() || app.shows_past() || !is_whole {
-        let headline = headline(&cluster);
-        return (headline.to_string(), headline.detail());
+    let is_whole = || cluster.members_only().all(|node| node.runs()) && data_loss(&cluster).is_none();
+    !app.has_person_acted() && !app.shows_past() && is_whole()
+}
+
+fn said(app: &App) -> Said {
+    if !app.is_simple() {
+        return Said::default();
     }
-    let what = match cluster.members_only().count() {
-        1 => "One computer keeps a queue.".to_owned(),
-        3 => "Three computers keep one queue.".to_owned(),
-        5 => "Five computers keep one queue.".to_owned(),
-        count => format!("{count} computers keep one queue."),
+    let (cluster, network) = (app.shown(), bad_network(app));
+    let headline = headline(&cluster);
+    let (state, detail) = match (is_first_screen(app), cluster.are_processes()) {
+        (true, true) => ("A Raft cluster of real servers".to_owned(), String::new()),
+        (true, false) => ("A real Raft cluster in this tab".to_owned(), String::new()),
+        (false, _) => (headline.to_string(), headline.detail()),
     };
-    let how = if cluster.are_processes() {
-        "Each circle is a node: a real server process that runs Raft."
-    } else {
-        "Each circle is a node: a real program that runs Raft in this tab."
-    };
-    (what, how.to_owned())
+    Said {
+        state,
+        is_about_network: network.is_some(),
+        detail: network.unwrap_or(detail),
+        question: of_headline(&headline),
+    }
+}
+
+/// Describes the network of the present, if the settings make it slow or lossy.
+fn bad_network(app: &App) -> Option<String> {
+    let settings = app.signals.settings.get();
+    let (delay, loss) = (settings.delay_ms.round() as u64, settings.loss_percent.ceil() as u64);
+    match (settings.delay_ms >= SLOW_DELAY_MS, loss > 0) {
+        _ if app.shows_past() => None,
+        (true, true) => Some(format!("Messages take {delay} ms, and {loss} % get lost.")),
+        (true, false) => Some(format!("Messages take {delay} ms.")),
+        (false, true) => Some(format!("{loss} % of all messages get lost.")),
+        (false, false) => None,
+    }
 }

@@ -33,7 +33,7 @@ pub(super) fn paint(canvas: &HtmlCanvasElement, app: &App, axis: &FoldedAxis, le
     let Some((context, _, height)) = canvas::ready(canvas) else {
         return;
     };
-    let (nodes, lanes) = (app.members(), app.narration.lanes.borrow());
+    let (nodes, lanes) = (app.story_nodes(), app.shown_lanes());
     canvas::with_palette(|palette| {
         let sheet = Sheet {
             context: &context,
@@ -41,7 +41,7 @@ pub(super) fn paint(canvas: &HtmlCanvasElement, app: &App, axis: &FoldedAxis, le
             axis,
             height,
             count: nodes.len(),
-            now: app.now(),
+            now: app.story_end(),
         };
         let _ = context.translate(-left, 0.0);
         context.set_font(FONT);
@@ -52,7 +52,8 @@ pub(super) fn paint(canvas: &HtmlCanvasElement, app: &App, axis: &FoldedAxis, le
         sheet.messages(&lanes);
         sheet.folds();
         if !axis.stretches().is_empty() {
-            sheet.playhead(app.shows_past().then(|| app.shown_at()));
+            let last = if app.other_story().is_some() { "the end" } else { "now" };
+            sheet.playhead(app.shows_past().then(|| app.shown_at()), last);
         }
         if let Some((flight, _)) = &*app.lit_message.borrow() {
             let point = |at: Instant, id: NodeId| (axis.x(at), sheet.y(id));
@@ -158,8 +159,8 @@ impl Sheet<'_> {
         }
     }
 
-    /// Marks the present, and an earlier instant if one is shown. What comes after that is pale.
-    fn playhead(&self, past: Option<Instant>) {
+    /// Marks the last instant with a word, and an earlier instant if one is shown. What follows that is pale.
+    fn playhead(&self, past: Option<Instant>, last: &str) {
         let (context, end) = (self.context, self.axis.end());
         let x = past.map_or(end, |at| self.axis.x(at));
         context.set_fill_style_str(&self.palette.panel);
@@ -169,7 +170,7 @@ impl Sheet<'_> {
         self.stroke(&self.palette.accent, 2.0, (x, 0.0), (x, self.height));
         context.set_fill_style_str(&self.palette.accent);
         context.set_text_align("start");
-        let _ = context.fill_text(&translated("now"), end + 8.0, 16.0);
+        let _ = context.fill_text(&translated(last), end + 8.0, 16.0);
     }
 
     /// Writes the numbers of the nodes at the left edge: as many as fit.

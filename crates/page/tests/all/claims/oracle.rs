@@ -1,6 +1,5 @@
 //! Judges the claims of the page about one instant.
 
-mod hints;
 mod nodes;
 
 use std::cell::OnceCell;
@@ -11,7 +10,6 @@ use page::state::behind::behind;
 use page::state::cluster::{Cluster, EntryMark};
 use page::state::election::{self, VoteClaim};
 use page::state::entry::{self, EntryClaim};
-use page::state::hints::HintClaim;
 use page::state::no_queues::{NoQueues, no_queues};
 use page::state::quorum::Tally;
 use page::state::why::{CommitClaim, Copy, why};
@@ -81,18 +79,8 @@ struct Oracle<'a> {
     findings: &'a mut Findings,
 }
 
-/// The answers that the hints give at an instant, and the running nodes.
-pub(super) type Answers<'a> = (&'a [Vec<HintClaim>], &'a [&'a cluster::node::Node]);
-
 /// Judges everything that the page says about the nodes of a cluster.
-pub(super) fn judge(
-    cluster: &Cluster,
-    (answers, running): Answers,
-    at: Instant,
-    truth: &Truth,
-    promises: &mut Promises,
-    findings: &mut Findings,
-) {
+pub(super) fn judge(cluster: &Cluster, at: Instant, truth: &Truth, promises: &mut Promises, findings: &mut Findings) {
     let mut oracle = Oracle {
         cluster,
         named: cluster.leader().map(|leader| leader.id),
@@ -105,9 +93,6 @@ pub(super) fn judge(
     oracle.ring_foot();
     oracle.change();
     oracle.captions();
-    for answer in answers {
-        oracle.answer(answer, running);
-    }
     oracle.votes();
     oracle.queues();
     // After a violation, the verdict says that committed entries cannot be trusted.

@@ -4,10 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::node::Node;
 use cluster::protocol::{LogPatch, Report, Storage};
-use ftqueue::Label;
 use page::state::cluster::Cluster;
-use page::state::hints::{self, HintClaim, Seen, TASKS};
-use page::state::panel::Panel;
 use raft_core::{Instant, NodeId, Options};
 use recorder::ScenarioCuts;
 use timeline::EventIndex;
@@ -18,8 +15,6 @@ pub(super) struct Screens {
     /// The present, built from the reports of the nodes.
     pub(super) live: Cluster,
     pub(super) timeline: EventIndex,
-    hints: hints::Watch,
-    panel: Panel,
     /// For each node that has been down, the node that would start from its disk.
     disks: BTreeMap<NodeId, Option<Node>>,
 }
@@ -36,8 +31,6 @@ impl Screens {
         Screens {
             live: Cluster::new(members.iter().copied()),
             timeline: EventIndex::new(members.to_vec()),
-            hints: hints::Watch::default(),
-            panel: Panel::default(),
             disks: BTreeMap::new(),
         }
     }
@@ -81,7 +74,6 @@ impl Screens {
                     facts.remove(&node);
                     self.live.stopped(node, at, None);
                 }
-                RunEventKind::Violated { text } => self.panel.verdict.violation = Some((event.at, text)),
                 RunEventKind::Reported { node, fact } if fact.is_shown_live() => {
                     facts.entry(node).or_default().push((event.at, fact));
                 }
@@ -108,27 +100,6 @@ impl Screens {
                     .set(id, |known| (known.paused, known.cut) = (node.is_paused(), cut));
             }
         }
-    }
-
-    /// Returns the answers that a person would get now, with every question still open.
-    pub(super) fn answers(&mut self) -> Vec<Vec<HintClaim>> {
-        let seen = Seen {
-            live: &self.live,
-            panel: &self.panel,
-            shows_past: false,
-            inspects_leader: true,
-            popped: None,
-            load_label: Label(1_000_000),
-            is_loading: false,
-            is_filling: false,
-            loads: Vec::new(),
-        };
-        let answers = TASKS
-            .iter()
-            .filter_map(|(task, ..)| self.hints.answer(*task, &seen))
-            .collect();
-        self.hints.remember(&seen);
-        answers
     }
 
     /// Returns the instant as the recorder would send it.

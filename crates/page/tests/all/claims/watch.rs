@@ -161,20 +161,13 @@ impl<'a> Watch<'a> {
             }
             return;
         }
-        let (past, answers) = (self.screens.past(at, &running, cuts), self.screens.answers());
+        let past = self.screens.past(at, &running, cuts);
         let (truth, promises) = (&self.truth, &mut self.promises);
         oracle::traffic(&past, at, &running, self.findings);
         promises.check(truth, self.findings);
-        oracle::judge(&past, (&[], &running), at, truth, promises, self.findings);
+        oracle::judge(&past, at, truth, promises, self.findings);
         self.findings.place.1 = "live";
-        oracle::judge(
-            &self.screens.live,
-            (&answers, &running),
-            at,
-            truth,
-            promises,
-            self.findings,
-        );
+        oracle::judge(&self.screens.live, at, truth, promises, self.findings);
     }
 
     /// Begins another history, as the page does.

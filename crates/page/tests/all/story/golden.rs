@@ -78,7 +78,7 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
         Suggestion::RemoveLeader(id) => change(id, Standing::Outside),
         Suggestion::Transfer(id) => vec![Deed::Admin(AdminRequest::TransferLeadership(Some(id)))],
         Suggestion::Wipe(id) => vec![Deed::Wipe(id)],
-        Suggestion::Learn => Vec::new(),
+        Suggestion::ChangeSides | Suggestion::Learn => Vec::new(),
     };
     stage.act(deeds);
     stage.run(REST);

@@ -1,8 +1,10 @@
 //! Judges claims by the true states of the nodes. It uses nothing of the page except the types of the claims.
 
+use std::collections::BTreeSet;
+
 use cluster::protocol::{AdminRequest, MessageSummary, NodeEvent, Status};
 use ftqueue::{Command, Operation, Write};
-use page::state::story::{Detour, Headline, Objection, Shortage, Statement};
+use page::state::story::{Claim, Detour, Headline, Objection, Shortage};
 use raft_core::{
     Configuration, Duration, Entry, Event, FollowReason, Instant, LogIndex, NodeId, Payload, Role, Standing, Term,
 };
@@ -24,38 +26,48 @@ pub(super) struct Oracle<'a> {
     pub(super) in_memory: bool,
     /// Whether the rule `full_majority` is off.
     pub(super) is_halved: bool,
+    /// Whether the rules are on by which a repeated write has no effect.
+    pub(super) ignores_repeats: bool,
 }
 
 impl Oracle<'_> {
-    pub(super) fn confirms(&self, statement: &Statement) -> bool {
-        use Statement as S;
+    pub(super) fn confirms(&self, claim: &Claim) -> bool {
+        use Claim as C;
         let leads = |status: &Status| status.role == Role::Leader;
         let is_down = |id: &NodeId| self.truth.during(*id, self.at, self.at).any(|state| state.is_none());
-        match statement {
-            S::Gone { nodes, led, keeps_disk } => {
+        match claim {
+            C::Gone { nodes, led, keeps_disk } => {
                 nodes.iter().all(is_down) && (!led || self.is(nodes[0], leads)) && !(*keeps_disk && self.in_memory)
             }
-            S::Wiped { nodes } => nodes.iter().all(is_down),
-            S::Paused { nodes, is_paused } => nodes.iter().all(|id| self.is(*id, |node| node.paused == *is_paused)),
-            S::Start { nodes } => nodes.iter().all(|id| self.is(*id, |_| true)),
-            S::Back { node, has_log } => self.truth.life(*node).windows(2).any(|pair| match pair {
+            C::Wiped { nodes } => nodes.iter().all(is_down),
+            C::Paused { nodes, is_paused } => nodes.iter().all(|id| self.is(*id, |node| node.paused == *is_paused)),
+            C::Start { nodes } => nodes.iter().all(|id| self.is(*id, |_| true)),
+            C::Back { node, has_log } => self.truth.life(*node).windows(2).any(|pair| match pair {
                 [(_, None), (at, Some(state))] => *at == self.at && (state.status.last_index.0 > 0) == *has_log,
                 _ => false,
             }),
-            S::CutOff { node, led } => {
+            C::CutOff { node, led } => {
                 let is_cut = |peer| self.truth.cuts.contains(&(*node, peer)) && self.truth.cuts.contains(&(peer, *node));
                 self.by_members(|members| members.ids().all(|peer| peer == *node || is_cut(peer)))
                     && (!led || self.is(*node, leads))
             }
-            S::Links { cut } => {
+            C::Links { cut } => {
                 let count = |has: &dyn Fn(NodeId) -> bool| {
                     let cuts = self.truth.cuts.iter().filter(|(from, to)| has(*from) && has(*to));
                     cuts.filter(|(from, to)| from < to || !self.truth.cuts.contains(&(*to, *from))).count()
                 };
                 self.by_members(|members| count(&|id| members.member(id).is_some() || self.is(id, leads)) == *cut)
             }
+            C::Split { sides } => self.by_members(|members| {
+                let present = self.truth.ids().filter(|id| members.member(*id).is_some() || self.is(*id, leads));
+                present.map(|id| self.truth.side_of(id)).collect::<BTreeSet<_>>().len() == *sides
+            }),
+            C::LeaderSplitOff { leader, count, all } => {
+                let side = self.truth.side_of(*leader);
+                self.is(*leader, leads) && self.by_members(|members| self.are_too_few(members, (*count, *all), &|id| side.contains(&id)))
+            }
 
-            S::TimesOut { node, is_first, is_unheard, is_alone, term } => {
+            C::TimesOut { node, is_first, is_unheard, is_alone, term } => {
                 let is_lost = |peer: NodeId| peer == *node || self.truth.cuts.contains(&(*node, peer)) || !self.is(peer, |_| true);
                 let role = if term.is_some() { Role::Candidate } else { Role::PreCandidate };
                 let is_timeout = |event: &Event| matches!(event, Event::ElectionTimedOut { .. });
@@ -69,17 +81,17 @@ impl Oracle<'_> {
                     && (!is_alone || self.is(*node, |own| own.configuration.voters().eq([*node])))
                     && !(*is_first && earlier.next().is_some())
             }
-            S::Stands { node, term, after_trial } => self.turns(*node, |before, now| {
+            C::Stands { node, term, after_pre_vote } => self.turns(*node, |before, now| {
                 before.term < *term
                     && (now.term, now.voted_for) == (*term, Some(*node))
-                    && (!after_trial || before.role == Role::PreCandidate)
+                    && (!after_pre_vote || before.role == Role::PreCandidate)
             }),
-            S::Competes { node, term } => {
+            C::Competes { node, term } => {
                 let stood = |id: NodeId| self.ever(id, |state| (state.status.term, state.status.voted_for) == (*term, Some(id)));
                 self.turns(*node, |before, now| before.term < *term && (now.term, now.voted_for) == (*term, Some(*node)))
                     && self.truth.ids().any(|id| id != *node && stood(id))
             }
-            S::Refuses { voter, candidate, why } => {
+            C::Refuses { voter, candidate, why } => {
                 let is_reason = |state: &State| match why {
                     Objection::HearsLeader => state.status.leader.is_some_and(|leader| leader != *voter),
                     Objection::NewerLog => self.ever(*candidate, |asking| {
@@ -96,56 +108,55 @@ impl Oracle<'_> {
                 };
                 self.decides(*voter, refuses) && self.has(*voter, is_reason)
             }
-            S::Wins { leader, term, is_retry, votes } => self.turns(*leader, |before, now| {
+            C::Wins { leader, term, is_retry, votes } => self.turns(*leader, |before, now| {
                 let stood_earlier = |(.., fact): &(Instant, NodeId, NodeEvent)| matches!(fact, NodeEvent::Raft(Event::BecameCandidate { term: earlier }) if earlier < term);
                 let voters: Vec<NodeId> = before.configuration.voters().collect();
                 let count = now.votes.iter().filter(|id| voters.contains(id)).count();
                 self.wins(before, now, *term) && (!is_retry || self.facts_from(self.began).any(stood_earlier)) && votes.is_none_or(|votes| votes == (count, voters.len()) && 2 * count > voters.len())
             }),
-            S::Elected { leader, term, is_alone } => {
+            C::Elected { leader, term, is_alone } => {
                 self.turns(*leader, |before, now| self.wins(before, now, *term) && (now.votes.len() == 1) == *is_alone)
             }
-            S::StepsDown { node, newer } => self.turns(*node, |before, now| {
+            C::StepsDown { node, newer } => self.turns(*node, |before, now| {
                 leads(before) && !leads(now) && newer.map_or(now.term == before.term, |term| term > before.term)
             }),
-            S::StillBelieves { node } => self.is(*node, |old| {
+            C::StillBelieves { node } => self.is(*node, |old| {
                 leads(old) && self.truth.ids().any(|id| self.is(id, |new| leads(new) && new.term > old.term))
             }),
-            S::HandsOver { from, to } => self.turns(*from, |before, now| {
+            C::HandsOver { from, to } => self.turns(*from, |before, now| {
                 // A removed leader names its successor and steps down in one step.
                 let asks = |fact: &NodeEvent| matches!(fact, NodeEvent::Sent { to: asked, summary: MessageSummary::TimeoutNow { .. }, .. } if asked == to);
                 (leads(now) && now.transfer_to == Some(*to)) || (leads(before) && self.facts_of(*from).any(asks))
             }) || self.decides_on_resuming(*from, |event| matches!(event, Event::Leadership(raft_core::LeadershipEvent::TransferStarted { to: asked, .. }) if asked == to)),
 
-            S::RaisedTerm { node, term, leader, behind } => {
+            C::RaisedTerm { node, term, leader, behind } => {
                 term > behind
                     && self.is(*node, |own| (own.role, own.term) == (Role::Candidate, *term))
                     && self.is(*leader, |own| leads(own) && own.term == *behind)
             }
-            S::KeptTerm { node, term } => {
+            C::KeptTerm { node, term } => {
                 self.is(*node, |own| (own.role, own.term) == (Role::PreCandidate, *term))
                     && self.any(|leader| leads(leader) && leader.term == *term)
             }
-            S::Follows { node, leader } => {
+            C::Follows { node, leader } => {
                 self.turns(*node, |before, now| before.leader != now.leader && now.leader == Some(*leader)) || self.decides_on_resuming(*node, |event| matches!(event, Event::BecameFollower { leader: known, .. } if *known == Some(*leader)))
             }
-            S::Rejoins { node } => self.is(*node, |node| node.is_rejoining),
-            S::Drops { node } => self.changes(*node, |before, now| {
+            C::Rejoins { node } => self.is(*node, |node| node.is_rejoining),
+            C::Drops { node } => self.changes(*node, |before, now| {
                 let differs = |(index, old): (LogIndex, &Entry<Command>)| now.entry(index).is_some_and(|new| new != old);
                 before.entries().any(differs) }) || self.decides_on_resuming(*node, |event| matches!(event, Event::Truncated { .. })),
-            S::GetsSnapshot { node } => self.turns(*node, |before, now| now.snapshot_index > before.commit_index),
-            S::CaughtUp { nodes, index } => nodes.iter().all(|id| {
+            C::Overwrites { node, write } => self.changes(*node, |before, now| {
+                before.entries().any(|(index, old)| written(old) == Some(write) && now.entry(index).is_some_and(|new| new != old))
+            }),
+            C::GetsSnapshot { node } => self.turns(*node, |before, now| now.snapshot_index > before.commit_index),
+            C::CaughtUp { nodes, index, missed } => self.ever(nodes[0], |state| state.status.last_index.0 + missed == index.0) && nodes.iter().all(|id| {
                 let lacked = |(at, state): &(Instant, Option<std::rc::Rc<State>>)| {
                     *at <= self.at && state.as_ref().is_none_or(|state| state.status.last_index < *index)
                 };
                 self.is(*id, |node| node.last_index >= *index) && self.truth.life(*id).iter().any(lacked)
             }),
 
-            S::SignsIn { leader, index } => self.has(*leader, |state| {
-                let payload = state.entry(*index).map(|entry| &entry.payload);
-                matches!(payload, Some(Payload::Command(Command::OpenSession { .. })))
-            }),
-            S::Written { leader, write, index, is_sent } => {
+            C::Written { leader, write, index, is_sent } => {
                 let carries = |fact: &NodeEvent| match fact {
                     NodeEvent::Sent { summary: MessageSummary::Append { first, last, .. }, .. } => (first..=last).contains(&index),
                     _ => false,
@@ -153,7 +164,7 @@ impl Oracle<'_> {
                 self.has(*leader, |state| leads(&state.status) && state.entry(*index).and_then(written) == Some(write))
                     && (!is_sent || self.facts_of(*leader).any(carries))
             }
-            S::Committed { leader, index, copies, all } => self.turns(*leader, |before, now| {
+            C::Committed { leader, index, copies, all } => self.turns(*leader, |before, now| {
                 let has = |id: &NodeId| match now.progress.iter().find(|known| known.id == *id) {
                     Some(known) => known.match_index >= *index,
                     None => id == leader && now.last_index >= *index,
@@ -163,7 +174,22 @@ impl Oracle<'_> {
                     && before.configuration.voters().filter(has).count() >= *copies
                     && 2 * copies > *all
             }),
-            S::Done { write, answer, nodes } => {
+            C::CannotCommit { leader, write, count, all } => self.has(*leader, |own| {
+                leads(&own.status)
+                    && own.entries().any(|(index, entry)| index > own.status.commit_index && written(entry) == Some(write))
+                    && self.are_too_few(&own.status.configuration, (*count, *all), &|id| self.is_linked(*leader, id))
+            }),
+            // The simulator does not report the messages of its clients.
+            C::Redirects { .. } | C::Retried { .. } => false,
+            C::Stranded { operation, count, all, is_taken } => self.truth.calls.iter().any(|called| {
+                let side = called.beside.map(|id| self.truth.side_of(id)).unwrap_or_default();
+                let always_leads = |id: &NodeId| self.window(*id).all(|state| state.is_some_and(|own| leads(&own.status)));
+                called.operation == *operation
+                    && called.result.is_none_or(|(at, _)| at >= self.at)
+                    && self.by_members(|members| self.are_too_few(members, (*count, *all), &|id| side.contains(&id)))
+                    && (*is_taken || !side.iter().any(always_leads))
+            }),
+            C::Done { write, answer, nodes } => {
                 let has_applied = |id: &NodeId| {
                     let mut own = self.truth.committed.iter().filter(|(at, _, entry)| *at >= self.began && written(entry) == Some(write));
                     own.any(|(_, index, entry)| {
@@ -175,45 +201,45 @@ impl Oracle<'_> {
                 let operation = Operation::Write(write.clone());
                 self.results().any(|called| called == (&operation, Ok(*answer))) && nodes.iter().all(has_applied)
             }
-            S::OnlyReads { operation } => matches!(operation, Operation::Read(_)),
-            S::Confirmed { leader } => {
+            C::OnlyReads { operation } => matches!(operation, Operation::Read(_)),
+            C::Confirmed { leader } => {
                 self.is(*leader, leads) && self.decides(*leader, |event| matches!(event, Event::ReadConfirmed { .. }))
             }
-            S::Answered { operation, result, detour } => {
+            C::Answered { operation, result, detour } => {
                 self.results().any(|called| called == (operation, *result))
                     && detour.is_none_or(|detour| self.took(operation, detour))
             }
-            S::AnsweredMany { count, failed } => {
+            C::AnsweredMany { count, failed } => {
                 self.results().filter(|(_, result)| result.is_ok()).count() >= count - failed
                     && self.results().filter(|(_, result)| result.is_err()).count() >= *failed
             }
-            S::Waits { operation } => self.truth.calls.iter().any(|called| {
+            C::Waits { operation } => self.truth.calls.iter().any(|called| {
                 called.operation == *operation && called.at <= self.at && called.result.is_none_or(|(at, _)| at >= self.at)
             }),
 
-            S::Learns { leader, node } => {
+            C::Learns { leader, node } => {
                 self.turns(*leader, |_, now| leads(now) && now.configuration.learners().any(|id| id == *node))
             }
-            S::PlansLeave { leader, node } => self.turns(*leader, |_, now| {
+            C::PlansLeave { leader, node } => self.turns(*leader, |_, now| {
                 let member = now.configuration.member(*node);
                 leads(now) && member.is_some_and(|member| member.is_voter && member.goal != Standing::Voter)
             }),
-            S::BothMajorities { leader, old, new } => self.turns(*leader, |_, now| {
+            C::BothMajorities { leader, old, new } => self.turns(*leader, |_, now| {
                 let members = &now.configuration;
                 members.is_joint && (members.voters().count(), members.next_voters().count()) == (*old, *new)
             }),
-            S::Members { node, standing, voters } => self.any(|leader| {
+            C::Members { node, standing, needed, voters } => *needed == self.needed(*voters) && self.any(|leader| {
                 let members = &leader.configuration;
                 leader.commit_index >= leader.configuration_index
                     && !members.is_joint
                     && (members.standing(*node), members.voters().count()) == (*standing, *voters)
             }),
-            S::Declines { node, is_transfer } => self.decides(*node, |event| match event {
+            C::Declines { node, is_transfer } => self.decides(*node, |event| match event {
                 Event::Leadership(raft_core::LeadershipEvent::TransferFailed(_)) => *is_transfer,
                 Event::Membership(raft_core::MembershipEvent::ChangeRefused(_)) => !is_transfer,
                 _ => false,
             }),
-            S::Unfinished => self.truth.ids().any(|id| {
+            C::Unfinished => self.truth.ids().any(|id| {
                 self.is(id, |leader| {
                     let members = &leader.configuration;
                     let is_open = match &self.truth.request {
@@ -228,7 +254,7 @@ impl Oracle<'_> {
                 })
             }),
 
-            S::GoesOn { leader, count, all } => self.is(*leader, |own| {
+            C::GoesOn { leader, count, all } => self.is(*leader, |own| {
                 let follows = |id: &NodeId| {
                     self.is_linked(*leader, *id)
                         && self.is(*id, |node| !node.paused && (node.term, node.leader) == (own.term, Some(*leader)))
@@ -237,19 +263,19 @@ impl Oracle<'_> {
                 let is_count = |(real, of): (usize, usize)| of == *all && real >= *count;
                 leads(own) && *count >= self.needed(*all) && counts.into_iter().any(is_count)
             }),
-            S::Undisturbed { leader, term } => {
+            C::Undisturbed { leader, term } => {
                 let leads_term = |own: &Status| leads(own) && own.term == *term;
                 let mut at_first = self.truth.during(*leader, self.began, self.began).flatten();
                 at_first.any(|own| leads_term(&own.status)) && self.is(*leader, leads_term)
             }
-            S::Disturbed { node, old, leader } => {
+            C::Disturbed { node, old, leader } => {
                 let reason = FollowReason::NewerTerm { from: *node };
                 let deposes = |(_, id, fact): &(Instant, NodeId, NodeEvent)| {
                     id == old && matches!(fact, NodeEvent::Raft(Event::BecameFollower { reason: why, .. }) if *why == reason)
                 };
                 self.facts_from(self.began).any(deposes) && self.is(*leader, leads)
             }
-            S::NothingLost { leader, qid, size, items, has_others, nodes } => {
+            C::NothingLost { leader, qid, size, items, has_others, nodes } => {
                 let has_items = |id: &NodeId| {
                     self.has(*id, |node| {
                         (node.queues.queues.iter()).any(|queue| (queue.qid, queue.size) == (*qid, *size) && queue.items.starts_with(items))
@@ -263,12 +289,12 @@ impl Oracle<'_> {
                     && nodes.iter().all(has_items)
                     && known.all(keeps)
             }
-            S::Lost { leader, index } => self.has(*leader, |own| {
+            C::Lost { leader, index } => self.has(*leader, |own| {
                 let mut committed = self.truth.committed.iter().filter(|(at, other, _)| *at <= self.at && other == index);
                 leads(&own.status) && committed.any(|(.., entry)| own.entry(*index) != Some(entry))
             }),
-            S::NoMajority(shortage) => self.lacks_majority(*shortage),
-            S::LacksData { lost, all } => {
+            C::NoMajority(shortage) => self.lacks_majority(*shortage),
+            C::LacksData { lost, all } => {
                 let has_lost = |id: NodeId| self.is(id, |node| node.is_rejoining);
                 let always_leads = |id: NodeId| self.window(id).all(|state| state.is_some_and(|own| leads(&own.status)));
                 let is_count = |side: &Vec<NodeId>| side.len() == *all && side.iter().filter(|id| has_lost(**id)).count() >= *lost;
@@ -276,9 +302,10 @@ impl Oracle<'_> {
                     && all - lost < self.needed(*all)
                     && self.by_members(|members| sides(members).iter().any(is_count))
             }
-            S::Recovered => {
+            C::Recovered => {
+                // A person can have started a node at the same instant, before the recovery.
                 let booted = |id: NodeId| {
-                    self.truth.life(id).windows(2).find_map(|pair| match pair {
+                    self.truth.life(id).windows(2).rev().find_map(|pair| match pair {
                         [(_, None), (at, Some(state))] if *at == self.at => Some(state),
                         _ => None,
                     })
@@ -290,7 +317,7 @@ impl Oracle<'_> {
                     first.status.configuration.ids().all(is_started) && self.truth.ids().any(had_log)
                 })
             }
-            S::NoLeaderYet => !self.truth.ids().any(|id| {
+            C::NoLeaderYet => !self.truth.ids().any(|id| {
                 let always = |id: NodeId, holds: &dyn Fn(&State) -> bool| self.window(id).all(|state| state.is_some_and(holds));
                 always(id, &|own| {
                     let follows = |other: NodeId| {
@@ -304,13 +331,13 @@ impl Oracle<'_> {
                     leads(&own.status) && !own.status.paused && has_committed && self.is_majority(&own.status.configuration, &follows)
                 })
             }),
-            S::Lags { node, leader } => self.is(*leader, |own| {
+            C::Lags { node, leader } => self.is(*leader, |own| {
                 leads(own)
                     && self.is(*node, |node| {
                         (node.term, node.leader) != (own.term, Some(*leader)) || node.is_rejoining || node.last_applied < own.commit_index
                     })
             }),
-            S::Unseen => self.by_members(|members| members.voters().any(|id| id.0 > self.observed)),
+            C::Unseen => self.by_members(|members| members.voters().any(|id| id.0 > self.observed)),
         }
     }
 
@@ -383,7 +410,21 @@ impl Oracle<'_> {
         })
     }
 
-    /// Reports whether a committed entry of the operation had this fate under a later leader.
+    /// Reports whether `count` of `all` voters are no majority, and are those for which `has` is true, without some that do not work.
+    fn are_too_few(&self, members: &Configuration, (count, all): (usize, usize), has: &dyn Fn(NodeId) -> bool) -> bool {
+        let works = |id: NodeId| {
+            self.window(id)
+                .all(|state| state.is_some_and(|node| !node.status.paused && !node.status.is_rejoining))
+        };
+        sides(members).iter().any(|voters| {
+            let here = || voters.iter().filter(|id| has(**id));
+            voters.len() == all
+                && count < self.needed(all)
+                && (here().filter(|id| works(**id)).count()..=here().count()).contains(&count)
+        })
+    }
+
+    /// Reports whether a committed entry of the operation had this fate.
     fn took(&self, operation: &Operation, detour: Detour) -> bool {
         let Operation::Write(write) = operation else {
             return false;
@@ -395,6 +436,11 @@ impl Oracle<'_> {
             .filter(|(.., entry)| written(entry) == Some(write));
         committed.any(|(_, _, entry)| match detour {
             Detour::Survived => self.any(|leader| leader.role == Role::Leader && leader.term > entry.term),
+            Detour::InTime(shortage) => self.lacks_majority(shortage),
+            Detour::Repeated => {
+                let has_twice = |node: &State| node.log.iter().filter(|it| it.payload == entry.payload).count() > 1;
+                self.ignores_repeats && self.truth.ids().any(|id| self.has(id, has_twice))
+            }
             Detour::SentAgain => self.truth.ids().any(|id| {
                 let is_earlier = |old: &Entry<Command>| old.payload == entry.payload && old.term < entry.term;
                 self.ever(id, |node| node.log.iter().any(is_earlier))

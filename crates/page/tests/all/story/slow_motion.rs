@@ -14,7 +14,7 @@ use super::stage::{Sight, Stage};
 
 /// The page decides at least this often, in wall milliseconds.
 const TICK_MS: f64 = 25.0;
-const REST: Duration = Duration::from_millis(1_000);
+pub(super) const REST: Duration = Duration::from_millis(1_000);
 
 /// What a person sees of one consequence.
 struct Watched {
@@ -80,10 +80,7 @@ fn a_push_and_an_election_take_the_time_that_an_eye_needs() {
             assert!(words.iter().all(is_shown), "seed {seed}: {:?}", watched.messages);
         };
         shows(&push, &["store 42", "stored", "committed"]);
-        shows(
-            &election,
-            &["would you vote?", "I would", "vote for me?", "yes", "I lead"],
-        );
+        shows(&election, &["pre-vote?", "would vote", "vote for me?", "yes", "I lead"]);
         let all = push.messages.iter().chain(&election.messages);
         too_fast.extend(
             all.filter(|(_, seconds)| *seconds < 0.4)
@@ -170,7 +167,7 @@ fn a_push_survives_the_crash_of_its_leader_in_every_election() {
             sentences.join(" ")
         };
         let story = crash_leader(&mut stage);
-        assert!(story.contains("has 3 of 5 votes"), "seed {seed}: {story}");
+        assert!(story.contains("gets 3 of 5 votes"), "seed {seed}: {story}");
         assert!(
             story.ends_with("Nothing is lost: 42 is on four nodes."),
             "seed {seed}: {story}"
@@ -180,7 +177,11 @@ fn a_push_survives_the_crash_of_its_leader_in_every_election() {
         // From before the leader has the entry until just before the first answer of a follower.
         stage.run(Duration(seed * 70));
         let story = crash_leader(&mut stage);
-        assert!(story.contains("“push 7”"), "seed {seed}: {story}");
+        let endings = ["You sent 7 again", "already had 7", "lacked 7", "“push 7” is done"];
+        assert!(
+            endings.iter().any(|ending| story.contains(ending)),
+            "seed {seed}: {story}"
+        );
         assert!(
             story.ends_with("Nothing is lost: 42 and 7 are on three nodes."),
             "seed {seed}: {story}"
@@ -224,7 +225,7 @@ fn the_story_waits_for_stretched_timers() {
             .map(|it| it.claim.to_string())
             .collect();
         assert!(
-            sentences.join(" ").contains("has 3 of 5 votes"),
+            sentences.join(" ").contains("gets 3 of 5 votes"),
             "seed {seed}: {sentences:?}"
         );
         assert_eq!(stage.errors, Vec::<String>::new());

@@ -9,9 +9,10 @@ use page::state::cluster::Cluster;
 use page::state::story::{Deed, Story};
 use raft_core::{Duration, Features, Instant, NodeId, Options};
 use sim::{FaultSpec, Scenario, World};
-use trace::{CallNumber, RunEventKind, UserAction};
+use trace::{CallNumber, RunEventKind, SimulatedFault, UserAction};
 
 use super::oracle::Oracle;
+use super::together::contradiction;
 use super::truth::{Called, Truth};
 
 /// The page updates an open story at least this often.
@@ -43,6 +44,10 @@ pub(super) struct Stage<'a> {
     reports: BTreeMap<NodeId, VecDeque<(Instant, Report)>>,
     /// The call that each busy client carries out, with its episode if it is the person's.
     busy: BTreeMap<u16, (CallNumber, Option<u32>)>,
+    /// The node on whose side the person calls. Without one, calls reach all nodes.
+    pub(super) beside: Option<NodeId>,
+    /// That node for the last call of each client.
+    confined: BTreeMap<u16, Option<NodeId>>,
     /// The episode of the call that is being submitted.
     submitting: Option<u32>,
     /// The planned fault that will roll the cluster back.
@@ -73,6 +78,8 @@ impl<'a> Stage<'a> {
             truth: Truth::default(),
             reports: BTreeMap::new(),
             busy: BTreeMap::new(),
+            beside: None,
+            confined: BTreeMap::new(),
             submitting: None,
             rollback: None,
             next_update: Instant(0),
@@ -90,7 +97,7 @@ impl<'a> Stage<'a> {
     pub(super) fn act(&mut self, deeds: impl IntoIterator<Item = Deed>) {
         let now = self.world.now();
         for deed in deeds {
-            if matches!(deed, Deed::Call(_)) && self.busy.len() >= usize::from(self.scenario.settings.clients) {
+            if matches!(deed, Deed::Call(_)) && !self.has_free_client() {
                 continue;
             }
             let episode = match deed {
@@ -120,9 +127,16 @@ impl<'a> Stage<'a> {
                         episode,
                         at: now,
                         operation: operation.clone(),
+                        beside: self.beside,
                         result: None,
                     });
-                    UserAction::Submit(operation)
+                    match self.beside {
+                        Some(id) => {
+                            self.story.confine_call(episode, id, &self.cluster);
+                            UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation))
+                        }
+                        None => UserAction::Submit(operation),
+                    }
                 }
             };
             // A person may break Raft's guarantees, and the story must stay true.
@@ -133,6 +147,13 @@ impl<'a> Stage<'a> {
             }
         }
         self.update();
+    }
+
+    /// Reports whether a call would begin at once. The calls of one side share a client.
+    fn has_free_client(&self) -> bool {
+        let side = self.beside.map(|id| self.truth.side_of(id)).unwrap_or_default();
+        let mut confined = self.busy.keys().filter_map(|client| self.confined[client]);
+        self.busy.len() < usize::from(self.scenario.settings.clients) && !confined.any(|id| side.contains(&id))
     }
 
     pub(super) fn set_features(&mut self, features: Features) {
@@ -225,6 +246,7 @@ impl<'a> Stage<'a> {
                     continue;
                 }
                 RunEventKind::Invoked { client, call, .. } => {
+                    self.confined.insert(client, self.submitting.and(self.beside));
                     self.busy.insert(client, (call, self.submitting.take()));
                     continue;
                 }
@@ -398,6 +420,7 @@ impl<'a> Stage<'a> {
             observed,
             in_memory: self.sight.in_memory,
             is_halved: !self.scenario.settings.rules.full_majority,
+            ignores_repeats: self.scenario.settings.rules.deduplicate_in_machine,
         }
     }
 
@@ -410,13 +433,15 @@ impl<'a> Stage<'a> {
                 "{checked:?} has become {episode:?}"
             );
             for sentence in &episode.sentences[checked.len()..] {
-                let statement = &sentence.claim.statement;
-                if !self.oracle(episode.began, sentence.at).confirms(statement) {
+                let claim = &sentence.claim;
+                if !self.oracle(episode.began, sentence.at).confirms(claim) {
                     let (title, began) = (&episode.title, episode.began);
                     self.errors
-                        .push(format!("at {} in “{title}” of {began}: {statement:?}", sentence.at));
+                        .push(format!("at {} in “{title}” of {began}: {claim:?}", sentence.at));
                 }
-                self.kinds.insert(kind(statement));
+                self.errors
+                    .extend(contradiction(claim, &self.cluster, self.world.now()));
+                self.kinds.insert(kind(claim));
                 self.texts.insert(sentence.claim.to_string());
             }
             self.texts.extend([episode.title.clone(), episode.heading.clone()]);
@@ -439,6 +464,13 @@ pub(super) fn isolation(cluster: &Cluster, id: NodeId) -> Vec<Deed> {
     let directions = peers.flat_map(|peer| [(id, peer), (peer, id)]);
     directions
         .map(|(from, to)| Deed::Link { from, to, cut: true })
+        .collect()
+}
+
+/// Returns the deeds that cut these nodes off from all others.
+pub(super) fn split(cluster: &Cluster, side: &[NodeId]) -> Vec<Deed> {
+    let all = side.iter().flat_map(|id| isolation(cluster, *id));
+    all.filter(|deed| matches!(deed, Deed::Link { from, to, .. } if side.contains(from) != side.contains(to)))
         .collect()
 }
 

@@ -33,6 +33,8 @@ pub(super) struct Called {
     pub(super) episode: u32,
     pub(super) at: Instant,
     pub(super) operation: Operation,
+    /// The node on whose side it began.
+    pub(super) beside: Option<NodeId>,
     pub(super) result: Option<(Instant, Result<Answer, Failure>)>,
 }
 
@@ -55,6 +57,15 @@ pub(super) struct Truth {
 impl Truth {
     pub(super) fn ids(&self) -> impl Iterator<Item = NodeId> + use<> {
         (1..=self.lives.len() as u8).map(NodeId)
+    }
+
+    /// Returns the nodes that links with an open direction connect with this one.
+    pub(super) fn side_of(&self, id: NodeId) -> BTreeSet<NodeId> {
+        let is_open = |one, other| !self.cuts.contains(&(one, other)) || !self.cuts.contains(&(other, one));
+        self.ids().fold(BTreeSet::from([id]), |side, _| {
+            let joins = |other: &NodeId| side.iter().any(|one| is_open(*one, *other));
+            self.ids().filter(joins).collect()
+        })
     }
 
     pub(super) fn life(&self, id: NodeId) -> &[(Instant, Option<Rc<State>>)] {

@@ -3,7 +3,7 @@
 use cluster::node::Node;
 use cluster::protocol::NodeEvent;
 use raft_core::{Event, FollowReason, Instant, LeadershipEvent, MembershipEvent, NodeId, Role, Term};
-use trace::Alteration;
+use trace::{Alteration, Membership};
 
 use super::Chain;
 use crate::why::claim::{Claim, Message};
@@ -32,7 +32,8 @@ impl Chain<'_> {
             _ => None,
         });
         if let Some((position, votes)) = won {
-            self.add_step(&step, step.message(position), Claim::Won(id, term, votes));
+            let voters = Membership::of(&step.node).voters.len();
+            self.add_step(&step, step.message(position), Claim::Won(id, term, votes, voters));
             self.candidacy(id, term, step.at());
         }
     }

@@ -199,8 +199,8 @@ impl Truth {
             Claim::Voted(id, candidate, term) => is(id, &|node| {
                 (node.view().term, node.view().voted_for) == (*term, Some(*candidate))
             }),
-            Claim::Won(id, term, votes) => becomes(id, &|node| {
-                leads(node) && node.view().term == *term && node.view().votes == votes
+            Claim::Won(id, term, votes, all) => becomes(id, &|node| {
+                leads(node) && node.view().term == *term && node.view().votes == votes && voters(node) == *all
             }),
             Claim::Follows(id, leader, term) => {
                 is_from(leader)

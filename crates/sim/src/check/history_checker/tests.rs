@@ -69,10 +69,10 @@ impl Story {
         self.is_told(call, result);
     }
 
-    fn verdict(&mut self) -> Option<Property> {
+    fn verdict(&mut self) -> Option<Guarantee> {
         let verdict = self.history_checker.judge(self.now, Instant::NEVER);
         assert_eq!(self.history_checker.judged().unjudged, None);
-        verdict.err().map(|violation| violation.property)
+        verdict.err().map(|violation| violation.guarantee)
     }
 }
 
@@ -94,7 +94,7 @@ fn a_push_that_was_taken_for_the_repeat_of_another_is_missed_by_the_pops() {
     let mut story = one_of_two_pushes_is_lost();
     story.does("pop 1", 3, Ok(Answer::Item(10)));
     story.does("pop 1", 4, Err(QueueError::Empty));
-    assert_eq!(story.verdict(), Some(Property::Linearizable));
+    assert_eq!(story.verdict(), Some(Guarantee::Linearizable));
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn a_push_that_was_taken_for_the_repeat_of_another_is_missed_by_a_look() {
     let mut story = one_of_two_pushes_is_lost();
     let look = story.asks(2, "qsize 1", 0);
     story.is_told(look, Ok(Answer::Size(1)));
-    assert_eq!(story.verdict(), Some(Property::Linearizable));
+    assert_eq!(story.verdict(), Some(Guarantee::Linearizable));
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn a_pop_that_was_taken_for_the_repeat_of_another_gives_an_item_twice() {
     for pop in pops {
         story.is_told(pop, Ok(Answer::Item(10)));
     }
-    assert_eq!(story.verdict(), Some(Property::Linearizable));
+    assert_eq!(story.verdict(), Some(Guarantee::Linearizable));
 }
 
 /// The log may have a write twice, and the client may get one answer, a late one, or none. That is correct.
@@ -142,7 +142,7 @@ fn a_write_that_was_applied_before_it_was_asked_is_not_explained() {
     story.is_told(look, Ok(Answer::Item(10)));
     let push = story.asks(1, "push 1 10", 2);
     story.is_told(push, Ok(Answer::Pushed));
-    assert_eq!(story.verdict(), Some(Property::Linearizable));
+    assert_eq!(story.verdict(), Some(Guarantee::Linearizable));
 }
 
 /// The verdict is the same whether the calls are judged one by one, as by a page, or at once.

@@ -5,7 +5,7 @@ use ftqueue::Command;
 use raft_core::{Entry, LogIndex, NodeId, Payload, Term};
 
 use super::{Checker, Committed, position};
-use crate::check::{Property, Violation};
+use crate::check::{Guarantee, Violation};
 
 impl Checker {
     pub(super) fn commits(
@@ -26,7 +26,7 @@ impl Checker {
                     index + 1,
                     known.link.term
                 );
-                return self.violated(Property::StateMachineSafety, Some(id), detail);
+                return self.violated(Guarantee::StateMachineSafety, Some(id), detail);
             }
             return Ok(());
         }
@@ -51,7 +51,10 @@ impl Checker {
                 index + 1,
                 voters
             );
-            return self.violated(Property::CommittedIsDurable, Some(id), detail);
+            return Err(Violation {
+                is_minority_commit: self.slots[position(id)].leads,
+                ..Violation::new(Guarantee::CommittedIsDurable, self.now, Some(id), detail)
+            });
         };
         let later = (self.slots.iter().zip(1..))
             .find(|(slot, _)| slot.leads && slot.term > term && slot.log.get(index) != Some(&link));
@@ -62,7 +65,7 @@ impl Checker {
                 slot.term
             );
             self.excuse_missing_entry(NodeId(other), index, link);
-            return self.violated(Property::LeaderCompleteness, Some(id), detail);
+            return self.violated(Guarantee::LeaderCompleteness, Some(id), detail);
         }
         if let Payload::Command(command) = &entry.payload {
             self.commands.push((LogIndex(index as u64 + 1), command.clone()));
@@ -87,7 +90,7 @@ impl Checker {
         let known = *known.get_or_insert(digest);
         if known != digest {
             return self.violated(
-                Property::StateMachineSafety,
+                Guarantee::StateMachineSafety,
                 Some(id),
                 format!("after applying entry {index}, the queues of {id} differ from those of another node"),
             );

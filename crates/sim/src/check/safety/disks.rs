@@ -11,7 +11,7 @@ use super::members::to_store;
 use super::{Checker, NodeSlot, position};
 use crate::check::voters::{ConfigurationKey, Voters};
 use crate::check::window::Window;
-use crate::check::{Property, Violation};
+use crate::check::{Guarantee, Violation};
 
 /// What a disk must have after a crash.
 #[derive(Clone, Debug, Default)]
@@ -78,7 +78,7 @@ impl Checker {
                     hard_state.term,
                     view.last_index()
                 );
-                return self.violated(Property::RecoveredWhole, Some(view.id), detail);
+                return self.violated(Guarantee::RecoveredWhole, Some(view.id), detail);
             };
             disk.apply(&write, &mut slot.appended);
         }
@@ -139,7 +139,7 @@ impl Checker {
                 index + 1,
                 voters
             );
-            return self.violated(Property::CommittedIsDurable, Some(id), detail);
+            return self.violated(Guarantee::CommittedIsDurable, Some(id), detail);
         }
         Ok(())
     }
@@ -174,7 +174,7 @@ impl Checker {
     pub fn refused_to_boot(&mut self, at: Instant, id: NodeId, why: &str) -> Result<(), Violation> {
         self.now = at;
         let detail = format!("{id} refuses to start, although its disk is not damaged: {why}");
-        self.violated(Property::RecoveredWhole, Some(id), detail)
+        self.violated(Guarantee::RecoveredWhole, Some(id), detail)
     }
 
     /// Reports whether a disk has an entry and everything before it. The disk of a lost member counts with its last

@@ -6,7 +6,7 @@ use raft_core::{Instant, LogIndex, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 use super::{Checker, position};
-use crate::check::{Property, Violation};
+use crate::check::{Guarantee, Violation};
 
 /// A committed entry. Its index and term identify it, and all entries before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -49,6 +49,6 @@ impl Checker {
             return Ok(());
         };
         let detail = format!("{id} leads {term} without the committed entry {index}, or without one before it");
-        self.violated(Property::LeaderCompleteness, Some(id), detail)
+        self.violated(Guarantee::LeaderCompleteness, Some(id), detail)
     }
 }

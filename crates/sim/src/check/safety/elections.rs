@@ -6,7 +6,7 @@ use raft_core::{HardState, LogIndex, NodeId, Term};
 
 use super::logs::Link;
 use super::{Checker, Committed, position};
-use crate::check::{Property, Violation};
+use crate::check::{Guarantee, Violation};
 
 /// Reports whether [`Checker::message_sent`] may have to check a message. The frequent messages of a leader promise
 /// nothing.
@@ -39,7 +39,7 @@ impl Checker {
                     self.unstored_votes.insert((from, term));
                 } else if disk.hard_state != kept && disk.hard_state.term <= term {
                     return self.violated(
-                        Property::AcknowledgedIsDurable,
+                        Guarantee::AcknowledgedIsDurable,
                         Some(from),
                         format!("{from} sent its vote in {term} to {to} before the vote was flushed"),
                     );
@@ -66,7 +66,7 @@ impl Checker {
                 }
                 let detail =
                     format!("{from} acknowledged the entries up to {match_index} to {to} before they were flushed");
-                self.violated(Property::AcknowledgedIsDurable, Some(from), detail)
+                self.violated(Guarantee::AcknowledgedIsDurable, Some(from), detail)
             }
             MessageSummary::SnapshotReceived { term, .. } => {
                 self.check_earlier_term(from, term);
@@ -89,7 +89,7 @@ impl Checker {
                 Ok(())
             }
             Some(earlier) if earlier != choice => self.violated(
-                Property::OneVoteATerm,
+                Guarantee::OneVoteATerm,
                 Some(voter),
                 format!("{voter} voted for {earlier} and for {choice} in {term}"),
             ),
@@ -143,7 +143,7 @@ impl Checker {
                 });
             }
             return self.violated(
-                Property::ElectionSafety,
+                Guarantee::ElectionSafety,
                 Some(id),
                 format!("{leader} and {id} both lead {term}"),
             );
@@ -161,7 +161,7 @@ impl Checker {
                     "{id} leads {term} without the committed entry {}, or without one before it",
                     last + 1
                 );
-                self.violated(Property::LeaderCompleteness, Some(id), detail)
+                self.violated(Guarantee::LeaderCompleteness, Some(id), detail)
             }
             _ => self.check_earlier_commit(id, term),
         }

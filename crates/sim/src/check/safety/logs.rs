@@ -10,7 +10,7 @@ use raft_core::{Entry, NodeId, Payload, Role, Term, View};
 use super::{Checker, position};
 use crate::check::voters::{ConfigurationKey, key_of};
 use crate::check::window::Window;
-use crate::check::{Property, Violation};
+use crate::check::{Guarantee, Violation};
 use crate::hash;
 
 /// Number of events after which a whole log is compared with its chain, and not only the part that the node reported as
@@ -116,7 +116,7 @@ impl Checker {
         }
         if slot.leads && view.role == Role::Leader && slot.term == view.term && keep < slot.log.end() {
             return self.violated(
-                Property::LeaderAppendOnly,
+                Guarantee::LeaderAppendOnly,
                 Some(id),
                 format!(
                     "{id} changed entry {} of its own log while it led {}",
@@ -158,7 +158,7 @@ impl Checker {
         let mut terms = last_kept.iter().chain(&added).map(|link| link.term);
         if !terms.clone().is_sorted() || terms.next_back().is_some_and(|last| last > view.term) {
             return self.violated(
-                Property::LogMatching,
+                Guarantee::LogMatching,
                 Some(id),
                 format!("the terms in the log of {id} decrease, or exceed its current term"),
             );
@@ -187,7 +187,7 @@ impl Checker {
                     "{} has a snapshot up to entry {last} of {term}, but no such entry is committed",
                     view.id
                 );
-                self.violated(Property::StateMachineSafety, Some(view.id), detail)?;
+                self.violated(Guarantee::StateMachineSafety, Some(view.id), detail)?;
                 unreachable!("that was a violation")
             }
         }
@@ -221,7 +221,7 @@ impl Checker {
             index + 1,
             link.term
         );
-        self.violated(Property::LogMatching, Some(id), detail)
+        self.violated(Guarantee::LogMatching, Some(id), detail)
     }
 }
 

@@ -1,7 +1,8 @@
 //! The rules for terms and votes.
 
+use cluster::Replica;
 use cluster::protocol::{MessageSummary, NodeEvent};
-use raft_core::{Event, LeadershipEvent, NodeId, Role, Rule};
+use raft_core::{Event, LeadershipEvent, NodeId, Role, Rule, View};
 
 use super::messages::Message;
 use super::{Breach, Step, forbid, term_at};
@@ -42,6 +43,20 @@ pub(super) fn check_request(step: &Step<'_>, sent: &MessageSummary) -> Result<()
 
 /// Checks that a vote or pre-vote goes only to a log that is at least as up to date (§5.4.1).
 pub(super) fn check_vote(step: &Step<'_>, request: &Message) -> Result<(), Breach> {
+    let grants = |event: &Event| {
+        matches!(
+            event,
+            Event::VoteGranted { .. } | Event::Leadership(LeadershipEvent::PreVoteAnswered { refusal: None, .. })
+        )
+    };
+    if step.events().any(grants) {
+        return check_support(step.after, request);
+    }
+    Ok(())
+}
+
+/// Checks the log of a request that a node has granted.
+pub(super) fn check_support(voter: &View<'_, Replica>, request: &Message) -> Result<(), Breach> {
     let (MessageSummary::RequestVote {
         last_log_index,
         last_log_term,
@@ -55,16 +70,10 @@ pub(super) fn check_vote(step: &Step<'_>, request: &Message) -> Result<(), Breac
     else {
         return Ok(());
     };
-    let grants = |event: &Event| {
-        matches!(
-            event,
-            Event::VoteGranted { .. } | Event::Leadership(LeadershipEvent::PreVoteAnswered { refusal: None, .. })
-        )
-    };
-    let (id, candidate, last) = (step.after.id, request.from, step.after.last_index());
-    let is_older = (Some(last_log_term), last_log_index) < (term_at(step.after, last), last);
+    let (id, candidate, last) = (voter.id, request.from, voter.last_index());
+    let is_older = (Some(last_log_term), last_log_index) < (term_at(voter, last), last);
     // A node that has become leader since has a longer log than at its vote.
-    let is_wrong = is_older && !step.leads() && step.events().any(grants);
+    let is_wrong = is_older && voter.role != Role::Leader;
     let rules = &[Rule::CompareLogsBeforeVoting, Rule::CompareTermBeforeLength];
     forbid(is_wrong, rules, || {
         format!("{id} supports {candidate}, whose log is older than its own")

@@ -6,10 +6,10 @@ use raft_core::{Entry, Event, FollowReason, Instant, LogIndex, Role, Rule, Term,
 
 use super::Breach;
 use super::elections::MAJORITY_OF_VOTES;
-use crate::check::{Checker, ConfigurationKey, Property, Voters};
+use crate::check::{Checker, ConfigurationKey, Guarantee, Voters};
 
 /// The direct check that has failed, and why.
-type Failure = (Property, Breach);
+type Failure = (Guarantee, Breach);
 
 /// The rules without which a node uses another configuration than that of its log.
 const FOLLOW_THE_LOG: &[Rule] = &[
@@ -63,7 +63,7 @@ impl ExtensionChecker {
         };
         if !is_voter && view.role == Role::Leader && view.commit_index >= index {
             return Err(failure(
-                Property::LedByMandate,
+                Guarantee::LedByMandate,
                 &[Rule::RemovedLeaderStepsDown],
                 format!("{id} still leads, although its removal from the voters is committed"),
             ));
@@ -81,7 +81,7 @@ impl ExtensionChecker {
         let has_changed = (known.as_ref()).is_none_or(|known| (&known.voters, known.index) != (voters, index));
         if has_changed && Voters::of(view.configuration) != *voters {
             return Err(failure(
-                Property::MembersFollowLog,
+                Guarantee::MembersFollowLog,
                 FOLLOW_THE_LOG,
                 format!("{id} does not use the last configuration of its log"),
             ));
@@ -134,7 +134,7 @@ impl ExtensionChecker {
                     ..
                 } if leads && !is_elected() => {
                     return Err(failure(
-                        Property::LeaderStays,
+                        Guarantee::LeaderStays,
                         &[Rule::NoVoteWhileLed],
                         format!("{id} leads {term}, but would vote for {to}"),
                     ));
@@ -144,7 +144,7 @@ impl ExtensionChecker {
         }
         if term > self.started {
             return Err(failure(
-                Property::LeaderStays,
+                Guarantee::LeaderStays,
                 &[Rule::PreVoteKeepsTerm, Rule::RefuseOtherEpoch],
                 format!("{id} is in {term}, which no candidate has started"),
             ));
@@ -154,7 +154,7 @@ impl ExtensionChecker {
             && let Some((votes, all)) = checker.voters_of(id).shortfall(|voter| view.votes.contains(&voter))
         {
             return Err(failure(
-                Property::LedByMandate,
+                Guarantee::LedByMandate,
                 MAJORITY_OF_VOTES,
                 format!("{id} leads {term} with the votes of {votes} of {all} voters"),
             ));
@@ -175,7 +175,7 @@ fn check_appended(view: &View<'_, Replica>, index: LogIndex) -> Result<(), Failu
     let committed = view.entry(view.commit_index).map(|entry| entry.term);
     if committed.or(view.snapshot.map(|snapshot| snapshot.last_included_term)) != Some(view.term) {
         return Err(failure(
-            Property::OneChangeAtATime,
+            Guarantee::OneChangeAtATime,
             &[Rule::CommitBeforeChange],
             format!("{id} changed the members before it committed an entry of its term"),
         ));
@@ -184,7 +184,7 @@ fn check_appended(view: &View<'_, Replica>, index: LogIndex) -> Result<(), Failu
         .any(|open| view.entry(LogIndex(open)).and_then(Entry::configuration).is_some())
     {
         return Err(failure(
-            Property::OneChangeAtATime,
+            Guarantee::OneChangeAtATime,
             &[Rule::OneChangeAtATime],
             format!("{id} changed the members before the previous change was committed"),
         ));
@@ -192,6 +192,7 @@ fn check_appended(view: &View<'_, Replica>, index: LogIndex) -> Result<(), Failu
     Ok(())
 }
 
-fn failure(property: Property, rules: &'static [Rule], detail: String) -> Failure {
-    (property, Breach { rules, detail })
+#[track_caller]
+fn failure(guarantee: Guarantee, rules: &'static [Rule], detail: String) -> Failure {
+    (guarantee, Breach::new(rules, detail))
 }

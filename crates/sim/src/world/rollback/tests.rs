@@ -3,7 +3,7 @@
 use ftqueue::{Answer, Operation, Write};
 use raft_core::{Duration, Instant};
 
-use crate::check::{Call, Property, Violation};
+use crate::check::{Call, Guarantee, Violation};
 use crate::scenario::{Fault, FaultSpec, Scenario};
 use crate::settings::{FaultKinds, ScenarioOptions};
 use crate::world::World;
@@ -88,7 +88,7 @@ fn an_item_popped_before_the_instant_cannot_be_popped_again() {
         }
     });
     let verdict = claims(&mut world, popped.expect("an item was popped"));
-    assert_eq!(verdict.map_err(|it| it.property), Err(Property::Linearizable));
+    assert_eq!(verdict.map_err(|it| it.guarantee), Err(Guarantee::Linearizable));
 }
 
 #[test]
@@ -100,5 +100,5 @@ fn an_item_whose_push_was_undone_cannot_be_popped() {
         _ => None,
     });
     let verdict = claims(&mut world, pushed.expect("an item was pushed"));
-    assert_eq!(verdict.map_err(|it| it.property), Err(Property::Linearizable));
+    assert_eq!(verdict.map_err(|it| it.guarantee), Err(Guarantee::Linearizable));
 }

@@ -103,7 +103,11 @@ fn used_crates(workspace: &Workspace, packages: &[Value]) -> Result<BTreeSet<Str
     let program = tools::ensure_cargo_deny(workspace)?;
     let mut used = BTreeSet::new();
     for (name, target, features) in [
-        ("ftq", &*static_program::target(), &["--features", "evaluate"][..]),
+        (
+            "ftq",
+            &*static_program::target(),
+            &["--features", "evaluate,aws-lc"][..],
+        ),
         ("page", WASM_TARGET, &["--features", "split"]),
         ("recorder", WASM_TARGET, &[]),
         ("viewer", WASM_TARGET, &[]),

@@ -3,6 +3,7 @@
 mod circles;
 mod features;
 mod manual;
+mod missing_tools;
 mod modules;
 mod server;
 mod signals;

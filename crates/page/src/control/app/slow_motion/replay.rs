@@ -1,10 +1,12 @@
-//! Replays a part of the live run: the page asks the recorder for one instant after the other.
+//! Replays a part of a run: the page asks the recorder for one instant after the other.
 
 use raft_core::{Duration, Instant};
-use trace::protocol::{LIVE, Request};
+use trace::protocol::{LIVE, Request, RunId};
 
 use crate::control::app::{App, app};
 use crate::control::browser::{self, wall_ms};
+use crate::state::pace::Pacer;
+use crate::state::story::{Episode, Place, Reader};
 
 /// The most wall milliseconds that count between two instants of a replay.
 const STEP_MS_MAX: f64 = 100.0;
@@ -12,44 +14,88 @@ const STEP_MS_MAX: f64 = 100.0;
 /// A replay that runs or is paused.
 #[derive(Clone, Copy)]
 pub(super) struct Replay {
+    run: RunId,
     /// The instant that the recorder was asked for, and the one that was shown then.
     asked: Instant,
     before: Option<Instant>,
     /// The wall time of that question, in milliseconds.
     asked_wall_ms: f64,
     until: Instant,
+    pub(super) pacer: Pacer,
+    pub(super) reader: Reader,
     pub(super) is_paused: bool,
     /// Whether it stands in for the slow motion of server processes.
     pub(super) is_unasked: bool,
 }
 
 impl App {
-    /// Replays the live run between two instants in slow motion, and then shows the present again.
-    pub(crate) fn replay(&self, from: Instant, until: Instant) {
+    /// Replays an episode of the shown run in slow motion. Then the live run shows its present, and any other run goes on.
+    pub(crate) fn replay(&self, episode: u32) {
+        let began = self.shown_story().episode(episode).map(|it| it.began);
+        if let Some(began) = began {
+            self.replay_rest(Place { episode, told: 0 }, began);
+        }
+    }
+
+    /// Replays the rest of the episode at the shown instant, or the next episode if that one is over.
+    pub(crate) fn replay_from_here(&self) {
+        if self.shows_other_end() {
+            return self.replay_other_run();
+        }
+        let (at, place) = (self.shown_at(), self.shown_place());
+        let story = self.shown_story();
+        let goes_on = |place: &Place| {
+            let has_rest = |it: &Episode| it.ended.is_none_or(|ended| at < ended) || place.told < it.sentences.len();
+            story.episode(place.episode).is_some_and(has_rest)
+        };
+        let mut numbers = story.episodes().iter().map(|episode| episode.number);
+        let next = numbers.find(|number| place.is_none_or(|place| *number > place.episode));
+        let rest = place.filter(goes_on);
+        drop(story);
+        match (rest, next) {
+            (Some(place), _) => self.replay_rest(place, at),
+            (None, Some(episode)) => self.replay(episode),
+            (None, None) => self.show_end(),
+        }
+    }
+
+    /// Returns the last instant of an episode of the shown run.
+    fn end_of(&self, episode: u32) -> Instant {
+        let ended = self.shown_story().episode(episode).and_then(|it| it.ended);
+        ended.unwrap_or_else(|| self.story_end())
+    }
+
+    pub(super) fn replay_rest(&self, place: Place, from: Instant) {
         match self.may_ask_recorder() {
-            Ok(()) => self.start_replay(from, until, false),
+            Ok(()) => self.start_replay(place, from, self.end_of(place.episode), false),
             Err(why) => self.notify(format!("There is nothing to replay: {why}")),
         }
     }
 
-    pub(super) fn start_replay(&self, from: Instant, until: Instant, is_unasked: bool) {
-        if self.may_ask_recorder().is_err() {
-            return;
+    /// Replays what server processes have done at full speed since an instant.
+    pub(super) fn replay_unasked(&self, from: Instant) {
+        let place = self.narration.story.borrow().place_at(from);
+        if let Some(place) = place.filter(|_| self.may_ask_recorder().is_ok()) {
+            self.start_replay(Place { told: 0, ..place }, from, self.now(), true);
         }
-        self.end_replay();
-        self.end_slow_motion();
+    }
+
+    fn start_replay(&self, place: Place, from: Instant, until: Instant, is_unasked: bool) {
+        self.motion.unseen_from.set(None);
         let before = self.shown().moment.as_ref().map(|moment| moment.at);
-        self.look_at_live(from);
+        let run = if is_unasked { LIVE } else { self.shown_run() };
+        self.look_at_run(run, from);
         self.motion.replay.set(Some(Replay {
+            run,
             asked: from,
             before,
             asked_wall_ms: wall_ms(),
             until,
+            pacer: self.new_pacer(from).for_replay(),
+            reader: Reader::new(place),
             is_paused: false,
             is_unasked,
         }));
-        self.motion.pacer.set(Some(self.new_pacer(from)));
-        self.decide_pace(from);
         self.touch();
         if !self.motion.is_stepping.replace(true) {
             browser::next_frame(|| app().step_replay());
@@ -58,11 +104,24 @@ impl App {
 
     /// Shows an instant of the live run, and ends a replay.
     pub(crate) fn look_at_live(&self, at: Instant) {
+        self.look_at_run(LIVE, at);
+    }
+
+    /// Shows an instant of a run, and ends a replay.
+    pub(crate) fn look_at_run(&self, run: RunId, at: Instant) {
         self.end_replay();
-        if self.shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE) {
-            self.request(Request::Show(LIVE));
+        if self.shown_run() != run {
+            self.request(Request::Show(run));
         }
         self.request(Request::LookAt(Some(at)));
+    }
+
+    /// Shows the end of the shown story, and ends a replay. For the live run, that is the present.
+    pub(crate) fn show_end(&self) {
+        match self.shown_run() {
+            LIVE => self.show_present(),
+            run => self.look_at_run(run, self.story_end()),
+        }
     }
 
     /// Shows the present of the live run, and ends a replay.
@@ -75,11 +134,18 @@ impl App {
     /// Asks for the next instant of the replay, as soon as the last one is shown.
     fn step_replay(&self) {
         let motion = &self.motion;
-        let shown = self.shown().moment.as_ref().map(|moment| (moment.run, moment.at));
+        let shown = self.shown().moment.as_ref().map(|it| (it.run, it.at, it.end));
         if let Some(mut replay) = motion.replay.get() {
-            if shown == Some((LIVE, replay.asked)) {
-                self.advance_replay(&mut replay);
-            } else if shown.map(|(_, at)| at) != replay.before {
+            let has_left_run = replay.run != LIVE && replay.run != self.shown_run();
+            if let Some((run, at, end)) = shown
+                && run == replay.run
+                && at == replay.asked.min(end)
+            {
+                // The recording can end before the present, and does not grow while time stands.
+                let is_at_end = at < replay.asked && (run != LIVE || self.clock.borrow().stands());
+                replay.asked = at;
+                self.advance_replay(&mut replay, is_at_end);
+            } else if has_left_run || shown.map(|(_, at, _)| at) != replay.before {
                 // A person has gone elsewhere.
                 self.end_replay();
             }
@@ -90,47 +156,61 @@ impl App {
         }
     }
 
-    fn advance_replay(&self, replay: &mut Replay) {
+    fn advance_replay(&self, replay: &mut Replay, is_at_end: bool) {
         let passed_ms = (wall_ms() - replay.asked_wall_ms).min(STEP_MS_MAX);
         (replay.before, replay.asked_wall_ms) = (Some(replay.asked), wall_ms());
-        if !replay.is_paused
-            && let Some((pace, _)) = self.decide_pace(replay.asked)
-        {
-            if replay.asked >= replay.until {
-                return self.skip_slow_motion();
+        if replay.run != LIVE {
+            // A further action of the same gesture changes the story.
+            replay.until = self.end_of(replay.reader.place().episode);
+        }
+        let reached = if is_at_end { replay.until } else { replay.asked };
+        if !replay.is_paused {
+            let waits = self.read(&self.shown_story(), &mut replay.reader, reached, false);
+            let episode = replay.reader.place().episode;
+            match replay.run {
+                _ if waits => {}
+                LIVE if reached >= replay.until => return self.show_present(),
+                LIVE => {}
+                _ if is_at_end || reached >= self.end_of(episode) => return self.replay_after(episode, reached),
+                _ => {}
             }
+            replay.pacer.note_seen(replay.asked);
+            let pace = if waits {
+                replay.pacer.hold(&self.shown(), replay.asked, None)
+            } else {
+                replay.pacer.pace(&self.shown(), replay.asked, wall_ms(), None)
+            };
             replay.is_paused = pace.is_still;
             if pace.is_still {
                 self.touch();
             } else {
                 let next = replay.asked + Duration(((passed_ms * pace.rate * 1e3) as u64).max(1));
                 // The shown instant does not tell when a client or a late node sends the next message.
-                let sent = self.narration.lanes.borrow().first_message(replay.asked + Duration(1));
-                replay.asked = [pace.until, sent]
-                    .into_iter()
-                    .flatten()
-                    .fold(next.min(replay.until), Instant::min);
-                self.request(Request::LookAt(Some(replay.asked)));
+                let sent = self.shown_lanes().first_message(replay.asked + Duration(1));
+                let sentence = self.shown_story().after(replay.reader.place());
+                let stops = [pace.until, sent, sentence.map(|(_, at)| at), Some(replay.until)];
+                let next = stops.into_iter().flatten().fold(next, Instant::min);
+                if next > replay.asked {
+                    replay.asked = next;
+                    self.request(Request::LookAt(Some(next)));
+                }
             }
         }
         self.motion.replay.set(Some(*replay));
     }
 
-    /// Ends a replay at the shown instant. Returns whether one ran.
-    pub(super) fn end_replay(&self) -> bool {
-        let ran = self.motion.replay.take().is_some();
-        if ran {
-            self.motion.pacer.set(None);
-            self.motion.pace.set(None);
-            self.touch();
-        }
-        ran
+    /// Ends a replay at the shown instant.
+    pub(in crate::control::app) fn end_replay(&self) {
+        self.motion.awaited.set(None);
+        self.motion.chosen.set(None);
+        self.motion.replay.set(None);
+        self.touch();
     }
 
-    /// Shows the present at once if a replay runs, because an action is meant for the real cluster. A person who wants
-    /// a branch chooses an instant first.
+    /// Shows the present at once if the live run is replayed, because an action is meant for the real cluster. A person
+    /// who wants a branch chooses an instant first.
     pub(crate) fn leave_replay(&self) {
-        if self.motion.replay.get().is_some() {
+        if self.motion.replay.get().is_some_and(|replay| replay.run == LIVE) {
             self.show_present();
             self.show(None);
         }

@@ -1,0 +1,281 @@
+//! The logs as one table: a row for each node, and equal indexes below each other.
+//!
+//! Widths are in tenths of the height of a letter, and include the gap after a cell.
+
+use ftqueue::Command;
+use raft_core::{LogIndex, NodeId, Payload, Term};
+
+use super::cluster::{Cluster, EntryMark, Node};
+use super::entry::repeated;
+use super::write_words;
+
+const SLIVER_WIDTH: u32 = 8;
+const MARK_WIDTH: u32 = 21;
+/// The width of a cell with a text: for each letter, around them, and at least.
+const LETTER_WIDTH: u32 = 7;
+const PADDING_WIDTH: u32 = 10;
+const TEXT_WIDTH_MIN: u32 = 28;
+
+/// The end of all logs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LogTable {
+    /// The width of the counts of earlier entries. It is 0 if the table shows the whole logs.
+    pub fold_width: u32,
+    /// The terms above the columns, each with its width. Where logs differ, a column has several, the earliest first.
+    pub terms: Vec<(Vec<Term>, u32)>,
+    /// A row for each member.
+    pub rows: Vec<Row>,
+}
+
+/// The log of one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    /// The node.
+    pub id: NodeId,
+    /// The number of its entries before the first column.
+    pub folded: u64,
+    /// Its other entries. What it lacks has no cell.
+    pub cells: Vec<Cell>,
+}
+
+/// An entry of a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Cell {
+    /// Its index.
+    pub index: LogIndex,
+    /// The width of its column.
+    pub width: u32,
+    /// Its term, unless a snapshot replaces it.
+    pub term: Option<Term>,
+    /// What it does.
+    pub content: Content,
+    /// Whether the node knows that it is committed, or knew before a crash.
+    pub is_committed: bool,
+}
+
+/// What an entry does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Content {
+    /// A snapshot replaces it.
+    InSnapshot,
+    /// It prepares a client or a queue.
+    SetUp,
+    /// It is the first entry of a leader.
+    NoOp,
+    /// It changes the members.
+    Members,
+    /// It is a push or a pop, with this sign.
+    Write(String),
+    /// It repeats an earlier push or pop, because the client sent that again.
+    Repeat(String),
+}
+
+impl Content {
+    fn of(node: &Node, index: LogIndex) -> Option<Content> {
+        Some(match &node.entry(index)?.payload {
+            Payload::NoOp => Content::NoOp,
+            Payload::Configuration(_) => Content::Members,
+            Payload::Command(Command::Write { write, .. }) => match write_words::sign(write) {
+                sign if sign.is_empty() => Content::SetUp,
+                sign if repeated(node, index).is_some() => Content::Repeat(sign),
+                sign => Content::Write(sign),
+            },
+            Payload::Command(_) => Content::SetUp,
+        })
+    }
+
+    fn width(&self) -> u32 {
+        match self {
+            Content::InSnapshot | Content::SetUp => SLIVER_WIDTH,
+            Content::NoOp | Content::Members => MARK_WIDTH,
+            Content::Write(sign) => text_width(sign.len()),
+            Content::Repeat(sign) => text_width(sign.len() + 2),
+        }
+    }
+}
+
+fn text_width(letters: usize) -> u32 {
+    (letters as u32 * LETTER_WIDTH + PADDING_WIDTH).max(TEXT_WIDTH_MIN)
+}
+
+/// Returns the last columns of the logs that fit into a width, but at least one.
+pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
+    let nodes = || cluster.nodes().filter(|node| !node.is_removed());
+    let last = nodes().map(Node::last_index).max().unwrap_or_default();
+    let fold_width = text_width(last.to_string().len() + 1);
+    let terms_at = |index: LogIndex| {
+        let mut terms: Vec<Term> = Vec::new();
+        for term in nodes().filter_map(|node| Some(node.entry(index)?.term)) {
+            if let Err(position) = terms.binary_search(&term) {
+                terms.insert(position, term);
+            }
+        }
+        terms
+    };
+    let (mut columns, mut used) = (Vec::new(), 0);
+    for index in (1..=last.0).rev().map(LogIndex) {
+        let widths = nodes().filter_map(|node| Some(Content::of(node, index)?.width()));
+        let terms = Some(terms_at(index)).filter(|terms| terms.len() > 1);
+        let letters = terms.map(|terms| terms.iter().map(|term| term.0.to_string().len() + 1).sum());
+        let Some(width) = widths
+            .chain(letters.map(text_width))
+            .max()
+            .filter(|width| used + width <= room || used == 0)
+        else {
+            break;
+        };
+        columns.push((index, width));
+        used += width;
+    }
+    let is_folded = (columns.len() as u64) < last.0;
+    while is_folded && used + fold_width > room && columns.len() > 1 {
+        used -= columns.pop().map_or(0, |(_, width)| width);
+    }
+    columns.reverse();
+
+    let fold_width = if is_folded { fold_width } else { 0 };
+    let mut terms: Vec<(Vec<Term>, u32)> = Vec::new();
+    for &(index, width) in &columns {
+        let here = terms_at(index);
+        match terms.last_mut() {
+            Some((before, together)) if *before == here => *together += width,
+            _ => terms.push((here, width)),
+        }
+    }
+    if let Some((_, width)) = terms.last_mut() {
+        *width += room.saturating_sub(used + fold_width);
+    }
+    let row = |node: &Node| Row {
+        id: node.id,
+        folded: node.last_index().0.min(last.0 - columns.len() as u64),
+        cells: (columns.iter())
+            .filter(|(index, _)| *index <= node.last_index())
+            .map(|&(index, width)| cell(cluster, node, index, width))
+            .collect(),
+    };
+    LogTable {
+        fold_width,
+        terms,
+        rows: nodes().map(row).collect(),
+    }
+}
+
+fn cell(cluster: &Cluster, node: &Node, index: LogIndex, width: u32) -> Cell {
+    // A past instant does not say what a follower knew before its crash.
+    let is_committed_on_disk =
+        cluster.moment.is_some() && !node.runs() && cluster.mark(node, index) == Some(EntryMark::CommittedUnawares);
+    Cell {
+        index,
+        width,
+        term: node.entry(index).map(|entry| entry.term),
+        content: Content::of(node, index).unwrap_or(Content::InSnapshot),
+        is_committed: index <= node.last_committed() || is_committed_on_disk,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ftqueue::{QueueId, Sequence, SessionId, Write};
+    use raft_core::{Entry, Instant, Role};
+
+    use super::*;
+    use crate::state::cluster::{RunInstant, RunState, example};
+
+    fn no_op(term: u64) -> Entry<Command> {
+        Entry {
+            term: Term(term),
+            payload: Payload::NoOp,
+        }
+    }
+
+    fn push(term: u64, item: i64) -> Entry<Command> {
+        let (qid, session, sequence) = (QueueId(1), SessionId { index: 1, nonce: 2 }, Sequence(item as u64));
+        Entry {
+            term: Term(term),
+            payload: Payload::Command(Command::Write {
+                session,
+                sequence,
+                write: Write::Push { qid, item },
+            }),
+        }
+    }
+
+    fn with_logs(logs: &[&[Entry<Command>]]) -> Cluster {
+        let mut cluster = example(&vec![(Role::Follower, 2); logs.len()]);
+        for (id, log) in (1..).zip(logs) {
+            cluster.set(NodeId(id), |node| node.log = log.to_vec());
+        }
+        cluster
+    }
+
+    #[test]
+    fn equal_indexes_have_one_width_and_all_their_terms_stand_above_them() {
+        let cluster = with_logs(&[&[no_op(1), push(1, 7)], &[no_op(1), no_op(2), push(2, 19)], &[]]);
+        let table = log_table(&cluster, 100);
+        let widths = |row: &Row| row.cells.iter().map(|cell| cell.width).collect::<Vec<_>>();
+        let rows: Vec<_> = table.rows.iter().map(widths).collect();
+        assert_eq!(rows, [&[21, 38][..], &[21, 38, 28], &[]]);
+        assert_eq!(
+            (table.fold_width, table.terms),
+            (
+                0,
+                vec![(vec![Term(1)], 21), (vec![Term(1), Term(2)], 38), (vec![Term(2)], 41)]
+            )
+        );
+    }
+
+    #[test]
+    fn a_write_that_was_sent_again_is_marked() {
+        let table = log_table(&with_logs(&[&[push(1, 7), no_op(2), push(2, 7)]]), 100);
+        let contents: Vec<_> = table.rows[0].cells.iter().map(|cell| &cell.content).collect();
+        let seven = || "7".to_owned();
+        assert_eq!(
+            contents,
+            [&Content::Write(seven()), &Content::NoOp, &Content::Repeat(seven())]
+        );
+    }
+
+    #[test]
+    fn earlier_entries_are_counted_for_each_node_and_the_rest_fits() {
+        let log: Vec<_> = (1..=20).map(|item| push(1, item)).collect();
+        let cluster = with_logs(&[&log, &log[..5]]);
+        for room in 60..600 {
+            let LogTable { fold_width, rows, .. } = log_table(&cluster, room);
+            for (row, entries) in rows.iter().zip([20, 5]) {
+                assert_eq!(row.folded + row.cells.len() as u64, entries, "{room}");
+                assert!(fold_width + row.cells.iter().map(|cell| cell.width).sum::<u32>() <= room);
+            }
+        }
+        assert_eq!(log_table(&cluster, 0).rows[0].cells.len(), 1);
+    }
+
+    #[test]
+    fn at_an_earlier_instant_a_crashed_follower_has_its_committed_entries_filled() {
+        let mut cluster = example(&[(Role::Leader, 1), (Role::Follower, 1), (Role::Follower, 1)]);
+        for (id, commit_index) in [(1, 1), (2, 0), (3, 0)] {
+            cluster.set(NodeId(id), |node| {
+                node.log = [1, 1].map(no_op).into();
+                let status = node.status.as_mut().unwrap();
+                (status.last_index, status.durable_index) = (LogIndex(2), LogIndex(2));
+                status.commit_index = LogIndex(commit_index);
+            });
+        }
+        cluster.set(NodeId(3), |node| node.power = RunState::Off);
+        let filled = |cluster: &Cluster, id: usize| -> Vec<bool> {
+            let table = log_table(cluster, 100);
+            table.rows[id - 1].cells.iter().map(|cell| cell.is_committed).collect()
+        };
+        assert_eq!(filled(&cluster, 3), [false, false], "the present knows better");
+        cluster.moment = Some(RunInstant {
+            run: trace::protocol::LIVE,
+            name: String::new(),
+            at: Instant(1),
+            end: Instant(2),
+            hash: 0,
+            note: String::new(),
+            calls: Vec::new(),
+        });
+        assert_eq!(filled(&cluster, 3), [true, false]);
+        assert_eq!(filled(&cluster, 2), [false, false], "it runs, and has not learned it");
+    }
+}

@@ -1,0 +1,121 @@
+//! Calls on the two sides of a cut.
+
+use page::state::story::{Claim, Suggestion};
+use raft_core::{Duration, NodeId};
+
+use super::reading::{last_action, push, with_an_item};
+use super::slow_motion::REST;
+use super::stage::{Stage, repair, split};
+use super::{check_texts, faults_of_form};
+
+/// Cuts the leader and the next node off. Returns the leader and a node of the other side.
+fn cut(stage: &mut Stage) -> (NodeId, NodeId) {
+    let leader = stage.cluster.leader().unwrap().id;
+    let after = |steps: u8| NodeId((leader.0 + steps - 1) % 5 + 1);
+    stage.act(split(&stage.cluster, &[leader, after(1)]));
+    (leader, after(2))
+}
+
+fn push_beside(stage: &mut Stage, id: NodeId, item: i64) {
+    stage.beside = Some(id);
+    stage.act(push(item));
+}
+
+/// Lets the last action end, and returns its heading and sentences.
+fn told(stage: &mut Stage) -> String {
+    stage.run(Duration(2 * REST.0));
+    let episode = last_action(&stage.story);
+    let sentences = episode.sentences.iter().map(|told| format!(" {}", told.claim));
+    format!("{}:{}", episode.heading, sentences.collect::<String>())
+}
+
+fn items<'a>(stage: &'a Stage, id: NodeId) -> &'a [i64] {
+    &stage.cluster.node(id).unwrap().queues.queues[0].items
+}
+
+#[test]
+fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
+    with_an_item(30, |stage, seed| {
+        let (old, other) = cut(stage);
+        let next = |stage: &Stage, id| stage.story.suggestion_at_cut(&stage.cluster, id);
+        assert_eq!(next(stage, old), Some(Suggestion::Push));
+
+        push_beside(stage, old, 7);
+        let story = told(stage);
+        let start = format!(
+            "You pushed 7 on the small side: {old} stores 7 and sends copies. {old} reaches only 2 of 5 nodes. It cannot commit 7."
+        );
+        assert!(story.starts_with(&start), "seed {seed}: {story}");
+        assert!(
+            story.ends_with("on your side, 2 of 5 nodes are no majority."),
+            "seed {seed}: {story}"
+        );
+        assert_eq!(next(stage, old), Some(Suggestion::ChangeSides));
+
+        push_beside(stage, other, 19);
+        let story = told(stage);
+        assert!(
+            story.starts_with("You pushed 19 on the large side:"),
+            "seed {seed}: {story}"
+        );
+        assert!(
+            story.ends_with("19 joins the queue on three nodes."),
+            "seed {seed}: {story}"
+        );
+        assert_eq!((items(stage, old), items(stage, other)), (&[42][..], &[42, 19][..]));
+        assert_eq!(next(stage, other), None);
+
+        stage.act(repair(&stage.cluster));
+        let story = told(stage);
+        let (_, rest) = story
+            .split_once("overwrites 7")
+            .unwrap_or_else(|| panic!("seed {seed}: {story}"));
+        assert!(
+            rest.contains("The new leader lacked 7. You sent it again."),
+            "seed {seed}: {story}"
+        );
+        assert!(
+            rest.ends_with("42, 19 and 7 are on five nodes."),
+            "seed {seed}: {story}"
+        );
+        assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
+        check_texts(&stage.texts);
+    });
+}
+
+#[test]
+fn after_the_old_leader_has_stepped_down_the_story_says_why_nobody_takes_a_push() {
+    with_an_item(10, |stage, seed| {
+        let (old, _) = cut(stage);
+        assert!(told(stage).contains(&format!("{old} leads, but its side has only 2 of 5 nodes.")));
+        push_beside(stage, old, 7);
+        let why = "You pushed 7 on the small side: No leader here takes “push 7”: 2 of 5 nodes cannot elect one.";
+        assert_eq!(told(stage), why, "seed {seed}");
+    });
+}
+
+#[test]
+fn many_redirections_and_retries_are_one_sentence_each() {
+    with_an_item(1, |stage, _| {
+        let (old, other) = cut(stage);
+        told(stage);
+        push_beside(stage, old, 7);
+        let (episode, now) = (last_action(&stage.story).number, stage.world.now());
+        for tries in 1..=4 {
+            stage.story.count_tries(episode, tries);
+            stage.story.redirected(now, old, other);
+            let later = now + Duration::from_millis(if tries == 4 { 100 } else { 0 });
+            stage.story.update(later, &stage.cluster, &raft_core::Timing::default());
+        }
+        let claims = || last_action(&stage.story).sentences.iter().map(|told| &told.claim);
+        assert!(matches!(
+            claims().collect::<Vec<_>>()[..],
+            [
+                Claim::Redirects { .. },
+                Claim::Retried { tries: 4, .. },
+                Claim::Stranded { .. }
+            ]
+        ));
+        check_texts(&claims().map(Claim::to_string).collect());
+    });
+}

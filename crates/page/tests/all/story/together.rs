@@ -1,0 +1,39 @@
+//! Checks that the texts which a person sees at one time agree.
+
+use page::state::availability::{Condition, availability};
+use page::state::captions::{CaptionClaim, caption_claim};
+use page::state::cluster::Cluster;
+use page::state::story::{Claim, Headline, headline};
+use page::state::why::why;
+use raft_core::{Instant, NodeId};
+
+/// Returns the headline, the status line, the word at a node and the explanation of the logs, if one of them contradicts
+/// a new sentence about the present state.
+pub(super) fn contradiction(claim: &Claim, cluster: &Cluster, now: Instant) -> Option<String> {
+    let (headline, status) = (headline(cluster), availability(cluster));
+    let word_at = |id: NodeId| caption_claim(cluster, cluster.node(id)?, None);
+    let is_held = why(cluster, now, None).is_none_or(|explanation| explanation.held);
+    let agrees = match *claim {
+        Claim::NoMajority(shortage) => {
+            [Headline::NoMajority(shortage), Headline::Starting].contains(&headline) && !status.is_available && is_held
+        }
+        Claim::GoesOn { leader, .. } | Claim::Undisturbed { leader, .. } | Claim::NothingLost { leader, .. } => {
+            matches!(headline, Headline::Leads { leader: named, .. } if named == leader)
+                && word_at(leader) == Some(CaptionClaim::Leads)
+                && (status.claim.condition == Condition::Led(leader)
+                    || matches!(status.claim.condition, Condition::PartlyShown(_)))
+        }
+        Claim::StillBelieves { node } => word_at(node) == Some(CaptionClaim::Outdated),
+        Claim::LeaderSplitOff { leader, .. } | Claim::CannotCommit { leader, .. } => {
+            !matches!(headline, Headline::Leads { leader: named, .. } if named == leader)
+        }
+        _ => true,
+    };
+    let word = claim.actor().and_then(word_at);
+    (!agrees).then(|| {
+        format!(
+            "{claim:?} beside {headline:?}, “{}”, {word:?}, held: {is_held}",
+            status.text
+        )
+    })
+}

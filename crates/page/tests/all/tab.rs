@@ -1,0 +1,128 @@
+//! A tab without a browser: a recorder, and the page's state that its messages fill.
+
+use cluster::clock::{Clock, ClockSetting};
+use lessons::Setup;
+use page::state::cluster::Cluster;
+use page::state::panel::Panel;
+use page::state::verdict::{VerdictBadge, pills};
+use raft_core::{Features, Instant, NodeId};
+use recorder::Recorder;
+use sim::World;
+use trace::UserAction;
+use trace::protocol::{FromRecorder, LearnReport, LessonView, ToRecorder};
+use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape};
+
+pub(crate) const LIVE_NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
+const TENTH_US: u64 = 100_000;
+
+/// Runs the live nodes for so many tenths of a second. Node 1 wins the first election, and each action names its tenth.
+/// Returns what the nodes post to the recorder in each tenth.
+pub(crate) fn live_run(tenths: u64, actions: &[(u64, UserAction)]) -> Vec<Vec<NodeSegment>> {
+    let mut tape = Tape::new(&LIVE_NODES, TAPE_BYTES_MAX);
+    let setup = Setup {
+        nodes: 3,
+        ..Setup::default()
+    };
+    for NodeSegment { node, boot, segment } in setup.first_disks() {
+        tape.add_segment(node, boot, segment).unwrap();
+    }
+    let mut world = World::from_tape(&tape, Instant(0), Vec::new(), 1, None);
+    world.act(&UserAction::SetFeatures(Features::default())).unwrap();
+    world.take_segments();
+    for id in LIVE_NODES {
+        world.act(&UserAction::Start(id)).unwrap();
+    }
+    world.act(&UserAction::FireTimer(NodeId(1))).unwrap();
+    let run_tenth = |tenth: u64| {
+        for (_, action) in actions.iter().filter(|(at, _)| *at == tenth) {
+            world.act(action).unwrap();
+        }
+        world.run_until(Instant((tenth + 1) * TENTH_US), |_| false).unwrap();
+        world.take_segments()
+    };
+    (0..tenths).map(run_tenth).collect()
+}
+
+/// The state of a page.
+pub(crate) struct Tab {
+    recorder: Recorder,
+    pub(crate) panel: Panel,
+    pub(crate) lesson: LessonView,
+    /// The nodes of a past instant, or `None` while the page shows the live cluster.
+    pub(crate) shown: Option<Cluster>,
+    /// The last story that the recorder has sent, encoded.
+    pub(crate) story: Option<Vec<u8>>,
+}
+
+impl Tab {
+    /// Returns a tab whose nodes have reported nothing yet.
+    pub(crate) fn new() -> Tab {
+        Tab::at(Instant(0))
+    }
+
+    fn at(virtual_now: Instant) -> Tab {
+        let clock = Clock::new(ClockSetting {
+            virtual_now,
+            ..ClockSetting::starting_at(0.0)
+        });
+        Tab {
+            recorder: Recorder::new(LIVE_NODES.to_vec(), clock),
+            panel: Panel::default(),
+            lesson: LessonView::default(),
+            shown: None,
+            story: None,
+        }
+    }
+
+    /// Returns a tab that was opened at the tenth `from` of a [`live_run`], and has checked the rest.
+    pub(crate) fn watching(run: &[Vec<NodeSegment>], from: usize) -> Tab {
+        let mut tab = Tab::at(Instant(run.len() as u64 * TENTH_US));
+        for NodeSegment { node, boot, segment } in run[from..].concat() {
+            tab.recorder.recording.add_segment(node, boot, segment);
+        }
+        // After three checks, the recorder no longer waits for nodes that have not reported.
+        for _ in 0..4 {
+            tab.recorder.judge();
+            tab.update();
+        }
+        tab
+    }
+
+    /// Sends a message to the recorder, and stores its reports.
+    pub(crate) fn send(&mut self, message: ToRecorder) {
+        self.recorder.receive(message);
+        self.update();
+    }
+
+    fn update(&mut self) {
+        while self.recorder.work(1 << 16) {}
+        self.recorder.frame(1.0);
+        while self.recorder.recording.is_telling() {
+            self.recorder.work(1 << 16);
+        }
+        for message in self.recorder.recording.take_out() {
+            match self.panel.update(message) {
+                Some(FromRecorder::Learn(LearnReport::Lesson(lesson))) => self.lesson = *lesson.unwrap_or_default(),
+                Some(FromRecorder::Shown(shown)) => {
+                    self.shown = shown.map(|shown| Cluster::at(*shown, &Cluster::new(LIVE_NODES)));
+                }
+                Some(FromRecorder::Story(story)) => self.story = Some(story),
+                _ => {}
+            }
+        }
+    }
+
+    #[track_caller]
+    pub(crate) fn cluster(&self) -> &Cluster {
+        self.shown.as_ref().expect("the page shows a past instant")
+    }
+
+    /// Returns the texts of the verdict's badges. That of a violation begins with a cross.
+    pub(crate) fn verdict(&self) -> String {
+        let texts = pills(&self.panel.verdict).into_iter().map(|badge| match badge {
+            VerdictBadge::Broken { what, why, .. } => format!("✗ {what} — {why}"),
+            VerdictBadge::Well { text, .. } | VerdictBadge::Open { text, .. } => text,
+        });
+        texts.collect::<Vec<_>>().join("; ")
+    }
+}

@@ -1,0 +1,253 @@
+//! The stories that the recorder tells of other runs, held against the instants that it shows.
+
+use cluster::codec;
+use page::state::cluster::Cluster;
+use page::state::lanes::Lanes;
+use page::state::story::{Claim, Deed, Episode, SENTENCES_MAX, Story, ToldRun};
+use raft_core::{Instant, NodeId, Role};
+use sim::{Scenario, ScenarioOptions};
+use trace::protocol::{LearnRequest, LessonFile, LogsRun, Question, Request, ToRecorder};
+use trace::{SimulatedFault, UserAction};
+
+use crate::tab::{LIVE_NODES, Tab, live_run};
+
+const ONE: NodeId = NodeId(1);
+const FORK: Instant = Instant(800_000);
+
+/// Returns a tab in the simple layout. Node 1 leads its live run, which has a queue.
+fn tab() -> Tab {
+    let create = UserAction::Submit("create_queue 7".parse().unwrap());
+    let mut tab = Tab::watching(&live_run(12, &[(2, create)]), 0);
+    tab.send(ToRecorder::Do(Request::SendStories(true)));
+    tab
+}
+
+fn look_at(tab: &mut Tab, at: Instant) {
+    tab.send(ToRecorder::Do(Request::LookAt(Some(at))));
+}
+
+/// Returns the last story, after checking each of its sentences.
+#[track_caller]
+fn checked_story(tab: &mut Tab) -> ToldRun {
+    let told: ToldRun = codec::decode(&tab.story.take().expect("a story")).unwrap();
+    println!("{}", text(&told));
+    for episode in &told.episodes {
+        assert!(episode.sentences.len() <= SENTENCES_MAX, "{episode:?}");
+        assert!(episode.ended.is_some_and(|ended| ended <= told.until), "{episode:?}");
+        for sentence in &episode.sentences {
+            look_at(tab, sentence.at);
+            assert!(agrees(&sentence.claim, tab.cluster()), "{sentence:?} of {episode:?}");
+        }
+    }
+    assert!(tab.story.is_none(), "another instant has the same story");
+    told
+}
+
+/// Reports whether the nodes at the instant of a claim confirm what it says about their roles and logs.
+fn agrees(claim: &Claim, cluster: &Cluster) -> bool {
+    let node = |id: &NodeId| cluster.node(*id).unwrap();
+    let leads = |id: &NodeId| node(id).role() == Some(Role::Leader);
+    match claim {
+        Claim::Gone { nodes, .. } | Claim::Wiped { nodes } => nodes.iter().all(|id| !node(id).runs()),
+        Claim::Start { nodes } => nodes.iter().all(|id| node(id).runs()),
+        Claim::Back { node: id, .. } => node(id).runs(),
+        Claim::Paused { nodes, is_paused } => nodes.iter().all(|id| node(id).paused == *is_paused),
+        Claim::CutOff { node: id, .. } => (cluster.members_only()).all(|it| it.id == *id || cluster.is_cut(*id, it.id)),
+        Claim::Wins { leader, term, .. } | Claim::Elected { leader, term, .. } => node(leader).term() == *term,
+        Claim::GoesOn { leader, .. } | Claim::NothingLost { leader, .. } => leads(leader),
+        Claim::Written { leader, index, .. } => node(leader).last_index() >= *index,
+        Claim::Committed { leader, index, .. } => node(leader).last_committed() >= *index,
+        Claim::CaughtUp { nodes, index, .. } => nodes.iter().all(|id| node(id).last_index() >= *index),
+        _ => true,
+    }
+}
+
+fn text(told: &ToldRun) -> String {
+    let of_episode = |episode: &Episode| {
+        let sentences: Vec<String> = episode.sentences.iter().map(|it| it.claim.to_string()).collect();
+        format!("{} ({}): {}\n", episode.heading, episode.title, sentences.join(" "))
+    };
+    told.episodes.iter().map(of_episode).collect()
+}
+
+fn headings(episodes: &[Episode]) -> Vec<&str> {
+    episodes.iter().map(|episode| episode.heading.as_str()).collect()
+}
+
+#[test]
+fn a_branch_tells_each_action_after_the_past_of_the_live_run() {
+    let mut tab = tab();
+    look_at(&mut tab, FORK);
+    assert!(tab.story.is_none(), "the page tells the live run");
+    tab.send(ToRecorder::Act(UserAction::Crash(ONE)));
+    let mut told = checked_story(&mut tab);
+    assert_eq!((told.shared_until, told.episodes[0].began), (Some(FORK), FORK));
+    assert!(text(&told).contains("Node 1 has crashed. Its heartbeats stop."));
+    assert!(text(&told).contains("gets 2 of 3 votes and becomes leader."));
+    assert!(told.lanes.first_message(FORK).is_some());
+
+    for action in [UserAction::Submit("push 1 42".parse().unwrap()), UserAction::Start(ONE)] {
+        look_at(&mut tab, told.until);
+        tab.send(ToRecorder::Act(action));
+        told = checked_story(&mut tab);
+    }
+    assert!(text(&told).contains("42 joins the queue on two nodes."));
+    assert!(text(&told).contains("Node 1 is back."));
+
+    let (mut live, cluster) = (Story::default(), Cluster::new(LIVE_NODES));
+    live.begin(Instant(1), Deed::Start(ONE), &cluster);
+    live.begin(Instant(FORK.0 + 1), Deed::Crash(NodeId(2)), &cluster);
+    let whole = told.after(&live, &Lanes::default());
+    let expected = [
+        "You started Node 1",
+        "You crashed the leader",
+        "You pushed 42",
+        "You started Node 1",
+    ];
+    assert_eq!(headings(whole.story.episodes()), expected);
+    assert_eq!(whole.first_own, 2);
+}
+
+#[test]
+fn the_cuts_of_one_gesture_share_an_episode_that_a_further_branch_keeps() {
+    let mut tab = tab();
+    look_at(&mut tab, FORK);
+    let settings = netem::LinkSettings {
+        cut: true,
+        ..netem::LinkSettings::PERFECT
+    };
+    for (from, to) in [(1, 2), (2, 1), (1, 3), (3, 1)].map(|(from, to)| (NodeId(from), NodeId(to))) {
+        tab.send(ToRecorder::Act(UserAction::SetLink { from, to, settings }));
+    }
+    assert_eq!(checked_story(&mut tab).episodes[0].heading, "You cut off the leader");
+    look_at(&mut tab, Instant(FORK.0 + 10_000));
+    tab.send(ToRecorder::Act(UserAction::Wipe(ONE)));
+    let expected = ["You cut off the leader", "You wiped the disk of Node 1"];
+    assert_eq!(headings(&checked_story(&mut tab).episodes), expected);
+}
+
+#[test]
+fn a_call_in_a_branch_reaches_only_its_side_until_the_repair() {
+    let mut tab = tab();
+    let set_links = |tab: &mut Tab, cut| {
+        let settings = netem::LinkSettings {
+            cut,
+            ..netem::LinkSettings::PERFECT
+        };
+        for (from, to) in [(1, 2), (2, 1), (1, 3), (3, 1)].map(|(from, to)| (NodeId(from), NodeId(to))) {
+            tab.send(ToRecorder::Act(UserAction::SetLink { from, to, settings }));
+        }
+    };
+    look_at(&mut tab, FORK);
+    set_links(&mut tab, true);
+    let mut told = checked_story(&mut tab);
+    for (id, item, ending) in [
+        (1, 7, "1 of 3 nodes cannot elect one."),
+        (2, 19, "19 joins the queue on two nodes."),
+    ] {
+        look_at(&mut tab, told.until);
+        let push = SimulatedFault::SubmitBeside(NodeId(id), format!("push 1 {item}").parse().unwrap());
+        tab.send(ToRecorder::Act(UserAction::Simulate(push)));
+        told = checked_story(&mut tab);
+        assert!(text(&told).trim_end().ends_with(ending));
+    }
+    // An action before the end begins another branch, which continues the call that waits.
+    look_at(&mut tab, Instant(told.until.0 - 1_000));
+    tab.send(ToRecorder::Act(UserAction::FireTimer(ONE)));
+    told = checked_story(&mut tab);
+    assert!(text(&told).trim_end().ends_with("19 is on two nodes."));
+    look_at(&mut tab, told.until);
+    set_links(&mut tab, false);
+    assert!(text(&checked_story(&mut tab)).contains("19 and 7 are on three nodes."));
+}
+
+#[test]
+fn nothing_is_told_unless_the_page_asks() {
+    let mut tab = tab();
+    tab.send(ToRecorder::Do(Request::SendStories(false)));
+    look_at(&mut tab, FORK);
+    tab.send(ToRecorder::Act(UserAction::Crash(ONE)));
+    assert!(tab.story.is_none());
+    tab.send(ToRecorder::Do(Request::SendStories(true)));
+    assert_eq!(checked_story(&mut tab).episodes[0].heading, "You crashed the leader");
+}
+
+#[track_caller]
+fn assert_unattended(told: &ToldRun) {
+    assert_eq!(told.shared_until, None);
+    assert!(!headings(&told.episodes).iter().any(|it| it.starts_with("You")));
+    assert!(text(told).contains("becomes leader."));
+}
+
+#[test]
+fn the_runs_of_typed_logs_are_told() {
+    for wanted in [LogsRun::History, LogsRun::Start(None), LogsRun::Start(Some(0))] {
+        let mut tab = tab();
+        let question = Question::RunLogs("1 2 4\n1 2\n1 2\n1\n1 3".to_owned(), wanted);
+        tab.send(ToRecorder::Ask { number: 1, question });
+        assert_unattended(&checked_story(&mut tab));
+    }
+}
+
+#[test]
+fn the_run_of_a_lesson_is_told() {
+    let mut tab = tab();
+    let file = LessonFile {
+        name: "when-the-leader-fails".to_owned(),
+        text: include_str!("../../../../www/texts/en/lessons/103-when-the-leader-fails.txt").to_owned(),
+        translation: None,
+    };
+    tab.send(ToRecorder::Learn(LearnRequest::Open(file, Default::default())));
+    assert_unattended(&checked_story(&mut tab));
+}
+
+fn open(tab: &mut Tab, scenario: &Scenario) {
+    let (name, bytes) = ("seed.ftq".to_owned(), sim::file::write(scenario).unwrap());
+    tab.send(ToRecorder::OpenFile { name, bytes });
+}
+
+#[test]
+fn faults_and_calls_begin_the_episodes_of_a_seed() {
+    let mut all = String::new();
+    for seed in 0..6 {
+        let mut tab = tab();
+        let options = ScenarioOptions {
+            seconds: Some(5),
+            ..ScenarioOptions::default()
+        };
+        open(&mut tab, &Scenario::drawn(seed, options));
+        let told = checked_story(&mut tab);
+        assert!(!headings(&told.episodes).iter().any(|it| it.starts_with("You")));
+        all += &text(&told);
+    }
+    for expected in ["A client sends", "Clients send many requests", "crashes"] {
+        assert!(all.contains(expected), "{expected}");
+    }
+}
+
+fn open_released(tab: &mut Tab, name: &str) {
+    let path = format!("{}/../../tests/released/{name}", env!("CARGO_MANIFEST_DIR"));
+    let (name, bytes) = (name.to_owned(), std::fs::read(path).unwrap());
+    tab.send(ToRecorder::OpenFile { name, bytes });
+}
+
+#[test]
+fn a_failure_is_told_up_to_its_violation() {
+    for name in ["fd78344a/failure.ftq", "fd78344a/search.ftq"] {
+        let mut tab = tab();
+        open_released(&mut tab, name);
+        let told = checked_story(&mut tab);
+        let violated = tab.panel.verdict.violation.as_ref().unwrap().at;
+        let last = told.episodes.last().unwrap();
+        assert_eq!((told.until, last.began), (violated, violated));
+        assert_eq!(last.heading, "A guarantee is violated");
+        assert!(told.episodes.len() > 1);
+    }
+}
+
+#[test]
+fn the_saved_run_of_real_nodes_is_told() {
+    let mut tab = tab();
+    open_released(&mut tab, "e68f273/log/run.ftq");
+    assert_unattended(&checked_story(&mut tab));
+}

@@ -1,0 +1,49 @@
+//! Keeps the calls of a person on their sides of a cut when a branch continues them.
+
+use ftqueue::Operation;
+use raft_core::{Instant, NodeId};
+use trace::protocol::LIVE;
+use trace::{OpenCall, SimulatedFault, UserAction};
+
+use super::Recording;
+use crate::run::Run;
+
+/// The most calls of the live run whose sides are remembered.
+const CALLS_MAX: usize = 1_024;
+
+impl Recording {
+    /// Notes that a call of the live run reaches only the side of a node.
+    pub(crate) fn note_confined(&mut self, at: Instant, operation: Operation, beside: NodeId) {
+        // After a rollback, time begins again earlier.
+        self.confined.retain(|(then, ..)| *then <= at);
+        self.confined.drain(..self.confined.len().saturating_sub(CALLS_MAX));
+        self.confined.push((at, operation, beside));
+    }
+
+    /// Returns the actions with which a branch of a run keeps these calls on their sides.
+    pub(super) fn confinements(&self, parent: &Run, at: Instant, calls: &[OpenCall]) -> Vec<UserAction> {
+        let live = self.confined.iter().filter(|_| parent.id == LIVE);
+        let acts = parent.branch.iter().flat_map(|branch| &branch.acts);
+        let own = acts.filter_map(|(then, act)| match act {
+            UserAction::Simulate(
+                SimulatedFault::SubmitBeside(id, operation) | SimulatedFault::Confine(_, operation, id),
+            ) => Some((then, operation, id)),
+            _ => None,
+        });
+        let all = live.map(|(then, operation, id)| (then, operation, id)).chain(own);
+        let mut known: Vec<_> = all.filter(|(then, ..)| **then <= at).collect();
+        let confine = |call: &OpenCall| {
+            let position = known
+                .iter()
+                .rposition(|(_, operation, _)| **operation == call.operation)?;
+            let (_, operation, id) = known.remove(position);
+            Some(UserAction::Simulate(SimulatedFault::Confine(
+                call.client,
+                operation.clone(),
+                *id,
+            )))
+        };
+        // Of equal calls, the later one has the client with the higher number.
+        calls.iter().rev().filter_map(confine).collect()
+    }
+}

@@ -1,0 +1,111 @@
+//! Which nodes belong to the cluster, and which of them count in a majority.
+
+use raft_core::{Configuration, LogIndex, NodeId, Role, Rules, Standing, Term};
+
+use super::{Cluster, Node};
+use crate::quorum::{Tally, Threshold};
+
+impl Cluster {
+    /// Returns the configuration of the leader; without a leader, that of the most up-to-date log. With server
+    /// processes, it can name nodes that the page does not observe.
+    pub fn configuration(&self) -> &Configuration {
+        &self.configuration
+    }
+
+    /// Returns the nodes that are members, in ascending order.
+    pub fn members_only(&self) -> impl Iterator<Item = &Node> {
+        self.nodes().filter(|node| node.is_member())
+    }
+
+    /// Counts the voters for which `has` is true.
+    pub fn tally(&self, has: &dyn Fn(&Node) -> bool) -> Tally {
+        let has = |id| self.node(id).is_some_and(has);
+        self.threshold().count(&self.configuration, &has).weakest()
+    }
+
+    /// Counts the voters for which `has` is true, by the configuration in force on one node.
+    pub fn tally_for(&self, node: &Node, has: &dyn Fn(&Node) -> bool) -> Tally {
+        let own = node
+            .status
+            .as_ref()
+            .map_or(&self.configuration, |status| &status.configuration);
+        node.threshold
+            .count(own, &|id| self.node(id).is_some_and(has))
+            .weakest()
+    }
+
+    /// Returns how many voters a decision needs.
+    pub fn threshold(&self) -> Threshold {
+        Threshold::of(self.rules)
+    }
+
+    /// Notes the rules that all nodes follow. The nodes do not report them.
+    pub fn set_rules(&mut self, rules: Rules) {
+        self.rules = rules;
+        for node in &mut self.nodes {
+            node.threshold = Threshold::of(rules);
+        }
+    }
+
+    /// Adds or drops nodes at the end, so that their numbers are 1 to `count`.
+    pub fn set_node_count(&mut self, count: usize) {
+        self.nodes.truncate(count);
+        while self.nodes.len() < count {
+            let id = NodeId(self.nodes.len() as u8 + 1);
+            self.nodes.push(Node {
+                standing: self.configuration.standing(id),
+                threshold: self.threshold(),
+                ..Node::new(id)
+            });
+        }
+    }
+
+    /// Takes all nodes for voters until one of them reports a configuration.
+    pub fn forget_configuration(&mut self) {
+        self.adopt(Configuration::of_voters(&self.members()));
+    }
+
+    pub(super) fn follow_configuration(&mut self) {
+        let best_log = || {
+            self.nodes()
+                .max_by_key(|node| (node.status.is_some(), node.last_term(), node.last_index()))
+        };
+        let best = self.leader().or_else(best_log).and_then(|node| node.status.as_ref());
+        if let Some(status) = best.filter(|status| status.configuration != self.configuration) {
+            self.adopt(status.configuration.clone());
+        }
+    }
+
+    fn adopt(&mut self, configuration: Configuration) {
+        for node in &mut self.nodes {
+            node.standing = configuration.standing(node.id);
+        }
+        self.configuration = configuration;
+    }
+}
+
+impl Node {
+    /// Reports whether it belongs to the cluster. A leader that removes itself does so until it steps down.
+    pub fn is_member(&self) -> bool {
+        self.standing != Standing::Outside || self.role() == Some(Role::Leader)
+    }
+
+    /// Reports whether it is neither a member, nor a new node that waits to become one.
+    pub fn is_removed(&self) -> bool {
+        !self.is_member() && (!self.runs() || self.term() > Term(0))
+    }
+
+    /// Reports whether it runs and acts as a learner, because it has lost its disk.
+    pub fn is_rejoining(&self) -> bool {
+        self.is_up() && self.status.as_ref().is_some_and(|status| status.is_rejoining)
+    }
+
+    /// Returns the term of its last entry. Nodes do not report the term of a snapshot, so their own stands for it.
+    fn last_term(&self) -> Term {
+        match self.log.last() {
+            Some(entry) => entry.term,
+            None if self.snapshot_index > LogIndex::ZERO => self.term(),
+            None => Term(0),
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! Says which nodes work, which of them reach each other, and what is short. The story, the headline, the status line
+//! and the explanation of an entry all ask here.
+
+use raft_core::{NodeId, Role, Standing};
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::{Cluster, Node};
+use crate::quorum::Tally;
+
+/// Why a cluster has no majority.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Shortage {
+    /// Too few voters run, are not paused, and have their data.
+    TooFew {
+        /// The voters that can take part. If there is none, the other numbers may be a guess, and no text has them.
+        count: usize,
+        /// The size of a majority.
+        needed: usize,
+        /// All voters.
+        all: usize,
+    },
+    /// Enough voters can take part, but none of them reaches a majority.
+    Apart,
+}
+
+/// Reports whether a node handles messages.
+pub fn works(node: &Node) -> bool {
+    node.is_up() && !node.paused && node.lacks_room.is_none()
+}
+
+/// Reports whether a node can vote and acknowledge entries.
+pub fn takes_part(node: &Node) -> bool {
+    works(node) && !node.is_rejoining()
+}
+
+/// Reports whether a node was started, and has not reported its state yet.
+pub(crate) fn is_starting(node: &Node) -> bool {
+    node.runs() && !node.paused && (!node.is_up() || node.status.is_none())
+}
+
+/// Reports whether the cluster has voters that the page does not observe.
+pub(crate) fn has_unseen(cluster: &Cluster) -> bool {
+    cluster.configuration().voters().any(|id| cluster.node(id).is_none())
+}
+
+/// Counts the voters that can take part and for which `has` is true, and those that the page does not observe.
+///
+/// Nodes that have lost their disks count only while all members work and the others are too few: then only data is missing.
+pub(crate) fn count(cluster: &Cluster, has: &dyn Fn(&Node) -> bool) -> Tally {
+    let is_only_data = cluster.members_only().all(works) && lacks_data(cluster);
+    count_with_unseen(cluster, &|node| {
+        (takes_part(node) || is_only_data && works(node)) && has(node)
+    })
+}
+
+fn count_with_unseen(cluster: &Cluster, has: &dyn Fn(&Node) -> bool) -> Tally {
+    let is_counted = |id| cluster.node(id).is_none_or(has);
+    cluster
+        .threshold()
+        .count(cluster.configuration(), &is_counted)
+        .weakest()
+}
+
+/// Reports whether the voters that work and have kept their data are no majority.
+pub fn lacks_data(cluster: &Cluster) -> bool {
+    !count_with_unseen(cluster, &takes_part).is_enough()
+}
+
+/// Reports whether term and links let a node follow a leader.
+pub fn may_follow(cluster: &Cluster, leader: &Node, node: &Node) -> bool {
+    node.term() <= leader.term() && cluster.are_linked(leader.id, node.id)
+}
+
+/// Reports whether a node works and exchanges messages with a majority.
+pub(crate) fn reaches_majority(cluster: &Cluster, node: &Node) -> bool {
+    works(node) && count(cluster, &|other| cluster.are_linked(node.id, other.id)).is_enough()
+}
+
+/// Counts the voters that can take part on one side of a cut.
+pub fn strength(cluster: &Cluster, side: &[NodeId]) -> Tally {
+    count(cluster, &|node| side.contains(&node.id))
+}
+
+/// Returns why no majority can work together, if none can.
+pub fn shortage(cluster: &Cluster) -> Option<Shortage> {
+    let Tally { count, needed, all } = count(cluster, &|_| true);
+    if count < needed {
+        return Some(Shortage::TooFew { count, needed, all });
+    }
+    let may_lead = |node: &&Node| node.standing == Standing::Voter || node.role() == Some(Role::Leader);
+    let has_centre = cluster
+        .nodes()
+        .filter(may_lead)
+        .any(|node| reaches_majority(cluster, node));
+    (!has_centre && !has_unseen(cluster)).then_some(Shortage::Apart)
+}
+
+/// Reports whether a node works and exchanges messages with the leader.
+pub(crate) fn is_reached(cluster: &Cluster, leader: &Node, node: &Node) -> bool {
+    works(node) && cluster.are_linked(leader.id, node.id)
+}
+
+/// Reports whether a node knows this leader of this term, and counts for it.
+pub(crate) fn follows(leader: &Node, node: &Node) -> bool {
+    let known = node.status.as_ref().and_then(|status| status.leader);
+    known == Some(leader.id) && node.term() == leader.term() && !node.is_rejoining()
+}
+
+/// Counts the voters that work with a leader, itself included.
+pub(crate) fn team(cluster: &Cluster, leader: &Node) -> Tally {
+    cluster.tally_for(leader, &|node| {
+        is_reached(cluster, leader, node) && follows(leader, node)
+    })
+}
+
+/// Returns the leader if a majority works with it, and it has committed an entry of its term or has none to commit.
+pub(crate) fn steady_leader(cluster: &Cluster) -> Option<&Node> {
+    let leader = cluster.leader().filter(|leader| works(leader))?;
+    let status = leader.status.as_ref()?;
+    let has_committed = status.commit_index == status.last_index
+        || leader
+            .entry(status.commit_index)
+            .is_some_and(|entry| entry.term == status.term);
+    (has_committed && team(cluster, leader).is_enough()).then_some(leader)
+}

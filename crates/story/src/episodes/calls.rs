@@ -1,0 +1,269 @@
+//! Follows the operations of a person through the logs, until their answers are told.
+
+use cluster::client::Failure;
+use ftqueue::{Answer, Command, Operation, Write};
+use raft_core::{Duration, Entry, Instant, LogIndex, NodeId, Payload, Rules, Term};
+
+use super::claim::{Claim, Detour};
+use super::ledger::{WriteId, write_id};
+use crate::cluster::{Cluster, Node};
+use crate::diagnosis::{is_reached, shortage, strength};
+use crate::quorum::Tally;
+
+/// Older calls than these go untold.
+const CALLS_MAX: usize = 64;
+/// From so many requests on, the story tells their number.
+const TRIES_TOLD_MIN: u32 = 3;
+
+/// An operation whose result is not told yet.
+#[derive(Debug)]
+pub(super) struct Call {
+    episode: u32,
+    pub(super) operation: Operation,
+    /// The node on whose side it began. Without one, it reaches all nodes.
+    pub(super) beside: Option<NodeId>,
+    /// How many requests the client has sent for it, as far as the story knows.
+    pub(super) tries: u32,
+    /// Its entry comes after this index.
+    after: LogIndex,
+    /// Equal writes that were in a log before it.
+    others: Vec<WriteId>,
+    /// Its first entry in the log of a leader, with the term of this entry.
+    entry: Option<(WriteId, Term)>,
+    /// The index of that entry.
+    index: LogIndex,
+    /// An index at or after its entry, fixed once it has a result.
+    pub(super) applied_by: Option<LogIndex>,
+    pub(super) result: Option<(Instant, Result<Answer, Failure>)>,
+}
+
+impl Call {
+    /// Makes it a call that began earlier, on the side of this node. An equal write that a node there has not committed is its own.
+    pub(super) fn resume(&mut self, beside: NodeId, cluster: &Cluster) {
+        let Some(node) = cluster.node(beside) else { return };
+        (self.beside, self.after) = (Some(beside), node.last_committed());
+        self.others.clear();
+        let found = self.equal(node).last();
+        if let Some((index, id)) = found {
+            (self.entry, self.index) = (node.entry(index).map(|entry| (id, entry.term)), index);
+        }
+    }
+
+    /// Returns the node that takes it.
+    pub(super) fn leader<'a>(&self, cluster: &'a Cluster) -> Option<&'a Node> {
+        self.beside
+            .map_or_else(|| cluster.leader(), |id| cluster.leader_beside(id))
+    }
+
+    /// Counts the voters that work on its side, if it has no result, and a cut leaves it too few of them.
+    pub(super) fn stranded_with(&self, cluster: &Cluster) -> Option<Tally> {
+        let side = cluster.side_of(self.beside.filter(|_| self.result.is_none())?);
+        let here = strength(cluster, &side);
+        (!here.is_enough() && cluster.members_only().any(|node| !side.contains(&node.id))).then_some(here)
+    }
+
+    /// Returns the statement that it has no result.
+    pub(super) fn waits(&self, cluster: &Cluster) -> Claim {
+        let operation = self.operation.clone();
+        match self.stranded_with(cluster) {
+            Some(Tally { count, all, .. }) => Claim::Stranded {
+                operation,
+                count,
+                all,
+                is_taken: self.entry.is_some() || self.leader(cluster).is_some(),
+            },
+            None => Claim::Waits { operation },
+        }
+    }
+
+    /// Returns the statement about its retries, if there were several.
+    fn retries(&self) -> Option<Claim> {
+        (self.tries >= TRIES_TOLD_MIN).then(|| Claim::Retried {
+            operation: self.operation.clone(),
+            tries: self.tries,
+        })
+    }
+
+    /// Reports whether a node has its first entry, although the leader has another one there.
+    fn is_stale_on(&self, node: &Node, leader: &Node) -> bool {
+        let term_on = |node: &Node| node.entry(self.index).map(|entry| entry.term);
+        let first = self.entry.map(|(_, term)| term);
+        first.is_some() && term_on(node) == first && term_on(leader).is_some_and(|term| Some(term) != first)
+    }
+
+    /// Returns the entries of a node that are later than the call.
+    fn later<'a>(&self, node: &'a Node) -> impl Iterator<Item = (LogIndex, &'a Entry<Command>)> + use<'a> {
+        let indexes = (self.after.max(node.snapshot_index).0 + 1..=node.last_index().0).map(LogIndex);
+        indexes.filter_map(|index| Some((index, node.entry(index)?)))
+    }
+
+    /// Returns the later entries of a node that have an equal write. Another client may have sent them.
+    pub(super) fn equal<'a>(&'a self, node: &'a Node) -> impl Iterator<Item = (LogIndex, WriteId)> {
+        let is_equal = |entry: &Entry<Command>| match (&entry.payload, &self.operation) {
+            (Payload::Command(Command::Write { write, .. }), Operation::Write(own)) => write == own,
+            _ => false,
+        };
+        let equal = self.later(node).filter(move |(_, entry)| is_equal(entry));
+        let ids = equal.filter_map(|(index, entry)| Some((index, write_id(entry)?)));
+        ids.filter(|(_, id)| !self.others.contains(id))
+    }
+
+    /// Returns its first entry in the log of a node.
+    pub(super) fn find<'a>(&self, node: &'a Node) -> Option<(LogIndex, &'a Entry<Command>)> {
+        let (id, _) = self.entry?;
+        self.later(node).find(|(_, entry)| write_id(entry) == Some(id))
+    }
+
+    /// Returns what happened to a successful write, unless it took the usual way.
+    fn detour(&self, cluster: &Cluster) -> Option<Detour> {
+        if let Some(shortage) = shortage(cluster).filter(|_| matches!(self.operation, Operation::Write(_))) {
+            return Some(Detour::InTime(shortage));
+        }
+        let leader = cluster.leader().filter(|leader| leader.snapshot_index <= self.after)?;
+        let ((_, first_term), (index, entry)) = (self.entry?, self.find(leader)?);
+        let is_committed = index <= leader.status.as_ref()?.commit_index;
+        let is_sole = self.equal(leader).all(|(_, id)| Some(id) == write_id(entry));
+        let was_replaced = is_committed && is_sole && leader.term() > first_term;
+        let is_repeated = is_committed && is_sole && self.equal(leader).count() > 1;
+        match entry.term {
+            _ if is_repeated && cluster.rules == Rules::default() => Some(Detour::Repeated),
+            term if was_replaced && term == first_term => Some(Detour::Survived),
+            term if was_replaced && term > first_term => Some(Detour::SentAgain),
+            _ => None,
+        }
+    }
+
+    /// Returns the statement about its result, if it has one.
+    pub(super) fn answer(&self, cluster: &Cluster) -> Option<Claim> {
+        let (_, result) = self.result?;
+        Some(Claim::Answered {
+            operation: self.operation.clone(),
+            result,
+            detour: self.detour(cluster).filter(|_| result.is_ok()),
+        })
+    }
+}
+
+/// The calls whose results are not told yet, the oldest first.
+#[derive(Debug, Default)]
+pub(super) struct Calls(Vec<Call>);
+
+impl Calls {
+    /// Adds the call that begins an episode.
+    pub(super) fn add(&mut self, episode: u32, operation: Operation, cluster: &Cluster) {
+        let mut call = Call {
+            episode,
+            operation,
+            beside: None,
+            tries: 0,
+            index: LogIndex::ZERO,
+            after: cluster.commit_index(),
+            others: Vec::new(),
+            entry: None,
+            applied_by: None,
+            result: None,
+        };
+        call.others = cluster
+            .nodes()
+            .flat_map(|node| call.equal(node))
+            .map(|(_, id)| id)
+            .collect();
+        if self.0.len() >= CALLS_MAX {
+            self.0.remove(0);
+        }
+        self.0.push(call);
+    }
+
+    pub(super) fn answer(&mut self, episode: u32, at: Instant, result: Result<Answer, Failure>) {
+        if let Some(call) = self.of(episode) {
+            call.result = Some((at, result));
+        }
+    }
+
+    /// Returns the call that began an episode.
+    pub(super) fn of(&mut self, episode: u32) -> Option<&mut Call> {
+        self.0.iter_mut().find(|call| call.episode == episode)
+    }
+
+    /// Removes the call that began an episode.
+    pub(super) fn forget(&mut self, episode: u32) {
+        self.0.retain(|call| call.episode != episode);
+    }
+
+    /// Reports whether there are calls from before an episode.
+    pub(super) fn has_earlier(&self, episode: u32) -> bool {
+        self.0.iter().any(|call| call.episode < episode)
+    }
+
+    /// Reports whether all calls have a result or can get none, except for that of the episode `own`.
+    pub(super) fn are_answered(&self, own: Option<u32>, cluster: &Cluster) -> bool {
+        let is_over = |call: &Call| call.result.is_some() || call.stranded_with(cluster).is_some();
+        self.0.iter().all(|call| Some(call.episode) == own || is_over(call))
+    }
+
+    /// Reports whether the reports show the whole way of each answered write that a former leader had stored. An answer
+    /// is quicker than the report of the commit, which may be up to `late` later.
+    pub(super) fn are_reported(&self, now: Instant, late: Duration, cluster: &Cluster, leader: &Node) -> bool {
+        let commit = leader.last_committed();
+        self.0.iter().all(|call| match (call.result, call.entry) {
+            (Some((at, Ok(_))), Some((_, term))) if term < leader.term() => {
+                let mut reached = cluster.nodes().filter(|node| is_reached(cluster, leader, node));
+                let is_committed = call.find(leader).is_some_and(|(index, _)| index <= commit);
+                (is_committed || now >= at + late) && !reached.any(|node| call.is_stale_on(node, leader))
+            }
+            _ => true,
+        })
+    }
+
+    /// Returns the statement about the retries of the oldest call that needed several.
+    pub(super) fn retries(&self) -> Option<Claim> {
+        self.0.iter().find_map(Call::retries)
+    }
+
+    /// Returns the write of a call whose first entry is the one of this term at this index.
+    pub(super) fn write_at(&self, index: LogIndex, term: Term) -> Option<&Write> {
+        self.0.iter().find_map(|call| match (&call.operation, call.entry) {
+            (Operation::Write(write), Some((_, own))) if (call.index, own) == (index, term) => Some(write),
+            _ => None,
+        })
+    }
+
+    /// Returns the last call without a result.
+    pub(super) fn waiting(&self) -> Option<&Call> {
+        self.0.iter().rfind(|call| call.result.is_none())
+    }
+
+    /// Removes the calls with a result, except for that of the episode `own`. Returns one statement about them.
+    pub(super) fn take_answers(&mut self, own: Option<u32>, cluster: &Cluster) -> Option<Claim> {
+        let has_ended = |call: &mut Call| call.result.is_some() && Some(call.episode) != own;
+        let ended: Vec<Call> = self.0.extract_if(.., has_ended).collect();
+        match &ended[..] {
+            [] => None,
+            [call] => call.answer(cluster),
+            _ => Some(Claim::AnsweredMany {
+                count: ended.len(),
+                failed: ended
+                    .iter()
+                    .filter(|call| matches!(call.result, Some((_, Err(_)))))
+                    .count(),
+            }),
+        }
+    }
+
+    /// Finds the entries of the calls. Of equal writes, the earlier call gets the earlier entry.
+    pub(super) fn find_entries(&mut self, cluster: &Cluster) {
+        for position in 0..self.0.len() {
+            let call = &self.0[position];
+            let Some(leader) = call.leader(cluster).filter(|_| call.entry.is_none()) else {
+                continue;
+            };
+            let found = call.equal(leader).next();
+            if let Some((index, id, entry)) = found.and_then(|(index, id)| Some((index, id, leader.entry(index)?))) {
+                (self.0[position].entry, self.0[position].index) = (Some((id, entry.term)), index);
+                for later in &mut self.0[position + 1..] {
+                    later.others.push(id);
+                }
+            }
+        }
+    }
+}

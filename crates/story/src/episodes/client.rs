@@ -1,0 +1,47 @@
+//! What the story learns about the client of a person: its side of a cut, and its requests.
+
+use ftqueue::{Operation, Write};
+use raft_core::{Instant, NodeId};
+
+use super::{Story, Suggestion};
+use crate::cluster::Cluster;
+
+impl Story {
+    /// Notes that the call which has just begun this episode reaches only the side of a node.
+    pub fn confine_call(&mut self, episode: u32, beside: NodeId, cluster: &Cluster) {
+        let Some(call) = self.calls.of(episode) else { return };
+        call.beside = Some(beside);
+        if !self.tried.called_beside.contains(&beside) {
+            self.tried.called_beside.push(beside);
+        }
+        if let (Operation::Write(Write::Push { item, .. }), [one, other]) = (&call.operation, &cluster.sides()[..])
+            && one.nodes.len() != other.nodes.len()
+            && let Some(episode) = self.episodes.last_mut()
+        {
+            episode.heading = if one.nodes.contains(&beside) == (one.nodes.len() < other.nodes.len()) {
+                format!("You pushed {item} on the small side")
+            } else {
+                format!("You pushed {item} on the large side")
+            };
+        }
+    }
+
+    /// Notes how many requests the client has sent for the call of this episode.
+    pub fn count_tries(&mut self, episode: u32, tries: u32) {
+        if let Some(call) = self.calls.of(episode) {
+            call.tries = tries;
+        }
+    }
+
+    /// Notes that a node has answered a person's request with the name of the leader.
+    pub fn redirected(&mut self, at: Instant, node: NodeId, leader: NodeId) {
+        if self.is_open() && self.news.redirections.is_empty() {
+            self.news.redirections.push((at, node, leader));
+        }
+    }
+
+    /// Returns what a person beside this node can try before the repair of a cut.
+    pub fn suggestion_at_cut(&self, cluster: &Cluster, beside: NodeId) -> Option<Suggestion> {
+        self.tried.at_cut(cluster, beside)
+    }
+}

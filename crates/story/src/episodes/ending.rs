@@ -1,0 +1,338 @@
+//! Decides when the open episode is over, and says what it means.
+
+use cluster::protocol::{ITEMS_SHOWN_MAX, MessageSummary};
+use ftqueue::Operation;
+use raft_core::{Duration, Instant, LogIndex, Role};
+
+use super::Sentence;
+use super::claim::Claim;
+use super::deed::Deed;
+use super::ledger::LeaderFinding;
+use super::scene::{Rank, Telling};
+use super::wording::NAMED_MAX;
+use crate::cluster::{Cluster, Node};
+use crate::diagnosis::{follows, has_unseen, is_reached, is_starting, lacks_data, shortage, steady_leader, team};
+use crate::flights::Flight;
+use crate::members::{goals, longest_timeout};
+use crate::recovery::{DataLoss, recovers_by_itself, reported_loss};
+
+/// An episode gives up when it has told nothing for so many of the longest election timeouts.
+const PATIENCE_TIMEOUTS: u64 = 3;
+/// Its patience if most nodes have lost their data. They wait several timeouts for a node that has kept it.
+const PATIENCE_TIMEOUTS_WITHOUT_DATA: u64 = 9;
+/// How much longer it waits for a node that starts. The browser needs this time, whatever the timers are.
+const BOOT_PATIENCE: Duration = Duration::from_millis(5_000);
+
+impl<'a> Telling<'a> {
+    /// Tells the last sentences if the episode is over, and reports whether it is.
+    pub(super) fn end(&mut self) -> bool {
+        let cluster = self.cluster;
+        let last = self.episode.sentences.iter().map(|sentence| sentence.at).max();
+        let silence = self.now.since(last.unwrap_or(self.scene.began));
+        self.scene.has_lacked_data |= lacks_data(cluster) && shortage(cluster).is_none();
+        let timeouts = if self.scene.has_lacked_data {
+            PATIENCE_TIMEOUTS_WITHOUT_DATA
+        } else {
+            PATIENCE_TIMEOUTS
+        };
+        let patience = longest_timeout(cluster, self.timing.election_max).0 * timeouts;
+        if cluster.nodes().any(is_starting) && silence.0 < patience + BOOT_PATIENCE.0 {
+            return false;
+        }
+        let gives_up = silence.0 >= patience;
+        if let Some(why) = awaited_recovery(cluster) {
+            self.end_unsettled(why);
+            return true;
+        }
+        if let Some(shortage) = shortage(cluster) {
+            if self.may_serve_call() {
+                return false;
+            }
+            self.end_unsettled(Claim::NoMajority(shortage));
+            return true;
+        }
+        match steady_leader(cluster) {
+            Some(leader) => self.end_with_leader(leader, gives_up),
+            None if has_unseen(cluster) && self.tell_own_answer(Rank::Last) => true,
+            None if gives_up => {
+                self.end_unsettled(if has_unseen(cluster) {
+                    Claim::Unseen
+                } else {
+                    Claim::NoLeaderYet
+                });
+                true
+            }
+            None => false,
+        }
+    }
+
+    /// Reports whether a leader without a majority may still take a call, or commit one with the answer of a node that
+    /// has stopped since.
+    fn may_serve_call(&self) -> bool {
+        let (cluster, heartbeat) = (self.cluster, self.timing.heartbeat);
+        let Some(leader) = cluster.leader() else { return false };
+        let is_new = self.now < self.scene.began + heartbeat;
+        let is_late_answer = |flight: &Flight| {
+            matches!(flight.summary, MessageSummary::Matched { .. })
+                && (flight.to, flight.arrives) == (leader.id, true)
+                && flight.sent <= self.scene.began
+                && flight.ends != Instant::NEVER
+        };
+        // The result follows the answer a moment later.
+        let since = Instant(self.now.0.saturating_sub(heartbeat.0)).max(self.scene.began);
+        let is_call = matches!(self.scene.gesture.first, Deed::Call(_));
+        (is_call && is_new)
+            || (self.calls.waiting().is_some() && cluster.flights.between(since, self.now).any(is_late_answer))
+    }
+
+    /// Ends without a leader that works. `why` is the last sentence, unless the episode's own call waits.
+    fn end_unsettled(&mut self, why: Claim) {
+        self.tell_own_answer(Rank::Answer);
+        self.tell_earlier_answers();
+        let is_call = matches!(self.scene.gesture.first, Deed::Call(_));
+        let waiting = self.calls.waiting().filter(|_| self.has_room(Rank::Answer));
+        let Some(operation) = waiting.map(|call| call.operation.clone()) else {
+            return self.tell(Rank::Last, why);
+        };
+        let waits = Claim::Waits { operation };
+        let (first, last) = if is_call { (why, waits) } else { (waits, why) };
+        self.tell(Rank::Answer, first);
+        self.tell(Rank::Last, last);
+    }
+
+    fn end_with_leader(&mut self, leader: &'a Node, gives_up: bool) -> bool {
+        let (cluster, number) = (self.cluster, self.episode.number);
+        let commit = leader
+            .status
+            .as_ref()
+            .map_or(LogIndex::ZERO, |status| status.commit_index);
+        let is_fulfilled = self
+            .request
+            .as_ref()
+            .is_none_or(|request| request.is_fulfilled(cluster));
+        let are_answered = self.calls.are_answered(Some(number), cluster)
+            && self
+                .calls
+                .are_reported(self.now, self.timing.heartbeat, cluster, leader);
+        if are_answered {
+            self.tell_earlier_answers();
+        }
+        let is_call_over = self.is_call_over(leader);
+        // An answer is quicker than the leader's report of the commit.
+        let is_answer = |told: &&Sentence| matches!(told.claim, Claim::Answered { .. } | Claim::AnsweredMany { .. });
+        let answered = self.episode.sentences.iter().rfind(is_answer);
+        let is_reported =
+            commit == leader.last_index() || answered.is_none_or(|told| self.now >= told.at + self.timing.heartbeat);
+        let is_over = is_fulfilled && are_answered && is_call_over && is_reported;
+        // Under load the commit index never rests, so the nodes must only reach the one at which all was done.
+        let fixed = self.scene.goal.filter(|(term, _)| *term == leader.term());
+        let goal = fixed.map_or(commit, |(_, goal)| goal);
+        self.scene.goal = is_over.then_some((leader.term(), goal));
+        let is_member = |node: &Node| {
+            leader
+                .status
+                .as_ref()
+                .is_some_and(|own| own.configuration.member(node.id).is_some())
+        };
+        let needs_apply = self.calls.of(number).is_some_and(|call| call.applied_by.is_some());
+        let is_level = |node: &Node| {
+            let has_queues = applied(node) >= goal || (!needs_apply && node.queues == leader.queues);
+            follows(leader, node) && node.last_index() >= goal && has_queues
+        };
+        let reached = || {
+            cluster
+                .nodes()
+                .filter(|node| is_member(node) && is_reached(cluster, leader, node))
+        };
+        let lagging = reached().find(|node| !is_level(node));
+        let is_settled = is_over && lagging.is_none() && is_member(leader) && self.now >= self.scene.held_until;
+        if !is_settled && !gives_up {
+            return false;
+        }
+
+        self.tell_earlier_answers();
+        // A node that joins has caught up before it got its vote, and its own sentences say so.
+        let joins = |node: &Node| {
+            let mut named = self.request.iter().flat_map(|request| goals(&request.body));
+            named.any(|(id, _)| *id == node.id)
+        };
+        let missed = |node: &Node| {
+            let (_, had) = self.scene.behind.iter().find(|(id, _)| *id == node.id)?;
+            (node.id != leader.id && *had < goal && is_level(node) && !joins(node)).then(|| (node.id, goal.0 - had.0))
+        };
+        let (nodes, missed): (Vec<_>, Vec<_>) = reached().filter_map(missed).unzip();
+        if let Some(&missed) = missed.first() {
+            let index = goal;
+            self.tell(Rank::Detail, Claim::CaughtUp { nodes, index, missed });
+        }
+        let is_deposed =
+            |node: &&Node| node.role() == Some(Role::Leader) && !node.paused && node.term() < leader.term();
+        if let Some(old) = cluster.nodes().find(is_deposed).filter(|_| self.needs_election()) {
+            self.tell(Rank::Detail, Claim::StillBelieves { node: old.id });
+        }
+        let meaning = self.meaning(leader, lagging);
+        self.tell(Rank::Last, meaning);
+        true
+    }
+
+    /// Reports whether the episode's own call has a result, and the leader's report about it has arrived.
+    fn is_call_over(&mut self, leader: &Node) -> bool {
+        let is_confirmed = self.told(&|told| matches!(told, Claim::Confirmed { .. })) > 0;
+        let Some(call) = self.calls.of(self.episode.number) else {
+            return true;
+        };
+        let Some((at, _)) = call.result else {
+            return call.stranded_with(self.cluster).is_some() && self.now >= self.scene.began + self.timing.heartbeat;
+        };
+        if call.applied_by.is_none() {
+            call.applied_by = call.equal(leader).last().map(|(index, _)| index);
+        }
+        let is_reported = call.applied_by.is_some_and(|index| applied(leader) >= index);
+        is_reported || is_confirmed || self.now >= at + self.timing.heartbeat
+    }
+
+    /// Returns the last sentence of an episode that ends with a steady leader.
+    fn meaning(&mut self, leader: &Node, lagging: Option<&Node>) -> Claim {
+        let finding = self.ledger.check_leader(self.now, leader);
+        if let LeaderFinding::Lacks(index) = finding {
+            self.tell_own_answer(Rank::Answer);
+            return Claim::Lost {
+                leader: leader.id,
+                index,
+            };
+        }
+        if let Some(outcome) = self.call_outcome().or_else(|| self.request_outcome(leader)) {
+            return outcome;
+        }
+        if let Some(operation) = self.calls.waiting().map(|call| call.operation.clone()) {
+            self.tell(Rank::Answer, Claim::Waits { operation });
+        }
+        if let Some(node) = lagging {
+            return Claim::Lags {
+                node: node.id,
+                leader: leader.id,
+            };
+        }
+        if let (Some(node), Some((old, _))) = (self.scene.disturber, self.scene.leader) {
+            return Claim::Disturbed {
+                node,
+                old,
+                leader: leader.id,
+            };
+        }
+        let goes_on = self.goes_on(leader);
+        let Some(kept) = self.items_kept(leader).filter(|_| finding == LeaderFinding::Whole) else {
+            return goes_on;
+        };
+        let explains = |told: &Claim| matches!(told, Claim::Wins { .. } | Claim::CaughtUp { .. });
+        if self.told(&explains) == 0 {
+            self.tell(Rank::Detail, goes_on);
+        }
+        kept
+    }
+
+    /// Returns the sentence that a steady leader works.
+    fn goes_on(&self, leader: &Node) -> Claim {
+        if !self.needs_election() && self.told(&|told| matches!(told, Claim::KeptTerm { .. })) > 0 {
+            return Claim::Undisturbed {
+                leader: leader.id,
+                term: leader.term(),
+            };
+        }
+        let team = team(self.cluster, leader);
+        Claim::GoesOn {
+            leader: leader.id,
+            count: team.count,
+            all: team.all,
+        }
+    }
+
+    /// Returns what has become of the episode's own call, if it has one.
+    fn call_outcome(&mut self) -> Option<Claim> {
+        let (cluster, number) = (self.cluster, self.episode.number);
+        let call = self.calls.of(number)?;
+        let Some(answered) = call.answer(cluster) else {
+            let waits = call.waits(cluster);
+            self.tell_retries();
+            return Some(waits);
+        };
+        let has_applied = |node: &&Node| {
+            node.is_up() && call.applied_by.is_some_and(|index| applied(node) >= index) && node.term() == cluster.term()
+        };
+        let nodes: Vec<_> = cluster.nodes().filter(has_applied).map(|node| node.id).collect();
+        let outcome = match (&call.operation, call.result) {
+            (Operation::Write(write), Some((_, Ok(answer)))) if !nodes.is_empty() => Claim::Done {
+                write: write.clone(),
+                answer,
+                nodes,
+            },
+            _ => answered,
+        };
+        self.calls.forget(number);
+        Some(outcome)
+    }
+
+    /// Returns what has become of a change of the members, and forgets the request.
+    fn request_outcome(&mut self, leader: &Node) -> Option<Claim> {
+        let request = self.request.take()?;
+        let is_own = matches!(self.scene.gesture.first, Deed::Admin(_));
+        let outcome = if request.is_fulfilled(self.cluster) {
+            let &(node, standing) = goals(&request.body).first()?;
+            let all = self.cluster.tally_for(leader, &|_| true);
+            Claim::Members {
+                node,
+                standing,
+                needed: all.needed,
+                voters: all.all,
+            }
+        } else {
+            Claim::Unfinished
+        };
+        if is_own {
+            return Some(outcome);
+        }
+        self.tell(Rank::Turn, outcome);
+        None
+    }
+
+    /// Returns where the items of the first queue with items are, if a majority has them as the leader does.
+    fn items_kept(&self, leader: &Node) -> Option<Claim> {
+        let queue = leader.queues.queues.iter().find(|queue| queue.size > 0)?;
+        // A summary has only the first items of a long queue.
+        let is_whole = queue.size <= ITEMS_SHOWN_MAX as u64;
+        let has = |node: &Node| {
+            node.is_up() && node.queues.queues.contains(queue) && (is_whole || applied(node) == applied(leader))
+        };
+        self.cluster
+            .tally_for(leader, &has)
+            .is_enough()
+            .then(|| Claim::NothingLost {
+                leader: leader.id,
+                qid: queue.qid,
+                size: queue.size,
+                has_others: leader.queues.count > 1,
+                items: queue.items.iter().copied().take(NAMED_MAX).collect(),
+                nodes: self
+                    .cluster
+                    .members_only()
+                    .filter(|node| has(node))
+                    .map(|node| node.id)
+                    .collect(),
+            })
+    }
+}
+
+/// Returns the statement that the cluster waits for a person to recover it, if it does.
+pub(super) fn awaited_recovery(cluster: &Cluster) -> Option<Claim> {
+    let DataLoss { lost, all } = reported_loss(cluster)?;
+    // Servers that found a cluster are all empty, and also wait for a moment.
+    let has_entries = cluster.nodes().any(|node| node.last_index() > LogIndex::ZERO);
+    (has_entries && !recovers_by_itself(cluster) && !cluster.nodes().any(is_starting))
+        .then_some(Claim::LacksData { lost, all })
+}
+
+fn applied(node: &Node) -> LogIndex {
+    node.status
+        .as_ref()
+        .map_or(LogIndex::ZERO, |status| status.last_applied)
+}

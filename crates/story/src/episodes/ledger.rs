@@ -1,0 +1,100 @@
+//! Remembers which writes were committed, so that "Nothing is lost" is checked and not assumed.
+
+use std::collections::BTreeMap;
+
+use ftqueue::{Command, Sequence, SessionId};
+use raft_core::{Entry, Instant, LogIndex, NodeId, Payload};
+
+use crate::cluster::{Cluster, Node};
+
+/// The most writes that are remembered, and the most entries of a node that one call reads. A log loses its end first,
+/// so the last writes suffice.
+const WRITES_MAX: usize = 128;
+
+/// Identifies a write, also in an entry that repeats it.
+pub(super) type WriteId = (SessionId, Sequence);
+
+/// Returns the write of an entry, if it has one.
+pub(super) fn write_id(entry: &Entry<Command>) -> Option<WriteId> {
+    match entry.payload {
+        Payload::Command(Command::Write { session, sequence, .. }) => Some((session, sequence)),
+        _ => None,
+    }
+}
+
+/// Whether a leader has all committed writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum LeaderFinding {
+    Whole,
+    /// It lacks the write that was committed at this index.
+    Lacks(LogIndex),
+    /// Nodes have committed different writes at one index, an earlier leader lacked one, or the cluster was recovered.
+    Doubtful,
+}
+
+/// The last committed writes. Call [`Ledger::note`] after reports, and [`Ledger::check_leader`] to judge a leader.
+#[derive(Debug, Default)]
+pub(super) struct Ledger {
+    writes: BTreeMap<LogIndex, WriteId>,
+    /// The commit index of each node at the last call.
+    read_to: BTreeMap<NodeId, LogIndex>,
+    doubtful_since: Option<Instant>,
+}
+
+impl Ledger {
+    /// Adds the writes that nodes have committed since the last call.
+    pub(super) fn note(&mut self, now: Instant, cluster: &Cluster) {
+        for node in cluster.nodes() {
+            let commit = node
+                .status
+                .as_ref()
+                .map_or(LogIndex::ZERO, |status| status.commit_index);
+            let before = self.read_to.insert(node.id, commit).unwrap_or_default();
+            let first = before.0.max(commit.0.saturating_sub(WRITES_MAX as u64)) + 1;
+            for index in (first..=commit.0).map(LogIndex) {
+                let Some(id) = node.entry(index).map(write_id) else {
+                    continue;
+                };
+                match (self.writes.get(&index), id) {
+                    (Some(known), _) if Some(*known) != id => self.doubt(now),
+                    (None, Some(id)) => self.writes.extend([(index, id)]),
+                    _ => {}
+                }
+            }
+        }
+        while self.writes.len() > WRITES_MAX {
+            self.writes.pop_first();
+        }
+    }
+
+    /// Compares the writes with the log of a leader. Reports each loss once.
+    pub(super) fn check_leader(&mut self, now: Instant, leader: &Node) -> LeaderFinding {
+        let mut lacked = None;
+        self.writes.retain(|&index, id| {
+            let has = index <= leader.snapshot_index || leader.entry(index).and_then(write_id) == Some(*id);
+            lacked = lacked.or((!has).then_some(index));
+            has
+        });
+        match lacked {
+            Some(index) => {
+                self.doubt(now);
+                LeaderFinding::Lacks(index)
+            }
+            None if self.doubtful_since.is_some() => LeaderFinding::Doubtful,
+            None => LeaderFinding::Whole,
+        }
+    }
+
+    /// Forgets the writes. The next reports bring back those that the rollback has kept.
+    pub(super) fn roll_back(&mut self, at: Instant) {
+        *self = Ledger {
+            doubtful_since: self.doubtful_since.filter(|since| *since <= at),
+            ..Ledger::default()
+        };
+    }
+
+    /// Notes that a write may be lost. No later check finds a leader whole.
+    pub(super) fn doubt(&mut self, now: Instant) {
+        self.doubtful_since.get_or_insert(now);
+    }
+}

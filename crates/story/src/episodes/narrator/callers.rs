@@ -1,0 +1,111 @@
+//! Gives the calls of a recorded run their episodes, and sums them up under load.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use cluster::client::Failure;
+use ftqueue::Operation;
+use raft_core::{Duration, Instant, NodeId};
+use trace::ClientEvent;
+
+use super::{Deed, Narrator};
+
+/// A call gets no episode if so many others began shortly before it.
+const CROWD: usize = 3;
+const SHORTLY: Duration = Duration::from_millis(1_000);
+/// While the load lasts, its calls are summed up this often.
+const SUM_EVERY: Duration = Duration::from_millis(5_000);
+
+/// The calls of all clients.
+#[derive(Debug, Default)]
+pub(super) struct Callers {
+    /// The open call of each client, with its episode if it has one.
+    open: BTreeMap<u16, Option<u32>>,
+    /// The operations on one side of a cut whose calls have not begun.
+    pub(super) confined: Vec<(Operation, NodeId)>,
+    /// When the last calls began.
+    latest: VecDeque<Instant>,
+    /// The client whose read has an episode and no result, and when the read began.
+    read: Option<(u16, Instant)>,
+    sum: Option<Sum>,
+}
+
+/// The results of the calls without an episode, since the first of them ended.
+#[derive(Debug)]
+struct Sum {
+    since: Instant,
+    count: usize,
+    failed: usize,
+}
+
+impl Callers {
+    /// Returns when a read with an episode began, if one waits.
+    pub(super) fn read_since(&self) -> Option<Instant> {
+        self.read.map(|(_, since)| since)
+    }
+}
+
+impl Narrator {
+    pub(super) fn follow_call(&mut self, client: u16, event: ClientEvent, is_by_reader: bool) {
+        let result = match event {
+            ClientEvent::Invoked(operation) => return self.begin_call(client, operation, is_by_reader),
+            ClientEvent::Sent(..) => return,
+            ClientEvent::Returned(result) => result.map_err(Failure::Queue),
+            ClientEvent::Cancelled => Err(Failure::Cancelled),
+            ClientEvent::GaveUp => Err(Failure::OutcomeUnknown),
+        };
+        self.callers.read.take_if(|(reader, _)| *reader == client);
+        match self.callers.open.remove(&client) {
+            Some(Some(episode)) => self.story.answered(episode, self.now, &result),
+            Some(None) => {
+                let sum = self.callers.sum.get_or_insert(Sum {
+                    since: self.now,
+                    count: 0,
+                    failed: 0,
+                });
+                sum.count += 1;
+                sum.failed += usize::from(result.is_err());
+            }
+            None => {}
+        }
+    }
+
+    /// Follows a call that began before the story, unless the story has it.
+    pub(super) fn continue_call(&mut self, client: u16, operation: Operation, beside: NodeId) {
+        if !self.callers.open.contains_key(&client) {
+            let number = self.story.continue_call(operation, beside, &self.cluster);
+            self.callers.open.insert(client, number);
+        }
+    }
+
+    fn begin_call(&mut self, client: u16, operation: Operation, is_by_reader: bool) {
+        let confined = &mut self.callers.confined;
+        let position = confined.iter().position(|(waiting, _)| *waiting == operation);
+        let beside = position.map(|position| confined.remove(position).1);
+        // Only a person calls on one side, and such a call can have waited for its turn.
+        let is_by_reader = is_by_reader || beside.is_some();
+        let (now, latest) = (self.now, &mut self.callers.latest);
+        latest.push_back(now);
+        let oldest = (latest.len() > CROWD).then(|| latest.pop_front()).flatten();
+        let is_told = is_by_reader || oldest.is_none_or(|oldest| now.since(oldest) > SHORTLY);
+        if is_told && matches!(operation, Operation::Read(_)) {
+            self.callers.read = Some((client, now));
+        }
+        let episode = is_told.then(|| self.begin(Deed::Call(operation), is_by_reader));
+        if let Some((episode, beside)) = episode.zip(beside) {
+            self.story.confine_call(episode, beside, &self.cluster);
+        }
+        self.callers.open.insert(client, episode);
+    }
+
+    /// Sums up the calls without an episode, if the load or the run has ended, or the last sum is long ago.
+    pub(super) fn sum_up_calls(&mut self, is_end: bool) {
+        let now = self.now;
+        let is_quiet = self.callers.latest.back().is_some_and(|at| now.since(*at) > SHORTLY);
+        let is_due = |sum: &mut Sum| sum.count > 1 && (is_end || is_quiet || now.since(sum.since) >= SUM_EVERY);
+        if !self.story.is_open()
+            && let Some(Sum { count, failed, .. }) = self.callers.sum.take_if(is_due)
+        {
+            self.story.sum_up(now, count, failed, &self.cluster);
+        }
+    }
+}

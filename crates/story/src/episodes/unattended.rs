@@ -1,0 +1,93 @@
+//! Episodes of a recorded run that no person has caused, and the end of such a run.
+
+use ftqueue::Operation;
+use raft_core::{Instant, NodeId};
+
+use super::claim::Claim;
+use super::deed::Deed;
+use super::ledger::Ledger;
+use super::wording::name;
+use super::{Episode, Story};
+use crate::cluster::Cluster;
+
+impl Story {
+    /// Does what [`Story::begin`] does, for a fault or the call of a client.
+    pub(super) fn begin_unattended(&mut self, at: Instant, deed: Deed, cluster: &Cluster) -> u32 {
+        let number = self.begin(at, deed, cluster);
+        if let (Some(scene), Some(episode)) = (&self.scene, self.episodes.last_mut()) {
+            let gesture = &scene.gesture;
+            episode.heading = match &gesture.first {
+                Deed::Call(operation) => format!("A client sends “{}”", name(operation)),
+                Deed::Link { .. } if gesture.isolated.is_none() => "The links change".to_owned(),
+                Deed::Admin(_) => "The cluster is asked for a change".to_owned(),
+                _ => episode.title.clone(),
+            };
+        }
+        number
+    }
+
+    /// Adds a call that waits on the side of a node, and whose episode is in an earlier story. Returns the number for its
+    /// result, unless an episode is open.
+    pub(super) fn continue_call(&mut self, operation: Operation, beside: NodeId, cluster: &Cluster) -> Option<u32> {
+        if self.is_open() {
+            return None;
+        }
+        self.count += 1;
+        self.calls.add(self.count, operation, cluster);
+        self.calls.of(self.count)?.resume(beside, cluster);
+        Some(self.count)
+    }
+
+    /// Says in the heading of a start that its node has crashed at the same instant.
+    pub(super) fn note_restart(&mut self) {
+        if let Some((scene, episode)) = self.scene.as_ref().zip(self.episodes.last_mut())
+            && let [node] = scene.gesture.nodes[..]
+        {
+            episode.heading = format!("{node} crashes and starts again");
+        }
+    }
+
+    /// Sums up the results of calls that have no episodes. No episode may be open.
+    pub(super) fn sum_up(&mut self, now: Instant, count: usize, failed: usize, cluster: &Cluster) {
+        self.add_closed(now, "many requests", "Clients send many requests");
+        self.add_sentence(now, cluster.term(), Claim::AnsweredMany { count, failed });
+    }
+
+    /// Notes that the nodes begin another history, which may lack committed writes on purpose.
+    pub(super) fn change_history(&mut self, at: Instant) {
+        self.ledger = Ledger::default();
+        self.ledger.doubt(at);
+    }
+
+    /// Ends the story with its run, and returns its episodes.
+    pub(super) fn into_episodes(mut self, at: Instant, is_violated: bool, cluster: &Cluster) -> Vec<Episode> {
+        self.advance(at, cluster, true);
+        if is_violated {
+            self.add_closed(at, "violation", "A guarantee is violated");
+        }
+        self.episodes
+    }
+
+    /// Returns the episodes up to `shared_until`, if there is such an instant, followed by those of another run.
+    pub(crate) fn continued(&self, shared_until: Option<Instant>, others: Vec<Episode>) -> Story {
+        let mut story = Story::default();
+        if let Some(at) = shared_until {
+            story.episodes.clone_from(&self.episodes);
+            story.roll_back(at);
+        }
+        story.count = story.episodes.last().map_or(0, |last| last.number);
+        for episode in others {
+            story.count += 1;
+            let number = story.count;
+            story.episodes.push(Episode { number, ..episode });
+        }
+        story
+    }
+
+    fn add_closed(&mut self, at: Instant, title: &str, heading: &str) {
+        self.add_episode(title.to_owned(), at, Some(at));
+        if let Some(episode) = self.episodes.last_mut() {
+            heading.clone_into(&mut episode.heading);
+        }
+    }
+}

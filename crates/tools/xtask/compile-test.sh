@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# Cargo calls the compiler through this script while `cargo xtask test` compiles. It needs bash: dash drops
+# variables with a hyphen in their names, such as CARGO_BIN_EXE_test-node.
+#
+# Cargo optimizes the tests of an optimized crate too, and no profile can change that. For most tests, this takes far
+# longer than it saves: their time is spent in the libraries. The tests that are named here do the work themselves.
+case " $* " in
+*" crates/explore/tests/"* | *" crates/given-logs/tests/"* | *" crates/page/tests/"*) ;;
+*" crates/raft-core/tests/"* | *" crates/sim/tests/"*) ;;
+*" --test "*) set -- "$@" -Copt-level=0 ;;
+esac
+exec "$@"

@@ -1,0 +1,69 @@
+//! *Cut* and *You*: calls on the two sides of a wall.
+
+use tests::{drive, eventually};
+
+use crate::learning::says;
+use crate::simple_layout::{first_screen, flaws};
+use crate::slow_motion::{has_items, nodes, set_pace, story_of};
+
+#[test]
+fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
+    drive("?view=simple", |page| {
+        first_screen(page);
+        set_pace(page, "quick");
+        page.click("[data-do=cut]");
+        says(page, ".sentence", "its side has only 2 of 5 nodes");
+        says(page, ".pace-state", "Time stands still");
+        says(page, ".side-size.few", "2 of 5");
+        let old = nodes(page, "leader")[0];
+        let other = (old + 1) % 5 + 1;
+        let is_beside = |id: u8| {
+            let name = format!("You, on the side of Node {id}.");
+            eventually(10.0, &name, || {
+                let label = page.eval("return document.querySelector('.you').ariaLabel");
+                label.as_str()?.starts_with(&name).then_some(())
+            });
+        };
+        is_beside(old);
+        assert_eq!(flaws(page), [""; 0]);
+        page.click(".you");
+        page.press("\u{e014}");
+        is_beside(old);
+
+        page.click("[data-do=push]");
+        let story = story_of(page, "You pushed 42 on the small side");
+        assert!(
+            story.contains(&format!("Node {old} reaches only 2 of 5 nodes. It cannot commit 42.")),
+            "{story}"
+        );
+        says(page, ".you-state", " tries");
+
+        // In a branch, the push that waits stays on its side.
+        page.eval("[...document.querySelectorAll('.episode button')].find((it) => it.innerText.includes('cannot commit')).click()");
+        says(page, ".pace-state", "An earlier instant");
+        page.click(&format!("[data-node='{other}']"));
+        story_of(page, "You crashed");
+        page.click(&format!("[data-node='{other}']"));
+        story_of(page, "You started");
+        has_items(page, other, "");
+        page.click("[data-do=repair]");
+        assert!(story_of(page, "You repaired the network").contains("You sent it again."));
+        page.click("[data-do=back-to-now]");
+
+        page.find("[data-do=suggestion]:not([hidden])");
+        page.click("[data-do=suggestion]");
+        page.click("[data-do=push]");
+        assert!(story_of(page, "You pushed 7 on the large side").ends_with("7 joins the queue on three nodes."));
+        has_items(page, other, "7");
+        has_items(page, old, "");
+
+        page.click("[data-do=repair]");
+        let story = story_of(page, "You repaired the network");
+        assert!(
+            story.contains("overwrites 42") && story.contains("You sent it again."),
+            "{story}"
+        );
+        has_items(page, old, "7 42");
+        assert_eq!(page.pop_all(1), [7, 42]);
+    });
+}

@@ -1,0 +1,155 @@
+//! Searches of the page: futures, the moment of a decision, and all states. Their Workers end with them.
+
+use tests::{Page, drive, eventually};
+
+use crate::learning::says;
+use crate::time::{now_us, past, recorded_leader};
+
+const SEARCH: &str = "[data-do='search future']";
+const DECIDE: &str = "[data-do=decide]";
+const RESULT: &str = ".decision-result";
+const FUTURE_SECONDS_MAX: f64 = 60.0;
+const DECISION_SECONDS_MAX: f64 = 120.0;
+
+fn wait_for(page: &Page, seconds_max: f64, selector: &str, text: &str) {
+    eventually(seconds_max, text, || page.text(selector).contains(text).then_some(()));
+}
+
+/// Crashes the leader, and waits until the tab offers the election of its successor.
+fn elect_another(page: &Page) {
+    let old = recorded_leader(page);
+    page.crash(old);
+    let new = page.other_leader_within(10.0, old);
+    page.click("[aria-controls=future]");
+    wait_for(
+        page,
+        DECISION_SECONDS_MAX,
+        ".decision option:checked",
+        &format!("Node {new} wins"),
+    );
+}
+
+/// Counts the Workers that start from now on. The recorder's has started before.
+fn watch_workers(page: &Page) {
+    page.eval(
+        "await ftqueue.trace();
+         window.searching = new Set();
+         window.Worker = class extends Worker {
+           constructor(address, options) { super(address, options); searching.add(this); }
+           terminate() { super.terminate(); searching.delete(this); }
+         };",
+    );
+}
+
+fn workers(page: &Page) -> u64 {
+    page.eval("return searching.size").as_u64().unwrap()
+}
+
+#[test]
+fn a_future_is_found_and_opened_and_a_hopeless_search_is_cancelled() {
+    drive("?nodes=3", |page| {
+        page.leader_within(5.0);
+        page.value_of("create_queue 7");
+        watch_workers(page);
+        page.click("[aria-controls=future]");
+        page.click(SEARCH);
+        wait_for(page, FUTURE_SECONDS_MAX, "#future", "Found, with");
+        assert_eq!(workers(page), 0);
+        page.click("[data-do='open future']");
+        eventually(20.0, "the branch", || (!past(page).is_null()).then_some(()));
+        page.click(SEARCH);
+        wait_for(page, FUTURE_SECONDS_MAX, "#future", "True already");
+
+        page.type_into("#future input", " happily");
+        page.click(SEARCH);
+        wait_for(page, FUTURE_SECONDS_MAX, "#future-refusal", "“happily”");
+
+        page.click("#future option[value='a guarantee is violated']");
+        page.click("#future option[value='30']");
+        page.click(SEARCH);
+        wait_for(page, FUTURE_SECONDS_MAX, "#future", "futures tried");
+        assert_ne!(workers(page), 0);
+        page.click(SEARCH);
+        wait_for(page, FUTURE_SECONDS_MAX, ".future-asked", "Cancelled after");
+        assert_eq!(workers(page), 0);
+
+        page.click(".future-asked button:last-of-type");
+        wait_for(page, FUTURE_SECONDS_MAX, "#future", "Open as a branch");
+    });
+}
+
+#[test]
+fn the_curve_of_an_election_has_a_rise_and_can_be_cancelled() {
+    drive("?nodes=3", |page| {
+        elect_another(page);
+        watch_workers(page);
+        page.click(DECIDE);
+        wait_for(page, DECISION_SECONDS_MAX, RESULT, "The likelihood rises from");
+        page.click("[data-do='show decision']");
+        assert!(!past(page).is_null());
+        wait_for(page, DECISION_SECONDS_MAX, DECIDE, "Find out");
+        assert_eq!(workers(page), 0);
+
+        page.click(".decision option[value='30s']");
+        page.eval(
+            "const button = document.querySelector('[data-do=decide]');
+             button.click();
+             while (searching.size == 0) await new Promise(requestAnimationFrame);
+             button.click();",
+        );
+        wait_for(page, DECISION_SECONDS_MAX, RESULT, "Cancelled before");
+        assert_eq!(workers(page), 0);
+        page.click("[data-do='remove curve']");
+        wait_for(page, DECISION_SECONDS_MAX, ".decision", "with other luck");
+    });
+}
+
+#[test]
+fn a_rule_opens_its_shortest_or_reduced_run_and_a_goal_is_impossible_within_bounds() {
+    drive("?nodes=1", |page| {
+        page.leader_within(30.0);
+        watch_workers(page);
+        page.click("[aria-controls=future]");
+        page.click("#future option[value='a term had two leaders']");
+        page.click(".future-limits option[value='1']");
+        page.click("[data-do='search future']");
+        says(page, ".future-result", "Impossible within these bounds");
+        says(page, ".future-result .search-bounds", "New terms");
+        page.eval("[...document.querySelectorAll('#future button')].find(it => it.textContent == 'Cancel')?.click()");
+        assert_eq!(workers(page), 0);
+
+        page.click("[data-do=rules]");
+        page.click("[data-breaks=only_acceptance_confirms]");
+        says(page, ".rules-list", "Reducing a random run");
+        page.click("[data-breaks=only_acceptance_confirms]");
+        assert_eq!(workers(page), 0);
+
+        page.click("[data-breaks=persist_vote]");
+        says(page, ".how-found", "This is the shortest run");
+        says(page, ".verdicts", "Recovered Whole");
+
+        page.click("[data-do=rules]");
+        page.click("[data-breaks=keep_last_voter]");
+        says(page, ".how-found", "This is a reduced run");
+        says(page, ".verdicts", "Elects in Time");
+        assert_eq!(workers(page), 0);
+    });
+}
+
+#[test]
+#[ignore = "it measures the futures a second, and prints them"]
+fn speed_of_futures() {
+    drive("?nodes=5", |page| {
+        eventually(60.0, "ten seconds of the run", || {
+            (now_us(page) > 10_000_000).then_some(())
+        });
+        elect_another(page);
+        for seconds in [10, 2] {
+            page.click(&format!(".decision option[value='{seconds}s']"));
+            page.click(DECIDE);
+            wait_for(page, DECISION_SECONDS_MAX, DECIDE, "Cancel");
+            wait_for(page, DECISION_SECONDS_MAX, DECIDE, "Find out");
+            println!("looking back {seconds} s: {}", page.text(RESULT));
+        }
+    });
+}
