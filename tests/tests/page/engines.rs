@@ -149,12 +149,14 @@ fn who_asks_a_hidden_page_is_answered(page: &Page) {
     recorder_has_drawn(page);
 }
 
-/// Waits until the timeline is painted.
+/// Waits until the timeline is painted at its present size. Until then, the browser stretches the picture before, and the
+/// recorder reads the pointer's place in that picture.
 fn recorder_has_drawn(page: &Page) {
     eventually(60.0, "a picture of the timeline", || {
         let painted = page.eval(
             "const timeline = document.querySelector('.timeline-view canvas');
              if (!timeline || !timeline.width) return 0;
+             if (Math.abs(timeline.width - timeline.clientWidth * Math.max(devicePixelRatio, 1)) > 2) return 0;
              const copy = document.createElement('canvas');
              [copy.width, copy.height] = [timeline.width, timeline.height];
              const context = copy.getContext('2d');
