@@ -5,12 +5,12 @@ use std::cell::{Cell, RefCell};
 use cluster::protocol::QueueSummary;
 use ftqueue::{Answer, Label, Operation, QueueId, Write};
 use leptos::prelude::*;
-use raft_core::NodeId;
+use raft_core::{Duration, Instant, NodeId};
 
 use super::widgets::{self, Item, act, flag, item, list, text};
 use crate::control::app::{App, Caller, app};
 use crate::control::learning::learning;
-use crate::control::load;
+use crate::control::{browser, load};
 use crate::state::questions;
 use crate::state::queue_items::{self, ShortCommand, Shown, short_command};
 use crate::state::story::{Headline, Suggestion, headline};
@@ -192,7 +192,8 @@ pub(super) fn prepare_push(then: fn()) {
     let label = with_queue(&app, |queue| queue.map(|queue| queue.label));
     let is_ready = label.is_some() && app.clients.borrow().has_session();
     let can_commit = matches!(headline(&app.shown()), Headline::Leads { .. }) && !app.is_time_stopped();
-    if is_ready || !can_commit || app.shows_past() {
+    // Server processes cannot wait for a push after a cut, and their queues are not the page's to create.
+    if is_ready || !can_commit || app.shows_past() || browser::processes().is_some() {
         return then();
     }
     // For a label that exists, this only opens the session.
@@ -203,8 +204,26 @@ pub(super) fn prepare_push(then: fn()) {
         if let Ok(Answer::Qid(qid)) = returned.done.result {
             self::app().note_created(qid);
         }
-        then();
+        when_commit_is_known(self::app().now(), then);
     });
+}
+
+/// Calls `then` when the leader has told its followers of its last commit, or has had time for two heartbeats since `answered`.
+/// Else that news would be in flight beside the next sentence.
+fn when_commit_is_known(answered: Instant, then: fn()) {
+    let app = app();
+    let heartbeat = Duration::from_millis(app.signals.settings.get_untracked().heartbeat_ms);
+    let is_known = {
+        let cluster = app.shown();
+        let mut working = cluster.members_only().filter(|node| node.is_up() && !node.paused);
+        working.all(|node| node.last_committed() == cluster.commit_index())
+    };
+    if is_known || app.is_time_stopped() || app.shows_past() || app.now() > answered + heartbeat + heartbeat {
+        then();
+    } else {
+        app.touch();
+        browser::next_frame(move || when_commit_is_known(answered, then));
+    }
 }
 
 fn send_push(qid: QueueId, item: i64) {

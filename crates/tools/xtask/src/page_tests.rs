@@ -41,6 +41,7 @@ const JOURNEYS: &[&str] = &[
 const IN_FIREFOX: &[&str] = &[
     "causes::a_leader_that_crashes_before_the_recorder_runs_is_recorded",
     "causes::no_effect_stands_before_its_cause",
+    "cut::a_push_on_each_side_of_a_cut_reaches_only_that_side",
     "delivery::a_new_build_is_stored_without_a_new_service_worker",
     "delivery::an_open_page_goes_on_with_its_own_build_after_a_deploy",
     "delivery::what_is_not_the_site_is_not_taken_for_it",
