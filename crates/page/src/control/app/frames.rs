@@ -87,6 +87,7 @@ impl App {
         self.pace_frame();
         let changed = frames.changed.take();
         if changed {
+            self.note_your_place();
             self.signals.changes.update(|changes| *changes += 1);
         }
         if changed || (moving && began_wall_ms - frames.texts_wall_ms.get() >= TEXT_MS) {

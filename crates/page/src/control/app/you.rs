@@ -26,20 +26,23 @@ pub(super) struct You {
 impl App {
     /// Returns the node beside which the person stands at the shown instant: the leader of their side, if it has one.
     pub(crate) fn your_node(&self) -> NodeId {
-        let at = if self.shows_past() {
-            self.shown_at()
+        let (cluster, trail) = (self.shown(), self.you.trail.borrow());
+        let stood = if self.shows_past() {
+            self.you.in_past.get().or(trail.place_at(self.shown_at()))
         } else {
-            self.you.in_past.set(None);
-            Instant::NEVER
+            trail.place_at(Instant::NEVER)
         };
-        let cluster = self.shown();
-        let stood = self.you.in_past.get().or(self.you.trail.borrow().place_at(at));
         let stood = stood.filter(|id| cluster.node(*id).is_some()).unwrap_or(NodeId(1));
-        let beside = cluster.leader_beside(stood).map_or(stood, |leader| leader.id);
-        if !self.shows_past() {
+        cluster.leader_beside(stood).map_or(stood, |leader| leader.id)
+    }
+
+    /// Notes where the person stands in the present, so that a replay shows them there.
+    pub(super) fn note_your_place(&self) {
+        if self.shows_story() && !self.shows_past() {
+            self.you.in_past.set(None);
+            let beside = self.your_node();
             self.you.trail.borrow_mut().walk(self.now(), beside);
         }
-        beside
     }
 
     /// Puts the person on the side of a node.
