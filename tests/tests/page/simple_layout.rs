@@ -161,7 +161,11 @@ fn nothing_is_small_cut_or_in_the_way_at_any_size() {
                 for (width, height) in SIZES {
                     page.resize(width, height);
                     let what = format!("{nodes} nodes, {language}, {width} px");
-                    // The table folds in the page's next frame, which can come after a pause.
+                    // The table folds and *You* move in the page's next frames, which can come after a pause.
+                    let ring = "document.querySelector('.ring-stage canvas')";
+                    let is_drawn =
+                        format!("return Math.abs({ring}.width - {ring}.clientWidth * devicePixelRatio) <= 2");
+                    eventually(10.0, &what, || (page.eval(&is_drawn) == true).then_some(()));
                     let fits = "return [...document.querySelectorAll('.side [data-copy] .entries')].every((it) => it.scrollWidth <= it.clientWidth)";
                     eventually(10.0, &what, || (page.eval(fits) == true).then_some(()));
                     assert_eq!(flaws(page), [""; 0], "{what}");

@@ -49,6 +49,16 @@ pub(crate) fn find(selector: &str) -> Option<web_sys::HtmlElement> {
     document().query_selector(selector).ok()??.dyn_into().ok()
 }
 
+/// Returns all elements for this selector inside of an element.
+pub(crate) fn find_all(parent: &web_sys::Element, selector: &str) -> Vec<web_sys::Element> {
+    let Ok(found) = parent.query_selector_all(selector) else {
+        return Vec::new();
+    };
+    (0..found.length())
+        .filter_map(|position| found.item(position)?.dyn_into().ok())
+        .collect()
+}
+
 /// Moves the focus to an element, after the browser has displayed recent changes.
 pub(crate) fn focus(selector: &'static str) {
     after(0, move || {

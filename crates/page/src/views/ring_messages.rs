@@ -8,10 +8,12 @@ use raft_core::{Duration, Instant, NodeId};
 use web_sys::CanvasRenderingContext2d;
 
 use super::canvas::{self, Palette};
+use super::free_room::Room;
 use super::ring_geometry::{ASPECT, centre_of, node_radius};
+use super::wall_geometry::{Group, walled_groups};
 use crate::control::app::{App, app};
-use crate::control::browser;
 use crate::control::language::translated;
+use crate::state::cluster::Cluster;
 use crate::state::flights::Flight;
 use crate::state::message_words::{Meaning, meaning};
 
@@ -43,31 +45,59 @@ thread_local! {
 /// A place, as parts of the stage's width unless pixels are named.
 type Point = (f64, f64);
 
-/// Returns how much of its way a message has behind it. A lost one gets halfway.
-fn progress(flight: &Flight, now: Instant) -> f64 {
-    let part = match flight.ends {
-        // A held message stays in the middle.
-        Instant::NEVER => 0.5,
-        ends => now.since(flight.sent).0 as f64 / ends.since(flight.sent).0.max(1) as f64,
-    };
-    part.min(if flight.arrives { 1.0 } else { 0.5 })
+/// The ways between the nodes.
+struct Ways {
+    count: usize,
+    is_simple: bool,
+    walls: Vec<Group>,
 }
 
-fn is_lost(flight: &Flight, now: Instant) -> bool {
-    !flight.arrives && progress(flight, now) >= 0.5
-}
+impl Ways {
+    fn new(app: &App, cluster: &Cluster) -> Ways {
+        let count = cluster.nodes().count();
+        let sides = if app.shows_story() { cluster.sides() } else { Vec::new() };
+        Ways {
+            count,
+            is_simple: app.is_simple(),
+            walls: walled_groups(&sides, count),
+        }
+    }
 
-/// Returns a place on the way of a message. In the simple layout, the way leads from edge to edge, so that no node
-/// hides the word.
-fn along(flight: &Flight, part: f64, count: usize, is_simple: bool) -> Point {
-    let ((x0, y0), (x1, y1)) = (centre_of(flight.id.from, count), centre_of(flight.to, count));
-    let edge = if is_simple {
-        (1.55 * node_radius(count) / Math::hypot(x1 - x0, y1 - y0)).min(0.42)
-    } else {
-        0.0
-    };
-    let part = edge + part * (1.0 - 2.0 * edge);
-    (x0 + (x1 - x0) * part, y0 + (y1 - y0) * part)
+    /// Returns how much of the distance between two centres a way leaves out at each end. In the simple layout, it leads
+    /// from edge to edge, so that no node hides the word.
+    fn edge(&self, flight: &Flight) -> f64 {
+        let ((x0, y0), (x1, y1)) = (centre_of(flight.id.from, self.count), centre_of(flight.to, self.count));
+        let edge = (1.55 * node_radius(self.count) / Math::hypot(x1 - x0, y1 - y0)).min(0.42);
+        if self.is_simple { edge } else { 0.0 }
+    }
+
+    /// Returns the part of its way after which a message meets a wall.
+    fn wall(&self, flight: &Flight) -> Option<f64> {
+        let crossings = (self.walls.iter()).filter_map(|group| group.crossing(flight.id.from, flight.to));
+        let (nearest, edge) = (crossings.reduce(f64::min)?, self.edge(flight));
+        Some((nearest - edge) / (1.0 - 2.0 * edge))
+    }
+
+    /// Returns how much of its way a message has behind it, and whether it is lost there: at a wall, or else halfway.
+    fn progress(&self, flight: &Flight, now: Instant) -> (f64, bool) {
+        let part = match flight.ends {
+            // A held message stays in the middle.
+            Instant::NEVER => 0.5,
+            ends => now.since(flight.sent).0 as f64 / ends.since(flight.sent).0.max(1) as f64,
+        };
+        match self.wall(flight).or((!flight.arrives).then_some(0.5)) {
+            Some(end) if part >= end => (end, true),
+            _ => (part.min(1.0), false),
+        }
+    }
+
+    /// Returns a place on the way of a message.
+    fn along(&self, flight: &Flight, part: f64) -> Point {
+        let ((x0, y0), (x1, y1)) = (centre_of(flight.id.from, self.count), centre_of(flight.to, self.count));
+        let edge = self.edge(flight);
+        let part = edge + part * (1.0 - 2.0 * edge);
+        (x0 + (x1 - x0) * part, y0 + (y1 - y0) * part)
+    }
 }
 
 /// Returns the message nearest to a place, if one that will arrive is within `reach`. All are parts of the stage's
@@ -75,31 +105,17 @@ fn along(flight: &Flight, part: f64, count: usize, is_simple: bool) -> Point {
 pub(super) fn message_at((x, y): Point, reach: f64) -> Option<Flight> {
     let app = app();
     let cluster = app.shown();
-    let (now, count) = (SHOWN.get(), cluster.nodes().count());
+    let (now, ways) = (SHOWN.get(), Ways::new(&app, &cluster));
     let flying = cluster
         .flights
         .between(now, now)
         .filter(|flight| flight.arrives && flight.ends > now && !app.is_calm());
     let away = |flight: &Flight| {
-        let (at_x, at_y) = along(flight, progress(flight, now), count, app.is_simple());
+        let (at_x, at_y) = ways.along(flight, ways.progress(flight, now).0);
         Math::hypot(at_x - x, at_y - y)
     };
     let nearest = flying.min_by(|one, other| away(one).total_cmp(&away(other)))?;
     (away(nearest) <= reach).then_some(*nearest)
-}
-
-/// Moves a place out of the area within `reach` of `centre`, the shortest way towards `middle`.
-fn give_way((x, y): Point, centre: Point, reach: Point, middle: Point) -> Point {
-    if (x - centre.0).abs() >= reach.0 || (y - centre.1).abs() >= reach.1 {
-        return (x, y);
-    }
-    let beside = centre.0 + reach.0.copysign(middle.0 - centre.0);
-    let beyond = centre.1 + reach.1.copysign(middle.1 - centre.1);
-    if (beside - x).abs() < (beyond - y).abs() {
-        (beside, y)
-    } else {
-        (x, beyond)
-    }
 }
 
 /// What a frame draws on.
@@ -108,9 +124,8 @@ struct Sheet<'a> {
     palette: &'a Palette,
     /// The width of the stage, in pixels.
     width: f64,
-    count: usize,
+    ways: Ways,
     now: Instant,
-    is_simple: bool,
 }
 
 /// Draws the messages that are in flight.
@@ -138,9 +153,8 @@ pub(super) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, app: 
         context,
         palette,
         width,
-        count,
+        ways: Ways::new(app, &cluster),
         now,
-        is_simple,
     };
     // The first pill is never hidden.
     let mut worded = Vec::new();
@@ -154,11 +168,15 @@ pub(super) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, app: 
     }
     for flight in flying {
         match meaning(flight, &cluster, app.read_since()) {
-            Meaning::Says(word) if !is_lost(flight, now) => {
+            Meaning::Says(_) if sheet.ways.progress(flight, now).1 => sheet.dot(flight, 1.4),
+            Meaning::Says(word) => {
                 sheet.trail(flight);
-                worded.push((flight, translated(&word)));
+                // A pill would reach across the wall.
+                match sheet.ways.wall(flight) {
+                    Some(_) => sheet.dot(flight, 1.4),
+                    None => worded.push((flight, translated(&word))),
+                }
             }
-            Meaning::Says(_) => sheet.dot(flight, 1.4),
             Meaning::Routine | Meaning::Bookkeeping => {
                 context.set_global_alpha(0.45);
                 sheet.dot(flight, 0.6);
@@ -172,7 +190,7 @@ pub(super) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, app: 
 impl Sheet<'_> {
     /// Returns a place on the way of a message, in pixels.
     fn at(&self, flight: &Flight, part: f64) -> (f64, f64) {
-        let (x, y) = along(flight, part, self.count, self.is_simple);
+        let (x, y) = self.ways.along(flight, part);
         (x * self.width, y * self.width)
     }
 
@@ -192,9 +210,10 @@ impl Sheet<'_> {
     /// Draws a message as a dot of so many times the usual size, or as a cross where it is lost.
     fn dot(&self, flight: &Flight, times: f64) {
         let (context, size) = (self.context, self.dot_radius() * times);
-        let (x, y) = self.at(flight, progress(flight, self.now));
+        let (part, is_lost) = self.ways.progress(flight, self.now);
+        let (x, y) = self.at(flight, part);
         self.take_pen(flight);
-        if is_lost(flight, self.now) {
+        if is_lost {
             canvas::line(context, (x - size, y - size), (x + size, y + size));
             return canvas::line(context, (x - size, y + size), (x + size, y - size));
         }
@@ -209,19 +228,19 @@ impl Sheet<'_> {
         let mut labels: Vec<(f64, f64, String)> = Vec::new();
         for flight in flying {
             self.dot(flight, if flight.is_heartbeat() { 0.6 } else { 1.0 });
-            let part = progress(flight, self.now);
+            let (part, is_lost) = self.ways.progress(flight, self.now);
             let (x, y) = self.at(flight, part);
             // There are texts below the nodes.
             let is_aside = || {
-                (1..=self.count as u8).all(|id| {
-                    let (node_x, node_y) = centre_of(NodeId(id), self.count);
+                (1..=self.ways.count as u8).all(|id| {
+                    let (node_x, node_y) = centre_of(NodeId(id), self.ways.count);
                     (x - node_x * width).abs() > 0.2 * width || (y - node_y * width).abs() > 0.13 * width
                 })
             };
             let is_free =
                 |(at_x, at_y, _): &(f64, f64, _)| (x - at_x).abs() > LABEL_PX.0 || (y - at_y).abs() > LABEL_PX.1;
             let has_room = width > LABELS_FROM_PX && labels.len() < LABELS_MAX && labels.iter().all(is_free);
-            if has_room && part < 1.0 && !is_lost(flight, self.now) && is_aside() {
+            if has_room && part < 1.0 && !is_lost && is_aside() {
                 labels.push((x, y, translated(&flight.label())));
             }
         }
@@ -239,7 +258,7 @@ impl Sheet<'_> {
 
     /// Draws where a message comes from.
     fn trail(&self, flight: &Flight) {
-        let part = progress(flight, self.now);
+        let (part, _) = self.ways.progress(flight, self.now);
         self.take_pen(flight);
         self.context.set_global_alpha(0.35);
         self.context.set_line_width(self.dot_radius() * 0.8);
@@ -248,60 +267,26 @@ impl Sheet<'_> {
         self.context.set_global_alpha(1.0);
     }
 
-    /// Returns the centre and the half size of each caption and term of a node, in pixels.
-    fn captions(&self) -> Vec<(Point, Point)> {
-        let Some(stage) = self.context.canvas().map(|canvas| canvas.get_bounding_client_rect()) else {
-            return Vec::new();
-        };
-        let find = |id: usize, part: &str| browser::find(&format!("[data-node=\"{id}\"] ~ {part}"));
-        let all = (1..=self.count)
-            .flat_map(|id| [find(id, ".node-term"), find(id, ".node-caption")])
-            .flatten();
-        let shown = all
-            .map(|it| it.get_bounding_client_rect())
-            .filter(|it| it.width() > 0.0);
-        let placed = shown.map(|it| {
-            let half = (it.width() / 2.0, it.height() / 2.0);
-            (
-                (it.left() - stage.left() + half.0, it.top() - stage.top() + half.1),
-                half,
-            )
-        });
-        placed.collect()
-    }
-
-    /// Draws each message as a pill with its word, beside the captions of the nodes. Where a pill would hide an earlier
-    /// one or the number of a node, the message is a dot.
+    /// Draws each message as a pill with its word, beside the nodes and labels. Where it finds no room, the message is a dot.
     fn pills(&self, worded: &[(&Flight, String)]) {
         let context = self.context;
         let size = (self.width * WORD_SIZE).max(WORD_PX_MIN).round();
         context.set_font(&format!("600 {}px system-ui, sans-serif", size as u32));
         let radius = size * 0.95;
         let mut pills: Vec<(&Flight, &str, (f64, f64), f64)> = Vec::new();
-        let captions = if worded.is_empty() { Vec::new() } else { self.captions() };
-        let middle = (self.width / 2.0, self.width * ASPECT / 2.0);
+        if worded.is_empty() {
+            return;
+        }
+        let mut room = Room::around(".node, .node-term, .node-caption, .side-size, .you, .you-says");
         for (flight, word) in worded {
             let half = context.measure_text(word).map_or(0.0, |text| text.width()) / 2.0 + size * 0.7;
-            let (x, y) = self.at(flight, progress(flight, self.now));
-            let (x, y) = (
-                x.min(self.width - half - 1.0).max(half + 1.0),
-                y.min(self.width * ASPECT),
-            );
-            let (x, y) = captions.iter().fold((x, y), |pill, (caption, own)| {
-                give_way(pill, *caption, (half + own.0, radius + own.1), middle)
-            });
-            let is_apart = |(_, _, (other_x, other_y), other_half): &(_, _, (f64, f64), f64)| {
-                (x - other_x).abs() > half + other_half + 2.0 || (y - other_y).abs() > 2.0 * radius + 2.0
-            };
-            let hides_number = |id: u8| {
-                let (node_x, node_y) = centre_of(NodeId(id), self.count);
-                (x - node_x * self.width).abs() < half + size / 2.0
-                    && (y - node_y * self.width).abs() < radius + size / 2.0
-            };
-            if pills.iter().all(is_apart) && !(1..=self.count as u8).any(hides_number) {
-                pills.push((flight, word, (x, y), half));
-            } else {
-                self.dot(flight, 1.0);
+            let (x, y) = self.at(flight, self.ways.progress(flight, self.now).0);
+            let wanted = (x.min(self.width - half - 1.0).max(half + 1.0), y);
+            let is_on_canvas =
+                |(x, y): Point| x > half && x < self.width - half && y > radius && y < self.width * ASPECT - radius;
+            match room.take(wanted, (half, radius), 4.0 * radius, &is_on_canvas) {
+                Some(place) => pills.push((flight, word, place, half)),
+                None => self.dot(flight, 1.0),
             }
         }
         context.set_text_align("center");

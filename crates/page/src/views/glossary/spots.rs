@@ -72,7 +72,7 @@ pub(super) fn at(x: f64, y: f64, reach: f64) -> Option<Spot> {
             return None;
         }
         // The texts on the ring let the pointer through.
-        let mut holders = all(&target, ":scope > .seat > .node-text > span");
+        let mut holders = browser::find_all(&target, ":scope > .seat > .node-text > span");
         holders.push(target.clone());
         let away = |area: &DomRect| {
             (area.left() - x)
@@ -110,7 +110,7 @@ pub(super) fn marked(element: &Element) -> Option<Spot> {
 pub(super) fn within(panel: &Element) -> Vec<Spot> {
     let frame = panel.get_bounding_client_rect();
     let mut spots: Vec<Spot> = Vec::new();
-    for element in all(panel, "*") {
+    for element in browser::find_all(panel, "*") {
         let area = element.get_bounding_client_rect();
         if area.width() <= 1.0 || area.bottom() < frame.top() || area.top() > frame.bottom() {
             continue;
@@ -126,15 +126,6 @@ pub(super) fn within(panel: &Element) -> Vec<Spot> {
         }
     }
     spots
-}
-
-fn all(parent: &Element, selector: &str) -> Vec<Element> {
-    let Ok(found) = parent.query_selector_all(selector) else {
-        return Vec::new();
-    };
-    (0..found.length())
-        .filter_map(|position| found.item(position)?.dyn_into().ok())
-        .collect()
 }
 
 /// Returns the key and the area of each word in an element's own texts.

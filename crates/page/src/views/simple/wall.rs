@@ -5,20 +5,20 @@ use std::f64::consts::PI;
 
 use js_sys::Math;
 use leptos::prelude::*;
-use raft_core::NodeId;
 use story::diagnosis::strength;
 use web_sys::MouseEvent;
 
 use crate::control::app::{App, app};
 use crate::state::cluster::Side;
 use crate::state::story::Suggestion;
-use crate::views::ring_geometry::{ASPECT, RADIUS, angle_of, around, node_radius};
+use crate::views::ring_geometry::{ASPECT, RADIUS, around};
+use crate::views::wall_geometry::{Group, groups, open_side, walled_groups};
 use crate::views::widgets::{self, Item, flag, item, list, text};
 use crate::views::{links, queue_box};
 
 /// How far from the middle a wall ends, as a part of the stage's width.
 const OUTSIDE: f64 = 0.58;
-/// How far the size of the last side stands from the wall, likewise.
+/// How far the size of a side stands from the wall, likewise.
 const LABEL_GAP: f64 = 0.1;
 
 thread_local! {
@@ -79,17 +79,13 @@ pub(crate) fn Walls() -> impl IntoView {
         sides
             .iter_mut()
             .for_each(|side| side.voters = strength(&cluster, &side.nodes));
-        // The largest side needs no wall of its own.
-        if let Some(largest) = (0..sides.len()).max_by_key(|position| sides[*position].nodes.len()) {
-            sides[largest..].rotate_left(1);
-        }
         (sides, cluster.nodes().count())
     });
     let outlines = move |is_closed: bool| {
         text(move |_| {
             let (sides, count) = &*shown.read();
-            let runs = sides.iter().rev().skip(1).flat_map(|side| runs(side, *count));
-            runs.map(|run| run.outline(is_closed)).collect()
+            let walled = walled_groups(sides, *count).into_iter();
+            walled.map(|group| outline(group, is_closed)).collect()
         })
     };
     let labels = list(Box::new(move || {
@@ -108,79 +104,42 @@ pub(crate) fn Walls() -> impl IntoView {
     }
 }
 
-/// Neighbours in the ring that are on one side.
-#[derive(Clone, Copy)]
-struct Run {
-    /// The number of the first, clockwise.
-    first: usize,
-    length: usize,
-    /// All nodes of the ring.
-    count: usize,
-}
-
-fn runs(side: &Side, count: usize) -> impl Iterator<Item = Run> {
-    let has = move |number: usize| side.nodes.contains(&NodeId(((number - 1) % count + 1) as u8));
-    let firsts = (1..=count).filter(move |number| has(*number) && !has(number + count - 1));
-    firsts.map(move |first| Run {
-        first,
-        length: (first..first + count).take_while(|number| has(*number)).count(),
-        count,
-    })
-}
-
-impl Run {
-    /// Returns the direction of its middle, and half of the angle that it takes.
-    fn angles(self) -> (f64, f64) {
-        let middle = self.first as f64 + (self.length - 1) as f64 / 2.0;
-        (
-            angle_of(middle, self.count),
-            PI * self.length as f64 / self.count as f64,
+/// Returns the wall around a group as a path of SVG; with `is_closed`, the ground behind the wall.
+fn outline(group: Group, is_closed: bool) -> String {
+    let (middle, half) = group.angles();
+    let at = |angle: f64, radius: f64| {
+        let (x, y) = around(angle, radius, group.count);
+        format!("{x:.3} {y:.3}")
+    };
+    let bend = (group.depth() / Math::cos(half)).clamp(0.1, RADIUS);
+    let (from, to) = (middle - half, middle + half);
+    let inside = [at(from, bend), at(middle, group.depth()), at(to, bend)];
+    let wall = format!(
+        "M{}Q{} {}Q{} {}",
+        at(from, OUTSIDE),
+        inside[0],
+        inside[1],
+        inside[2],
+        at(to, OUTSIDE)
+    );
+    if is_closed {
+        format!(
+            "{wall}A{OUTSIDE} {OUTSIDE} 0 {} 0 {}Z",
+            u8::from(half > PI / 2.0),
+            at(from, OUTSIDE)
         )
-    }
-
-    /// Returns how far from the middle of the ring its wall passes. It stays clear of the nodes.
-    fn depth(self) -> f64 {
-        let between_nodes = RADIUS * Math::cos(PI / self.count as f64) * Math::cos(self.angles().1);
-        between_nodes.min(RADIUS - 2.0 * node_radius(self.count))
-    }
-
-    /// Returns its wall as a path of SVG; with `is_closed`, the ground behind the wall.
-    fn outline(self, is_closed: bool) -> String {
-        let (middle, half) = self.angles();
-        let at = |angle: f64, radius: f64| {
-            let (x, y) = around(angle, radius, self.count);
-            format!("{x:.3} {y:.3}")
-        };
-        let bend = (self.depth() / Math::cos(half)).clamp(0.1, RADIUS);
-        let (from, to) = (middle - half, middle + half);
-        let inside = [at(from, bend), at(middle, self.depth()), at(to, bend)];
-        let wall = format!(
-            "M{}Q{} {}Q{} {}",
-            at(from, OUTSIDE),
-            inside[0],
-            inside[1],
-            inside[2],
-            at(to, OUTSIDE)
-        );
-        if is_closed {
-            format!(
-                "{wall}A{OUTSIDE} {OUTSIDE} 0 {} 0 {}Z",
-                u8::from(half > PI / 2.0),
-                at(from, OUTSIDE)
-            )
-        } else {
-            wall
-        }
+    } else {
+        wall
     }
 }
 
 fn label(sides: &[Side], position: usize, count: usize) -> Option<Item> {
     let voters = sides[position].voters;
-    let longest = |side: &Side| runs(side, count).max_by_key(|run| run.length);
+    let longest = |side: &Side| groups(side, count).max_by_key(|group| group.length);
     let own = longest(&sides[position])?;
-    let (x, y) = match (position + 1 == sides.len(), sides) {
-        (true, [other, _]) => {
-            let other = longest(other)?;
+    let (x, y) = match sides.len() {
+        2 if open_side(sides) == Some(position) => {
+            let other = longest(&sides[1 - position])?;
             around(other.angles().0, other.depth() - LABEL_GAP, count)
         }
         _ if own.length == 1 => around(own.angles().0, own.depth(), count),

@@ -11,7 +11,9 @@ use web_sys::{KeyboardEvent, PointerEvent};
 use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::state::client_trail::Talk;
+use crate::views::free_room::Room;
 use crate::views::ring_geometry::{ASPECT, LARGE_MAX, angle_of, around, centre_of, node_radius};
+use crate::views::wall_geometry::walled_groups;
 use crate::views::widgets::{self, act, flag, item, list, text};
 
 /// How far *You* stand to the side of their node, in radians: usually, and at the top of a ring with few nodes.
@@ -21,6 +23,8 @@ const HEIGHT: f64 = 0.44;
 const WIDTH: (f64, f64) = (0.43, 0.62);
 /// The room that *You* need beside their centre, in pixels.
 const MARGIN_PX: f64 = 44.0;
+/// The least width and height of the button, in pixels.
+const BUTTON_PX_MIN: i32 = 38;
 /// A press that moves less than this is a click, in pixels.
 const CLICK_PX: f64 = 10.0;
 
@@ -48,21 +52,25 @@ thread_local! {
 /// The button, its line and its messages.
 #[component]
 pub(crate) fn You() -> impl IntoView {
-    let (room, dragged) = (RwSignal::new(WIDTH.0), RwSignal::new(None::<Point>));
+    let (place, dragged) = (RwSignal::new(None::<Point>), RwSignal::new(None::<Point>));
+    let find_place = move || {
+        let free = free_place(&app());
+        if free != place.get_untracked() {
+            place.set(free);
+        }
+    };
     app().on_frame(move || {
-        let width = |selector| browser::find(selector).map_or(0.0, |it| f64::from(it.client_width()));
         if app().shows_story() {
-            let free = (width(".ring-space") / 2.0 - MARGIN_PX) / width(".ring-stage").max(1.0);
-            if room.get_untracked() != free {
-                room.set(free);
-            }
+            // The labels of a frame are in the document only after it.
+            browser::next_frame(find_place);
         }
     });
     let now = Memo::new(move |_| {
         let app = app();
         app.signals.version.track();
         app.signals.needs.track();
-        app.shows_story().then(|| look(&app, room.get(), dragged.get()))
+        let place = dragged.get().or(place.get());
+        place.filter(|_| app.shows_story()).map(|place| look(&app, place))
     });
     let part = move |part: fn(&Look) -> String| text(move |_| now.read().as_ref().map(part).unwrap_or_default());
     let message = list(Box::new(move || {
@@ -125,12 +133,10 @@ pub(crate) fn You() -> impl IntoView {
     }
 }
 
-/// `room` is the distance from the middle up to which *You* are in sight.
-fn look(app: &App, room: f64, dragged: Option<Point>) -> Look {
+fn look(app: &App, place: Point) -> Look {
     let (beside, talk) = (app.your_node(), app.your_talk());
     let cluster = app.shown();
     let (count, is_at_cut) = (cluster.nodes().count(), !cluster.sides().is_empty());
-    let place = dragged.unwrap_or_else(|| place_beside(beside, &cluster.side_of(beside), count, room));
     let (x, y) = centre_of(talk.node.unwrap_or(beside), count);
     let edge = 1.3 * node_radius(count) / Math::hypot(place.0 - x, place.1 - y).max(0.01);
     Look {
@@ -146,7 +152,40 @@ fn look(app: &App, room: f64, dragged: Option<Point>) -> Look {
     }
 }
 
-/// Returns the place outside the ring beside a node. The words at a node are above or below it, so the place is towards the left or right.
+/// Returns the place of *You*, if the ring is shown: beside their node, on its side of each wall, and clear of nodes and labels.
+fn free_place(app: &App) -> Option<Point> {
+    let width = |selector| Some(f64::from(browser::find(selector)?.client_width())).filter(|width| *width > 0.0);
+    let stage_px = width(".ring-stage")?;
+    let (beside, cluster, space_px) = (app.your_node(), app.shown(), width(".ring-space")?);
+    let count = cluster.nodes().count();
+    let wanted = place_beside(
+        beside,
+        &cluster.side_of(beside),
+        count,
+        (space_px / 2.0 - MARGIN_PX) / stage_px,
+    );
+    // The button has no size while it is hidden.
+    let you = browser::find("[data-do=you]")?;
+    let half = |px: i32| f64::from(px.max(BUTTON_PX_MIN)) / 2.0;
+    let half = (half(you.offset_width()), half(you.offset_height()));
+    let (walls, in_parts) = (walled_groups(&cluster.sides(), count), |(x, y): Point| {
+        (x / stage_px, y / stage_px)
+    });
+    let is_allowed = |(x, y): Point| {
+        let is_in_sight = (x - stage_px / 2.0).abs() + half.0 < space_px / 2.0 && y > 0.0 && y < stage_px * ASPECT;
+        is_in_sight && (walls.iter()).all(|wall| wall.has_outside(in_parts((x, y))) == wall.has_outside(wanted))
+    };
+    let mut room = Room::around(".node, .node-term, .node-caption, .side-size");
+    let free = room.take(
+        (wanted.0 * stage_px, wanted.1 * stage_px),
+        half,
+        stage_px / 3.0,
+        &is_allowed,
+    );
+    Some(free.map_or(wanted, in_parts))
+}
+
+/// Returns the place outside the ring beside a node. `room` is the distance from the middle up to which *You* are in sight. The words at a node are above or below it, so the place is towards the left or right.
 fn place_beside(id: NodeId, side: &[NodeId], count: usize, room: f64) -> Point {
     let angle = angle_of(f64::from(id.0), count);
     let is_open = |turn: f64| {
