@@ -12,7 +12,7 @@
 //! - [`recording`]: messages to and from the recorder
 //! - [`recovery`]: a cluster that has lost too much data
 //! - [`rollback`]: rollbacks of the real cluster
-//! - [`slow_motion`]: slow motion and replays
+//! - [`slow_motion`]: the player of slow motion and replays
 //! - [`storage`]: the files of the cluster, and the space for them
 //! - [`time`]: virtual time
 //! - [`you`]: the client of a person on the stage
@@ -55,6 +55,7 @@ use crate::state::cluster::Cluster;
 use crate::state::flights::Flight;
 use crate::state::lateness::Lateness;
 use crate::state::panel::Panel;
+use crate::state::player::Motion;
 use crate::state::results::{ResultLine, Results};
 use crate::state::selection::{Selection, SideTab};
 use crate::state::settings::Settings;
@@ -64,7 +65,6 @@ use narration::Narration;
 pub(crate) use operations::Caller;
 pub(crate) use recording::{copy_link, link, run_in};
 use rollback::RollbackState;
-use slow_motion::Motion;
 use storage::StorageWatch;
 pub(crate) use storage::{ask_a_person, delete_doomed};
 pub(crate) use time::STEP;
@@ -162,6 +162,8 @@ struct Timers {
     clients: Alarm,
     /// After a jump of the clock: checks whether the nodes stood still too.
     leap: Alarm,
+    /// The next decision of slow motion.
+    pace: Alarm,
     /// Whether the warning about slow disks was given.
     warned_of_slow_disks: Cell<bool>,
 }

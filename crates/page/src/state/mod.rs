@@ -28,6 +28,7 @@ pub mod numbers;
 pub mod pace;
 pub mod panel;
 pub mod paper;
+pub mod player;
 pub mod progress;
 pub mod questions;
 pub mod queue_items;

@@ -8,6 +8,7 @@ use trace::protocol::{LearnReport, LearnRequest, LessonFile, Request, ToRecorder
 use super::{App, app};
 use crate::control::browser;
 use crate::control::learning::{self, learning};
+use crate::state::player::Player;
 use crate::state::task_features::TaskFeatures;
 
 thread_local! {
@@ -96,19 +97,11 @@ impl App {
 
     /// Stops the time that is shown, or lets it run.
     pub(crate) fn toggle_time(self: &std::rc::Rc<Self>) {
-        if self.toggle_slow_motion_pause() {
-            return;
-        }
-        if self.is_looking_back() {
-            return self.replay_from_here();
-        }
-        let runs = untrack(|| self.shown_time_runs());
-        if self.shows_past() {
+        if !Player::of(&**self).toggle_time() {
+            let runs = untrack(|| self.shown_time_runs());
             self.request(Request::Play(
                 (!runs).then(|| self.signals.settings.get_untracked().rate),
             ));
-        } else {
-            self.set_stopped(runs);
         }
     }
 }

@@ -1,11 +1,9 @@
 //! Plays a run other than the live one: from an action, from the shown instant or from its beginning, to its end.
 
-use leptos::prelude::*;
 use raft_core::Instant;
 use trace::protocol::{LIVE, RunId};
 
-use crate::control::app::App;
-use crate::control::stored_settings;
+use super::{Player, Surroundings};
 use crate::state::story::{Place, Tempo};
 
 /// A run that is played as soon as it is shown with its story.
@@ -19,34 +17,44 @@ pub(super) enum Awaited {
     OtherThan(RunId),
 }
 
-impl App {
+impl<S: Surroundings> Player<'_, S> {
+    /// Prepares for a person's action. Returns whether it belongs in a branch, because the past is shown.
+    pub fn begin_action(self) -> bool {
+        self.leave_replay();
+        let is_in_branch = self.page.shows_past();
+        if is_in_branch {
+            self.await_branch();
+        }
+        is_in_branch
+    }
+
     /// Plays the branch that an action at the shown instant is about to start or continue.
-    pub(in crate::control::app) fn await_branch(&self) {
+    fn await_branch(self) {
         self.end_replay();
-        let awaited = Awaited::Action(self.shown_at());
-        self.motion.awaited.set(self.shows_story().then_some(awaited));
+        let awaited = Awaited::Action(self.page.shown_at());
+        self.motion().awaited.set(self.page.shows_story().then_some(awaited));
     }
 
     /// Plays the next run that the recorder shows, if the page shows its story.
-    pub(crate) fn await_run(&self) {
+    pub fn await_run(self) {
         self.end_replay();
-        let awaited = Awaited::OtherThan(self.shown_run());
-        self.motion.awaited.set(self.is_simple().then_some(awaited));
+        let awaited = Awaited::OtherThan(self.page.shown_run());
+        self.motion().awaited.set(self.page.is_simple().then_some(awaited));
     }
 
     /// Notes that the recorder has sent a story.
-    pub(in crate::control::app) fn note_new_story(&self) {
-        if let Some(Awaited::Action(at)) = self.motion.awaited.get() {
-            self.motion.awaited.set(Some(Awaited::Branch(at)));
+    pub fn note_new_story(self) {
+        if let Some(Awaited::Action(at)) = self.motion().awaited.get() {
+            self.motion().awaited.set(Some(Awaited::Branch(at)));
         }
     }
 
     /// Starts to play the awaited run, if it has arrived.
-    pub(in crate::control::app) fn play_awaited_run(&self) {
-        let Some((awaited, told)) = self.motion.awaited.get().zip(self.other_story()) else {
+    pub fn play_awaited_run(self) {
+        let Some((awaited, told)) = self.motion().awaited.get().zip(self.page.other_story()) else {
             return;
         };
-        let at = self.shown_at();
+        let at = self.page.shown_at();
         let own = || (told.story.episodes().iter()).filter(|episode| episode.number >= told.first_own);
         let episode = match awaited {
             Awaited::Action(_) => None,
@@ -61,7 +69,7 @@ impl App {
             return;
         };
         drop(told);
-        if self.signals.tempo.get_untracked() == Tempo::Full || stored_settings::address_has("speed") {
+        if self.page.tempo() == Tempo::Full || self.page.has_fixed_speed() {
             self.show_end();
         } else {
             self.replay_rest(Place { episode, told: 0 }, began.max(at));
@@ -69,20 +77,23 @@ impl App {
     }
 
     /// Reports whether the page shows the end of a run other than the live one.
-    pub(crate) fn shows_other_end(&self) -> bool {
-        let is_end = self.other_story().is_some_and(|told| self.shown_at() >= told.until);
-        is_end && self.motion.replay.get().is_none() && self.motion.chosen.get().is_none()
+    pub fn shows_other_end(self) -> bool {
+        let is_end = self
+            .page
+            .other_story()
+            .is_some_and(|told| self.page.shown_at() >= told.until);
+        is_end && self.motion().replay.get().is_none() && self.motion().chosen.get().is_none()
     }
 
     /// Plays the shown run again, from its first episode that the live run does not have.
-    pub(super) fn replay_other_run(&self) {
-        let first = self.other_story().map(|told| told.first_own);
+    pub(super) fn replay_other_run(self) {
+        let first = self.page.other_story().map(|told| told.first_own);
         first.into_iter().for_each(|episode| self.replay(episode));
     }
 
     /// Goes on with the episode after this one, and skips the idle time after the instant `at`.
-    pub(super) fn replay_after(&self, episode: u32, at: Instant) {
-        let next = self.shown_story().episode(episode + 1).map(|next| next.began);
+    pub(super) fn replay_after(self, episode: u32, at: Instant) {
+        let next = self.page.shown_story().episode(episode + 1).map(|next| next.began);
         match next {
             Some(began) => {
                 let episode = episode + 1;

@@ -3,8 +3,7 @@
 use raft_core::{Duration, Instant};
 use trace::protocol::{LIVE, Request, RunId};
 
-use crate::control::app::{App, app};
-use crate::control::browser::{self, wall_ms};
+use super::{Player, Surroundings};
 use crate::state::pace::Pacer;
 use crate::state::story::{Episode, Place, Reader};
 
@@ -28,22 +27,22 @@ pub(super) struct Replay {
     pub(super) is_unasked: bool,
 }
 
-impl App {
+impl<S: Surroundings> Player<'_, S> {
     /// Replays an episode of the shown run in slow motion. Then the live run shows its present, and any other run goes on.
-    pub(crate) fn replay(&self, episode: u32) {
-        let began = self.shown_story().episode(episode).map(|it| it.began);
+    pub fn replay(self, episode: u32) {
+        let began = self.page.shown_story().episode(episode).map(|it| it.began);
         if let Some(began) = began {
             self.replay_rest(Place { episode, told: 0 }, began);
         }
     }
 
     /// Replays the rest of the episode at the shown instant, or the next episode if that one is over.
-    pub(crate) fn replay_from_here(&self) {
+    pub fn replay_from_here(self) {
         if self.shows_other_end() {
             return self.replay_other_run();
         }
-        let (at, place) = (self.shown_at(), self.shown_place());
-        let story = self.shown_story();
+        let (at, place) = (self.page.shown_at(), self.shown_place());
+        let story = self.page.shown_story();
         let goes_on = |place: &Place| {
             let has_rest = |it: &Episode| it.ended.is_none_or(|ended| at < ended) || place.told < it.sentences.len();
             story.episode(place.episode).is_some_and(has_rest)
@@ -60,89 +59,89 @@ impl App {
     }
 
     /// Returns the last instant of an episode of the shown run.
-    fn end_of(&self, episode: u32) -> Instant {
-        let ended = self.shown_story().episode(episode).and_then(|it| it.ended);
-        ended.unwrap_or_else(|| self.story_end())
+    fn end_of(self, episode: u32) -> Instant {
+        let ended = self.page.shown_story().episode(episode).and_then(|it| it.ended);
+        ended.unwrap_or_else(|| self.page.story_end())
     }
 
-    pub(super) fn replay_rest(&self, place: Place, from: Instant) {
-        match self.may_ask_recorder() {
+    pub(super) fn replay_rest(self, place: Place, from: Instant) {
+        match self.page.may_ask_recorder() {
             Ok(()) => self.start_replay(place, from, self.end_of(place.episode), false),
-            Err(why) => self.notify(format!("There is nothing to replay: {why}")),
+            Err(why) => self.page.notify(format!("There is nothing to replay: {why}")),
         }
     }
 
     /// Replays what server processes have done at full speed since an instant.
-    pub(super) fn replay_unasked(&self, from: Instant) {
-        let place = self.narration.story.borrow().place_at(from);
-        if let Some(place) = place.filter(|_| self.may_ask_recorder().is_ok()) {
-            self.start_replay(Place { told: 0, ..place }, from, self.now(), true);
+    pub(super) fn replay_unasked(self, from: Instant) {
+        let place = self.page.live_story().place_at(from);
+        if let Some(place) = place.filter(|_| self.page.may_ask_recorder().is_ok()) {
+            self.start_replay(Place { told: 0, ..place }, from, self.page.now(), true);
         }
     }
 
-    fn start_replay(&self, place: Place, from: Instant, until: Instant, is_unasked: bool) {
-        self.motion.unseen_from.set(None);
-        let before = self.shown().moment.as_ref().map(|moment| moment.at);
-        let run = if is_unasked { LIVE } else { self.shown_run() };
+    fn start_replay(self, place: Place, from: Instant, until: Instant, is_unasked: bool) {
+        self.motion().unseen_from.set(None);
+        let before = self.page.shown().moment.as_ref().map(|moment| moment.at);
+        let run = if is_unasked { LIVE } else { self.page.shown_run() };
         self.look_at_run(run, from);
-        self.motion.replay.set(Some(Replay {
+        self.motion().replay.set(Some(Replay {
             run,
             asked: from,
             before,
-            asked_wall_ms: wall_ms(),
+            asked_wall_ms: self.page.wall_ms(),
             until,
             pacer: self.new_pacer(from).for_replay(),
             reader: Reader::new(place),
             is_paused: false,
             is_unasked,
         }));
-        self.touch();
-        if !self.motion.is_stepping.replace(true) {
-            browser::next_frame(|| app().step_replay());
+        self.page.touch();
+        if !self.motion().is_stepping.replace(true) {
+            self.page.schedule_step();
         }
     }
 
     /// Shows an instant of the live run, and ends a replay.
-    pub(crate) fn look_at_live(&self, at: Instant) {
+    pub fn look_at_live(self, at: Instant) {
         self.look_at_run(LIVE, at);
     }
 
     /// Shows an instant of a run, and ends a replay.
-    pub(crate) fn look_at_run(&self, run: RunId, at: Instant) {
+    pub fn look_at_run(self, run: RunId, at: Instant) {
         self.end_replay();
-        if self.shown_run() != run {
-            self.request(Request::Show(run));
+        if self.page.shown_run() != run {
+            self.page.request(Request::Show(run));
         }
-        self.request(Request::LookAt(Some(at)));
+        self.page.request(Request::LookAt(Some(at)));
     }
 
     /// Shows the end of the shown story, and ends a replay. For the live run, that is the present.
-    pub(crate) fn show_end(&self) {
-        match self.shown_run() {
+    pub fn show_end(self) {
+        match self.page.shown_run() {
             LIVE => self.show_present(),
-            run => self.look_at_run(run, self.story_end()),
+            run => self.look_at_run(run, self.page.story_end()),
         }
     }
 
     /// Shows the present of the live run, and ends a replay.
-    pub(crate) fn show_present(&self) {
+    pub fn show_present(self) {
         self.end_replay();
-        self.request(Request::Show(LIVE));
-        self.request(Request::LookAt(None));
+        self.page.request(Request::Show(LIVE));
+        self.page.request(Request::LookAt(None));
     }
 
     /// Asks for the next instant of the replay, as soon as the last one is shown.
-    fn step_replay(&self) {
-        let motion = &self.motion;
-        let shown = self.shown().moment.as_ref().map(|it| (it.run, it.at, it.end));
+    pub fn step_replay(self) {
+        let motion = self.motion();
+        let shown = self.page.shown().moment.as_ref().map(|it| (it.run, it.at, it.end));
         if let Some(mut replay) = motion.replay.get() {
-            let has_left_run = replay.run != LIVE && replay.run != self.shown_run();
+            let has_left_run = replay.run != LIVE && replay.run != self.page.shown_run();
             if let Some((run, at, end)) = shown
                 && run == replay.run
                 && at == replay.asked.min(end)
             {
                 // The recording can end before the present, and does not grow while time stands.
-                let is_at_end = at < replay.asked && (run != LIVE || self.clock.borrow().stands());
+                let is_at_end = at < replay.asked && (run != LIVE || self.page.clock_stands());
                 replay.asked = at;
                 self.advance_replay(&mut replay, is_at_end);
             } else if has_left_run || shown.map(|(_, at, _)| at) != replay.before {
@@ -152,20 +151,20 @@ impl App {
         }
         motion.is_stepping.set(motion.replay.get().is_some());
         if motion.is_stepping.get() {
-            browser::next_frame(|| app().step_replay());
+            self.page.schedule_step();
         }
     }
 
-    fn advance_replay(&self, replay: &mut Replay, is_at_end: bool) {
-        let passed_ms = (wall_ms() - replay.asked_wall_ms).min(STEP_MS_MAX);
-        (replay.before, replay.asked_wall_ms) = (Some(replay.asked), wall_ms());
+    fn advance_replay(self, replay: &mut Replay, is_at_end: bool) {
+        let passed_ms = (self.page.wall_ms() - replay.asked_wall_ms).min(STEP_MS_MAX);
+        (replay.before, replay.asked_wall_ms) = (Some(replay.asked), self.page.wall_ms());
         if replay.run != LIVE {
             // A further action of the same gesture changes the story.
             replay.until = self.end_of(replay.reader.place().episode);
         }
         let reached = if is_at_end { replay.until } else { replay.asked };
         if !replay.is_paused {
-            let waits = self.read(&self.shown_story(), &mut replay.reader, reached, false);
+            let waits = self.read(&self.page.shown_story(), &mut replay.reader, reached, false);
             let episode = replay.reader.place().episode;
             match replay.run {
                 _ if waits => {}
@@ -176,43 +175,45 @@ impl App {
             }
             replay.pacer.note_seen(replay.asked);
             let pace = if waits {
-                replay.pacer.hold(&self.shown(), replay.asked, None)
+                replay.pacer.hold(&self.page.shown(), replay.asked, None)
             } else {
-                replay.pacer.pace(&self.shown(), replay.asked, wall_ms(), None)
+                replay
+                    .pacer
+                    .pace(&self.page.shown(), replay.asked, self.page.wall_ms(), None)
             };
             replay.is_paused = pace.is_still;
             if pace.is_still {
-                self.touch();
+                self.page.touch();
             } else {
                 let next = replay.asked + Duration(((passed_ms * pace.rate * 1e3) as u64).max(1));
                 // The shown instant does not tell when a client or a late node sends the next message.
-                let sent = self.shown_lanes().first_message(replay.asked + Duration(1));
-                let sentence = self.shown_story().after(replay.reader.place());
+                let sent = self.page.shown_lanes().first_message(replay.asked + Duration(1));
+                let sentence = self.page.shown_story().after(replay.reader.place());
                 let stops = [pace.until, sent, sentence.map(|(_, at)| at), Some(replay.until)];
                 let next = stops.into_iter().flatten().fold(next, Instant::min);
                 if next > replay.asked {
                     replay.asked = next;
-                    self.request(Request::LookAt(Some(next)));
+                    self.page.request(Request::LookAt(Some(next)));
                 }
             }
         }
-        self.motion.replay.set(Some(*replay));
+        self.motion().replay.set(Some(*replay));
     }
 
     /// Ends a replay at the shown instant.
-    pub(in crate::control::app) fn end_replay(&self) {
-        self.motion.awaited.set(None);
-        self.motion.chosen.set(None);
-        self.motion.replay.set(None);
-        self.touch();
+    pub fn end_replay(self) {
+        self.motion().awaited.set(None);
+        self.motion().chosen.set(None);
+        self.motion().replay.set(None);
+        self.page.touch();
     }
 
     /// Shows the present at once if the live run is replayed, because an action is meant for the real cluster. A person
     /// who wants a branch chooses an instant first.
-    pub(crate) fn leave_replay(&self) {
-        if self.motion.replay.get().is_some_and(|replay| replay.run == LIVE) {
+    pub fn leave_replay(self) {
+        if self.motion().replay.get().is_some_and(|replay| replay.run == LIVE) {
             self.show_present();
-            self.show(None);
+            self.page.drop_past();
         }
     }
 }
