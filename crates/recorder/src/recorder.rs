@@ -242,6 +242,10 @@ impl Recorder {
     }
 
     fn carry_out(&mut self, request: Request) {
+        if matches!(request, Request::Show(_) | Request::LookAt(_)) {
+            // Waiting messages are about the previous instant.
+            self.handle_deferred();
+        }
         match request {
             Request::Show(run) => self.recording.show(run),
             Request::Delete(run) => self.recording.delete_with_empty_start(run),

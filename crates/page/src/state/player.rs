@@ -274,7 +274,8 @@ impl<'a, S: Surroundings> Player<'a, S> {
 
     /// Stops the time that is shown, or lets it run. Returns `false` for a past without a story, which the recorder plays.
     pub fn toggle_time(self) -> bool {
-        if self.toggle_slow_motion_pause() {
+        // The page can still show the present for a moment after a person has chosen a sentence.
+        if self.motion().chosen.get().is_none() && self.toggle_slow_motion_pause() {
             return true;
         }
         if self.is_looking_back() {

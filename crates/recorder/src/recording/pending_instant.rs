@@ -2,7 +2,8 @@
 //!
 //! The page gets what is known, and gets it again as more inputs arrive. Requests and actions at such an instant wait until it is complete,
 //! so the instant that is shown, named and sent is always the same one. If nothing arrives for [`PATIENCE_MS`], the known part counts as
-//! complete, unless the host has announced the end of a node that it has not passed on yet.
+//! complete, unless the host has announced the end of a node that it has not passed on yet. If the page asks for another run or
+//! instant meanwhile, the waiting messages are handled first.
 
 use raft_core::{Instant, NodeId};
 use trace::protocol::{Answer, LIVE, Question, TeachRequest, ToRecorder};

@@ -4,21 +4,26 @@ use raft_core::{Duration, Instant};
 use trace::protocol::{LIVE, Request, RunId};
 
 use super::{Player, Surroundings};
+use crate::state::cluster::Node;
 use crate::state::pace::Pacer;
 use crate::state::story::{Episode, Place, Reader};
 
 /// The most wall milliseconds that count between two instants of a replay.
 const STEP_MS_MAX: f64 = 100.0;
+/// How long a new replay expects the recorder's answers to earlier requests, in wall milliseconds.
+const EARLIER_ANSWERS_MS: f64 = 1_500.0;
 
 /// A replay that runs or is paused.
 #[derive(Clone, Copy)]
 pub(super) struct Replay {
-    run: RunId,
+    pub(super) run: RunId,
     /// The instant that the recorder was asked for, and the one that was shown then.
     asked: Instant,
     before: Option<Instant>,
     /// The wall time of that question, in milliseconds.
     asked_wall_ms: f64,
+    /// Whether the recorder has answered this replay. Until then, its answers can be for earlier requests.
+    is_answered: bool,
     until: Instant,
     pub(super) pacer: Pacer,
     pub(super) reader: Reader,
@@ -41,7 +46,7 @@ impl<S: Surroundings> Player<'_, S> {
         if self.shows_other_end() {
             return self.replay_other_run();
         }
-        let (at, place) = (self.page.shown_at(), self.shown_place());
+        let (at, place) = (self.chosen_at().unwrap_or(self.page.shown_at()), self.shown_place());
         let story = self.page.shown_story();
         let goes_on = |place: &Place| {
             let has_rest = |it: &Episode| it.ended.is_none_or(|ended| at < ended) || place.told < it.sentences.len();
@@ -56,6 +61,11 @@ impl<S: Surroundings> Player<'_, S> {
             (None, Some(episode)) => self.replay(episode),
             (None, None) => self.show_end(),
         }
+    }
+
+    /// Reports whether a replay runs or is paused.
+    pub fn is_replaying(self) -> bool {
+        self.motion().replay.get().is_some()
     }
 
     /// Returns the last instant of an episode of the shown run.
@@ -89,6 +99,7 @@ impl<S: Surroundings> Player<'_, S> {
             asked: from,
             before,
             asked_wall_ms: self.page.wall_ms(),
+            is_answered: false,
             until,
             pacer: self.new_pacer(from).for_replay(),
             reader: Reader::new(place),
@@ -109,9 +120,8 @@ impl<S: Surroundings> Player<'_, S> {
     /// Shows an instant of a run, and ends a replay.
     pub fn look_at_run(self, run: RunId, at: Instant) {
         self.end_replay();
-        if self.page.shown_run() != run {
-            self.page.request(Request::Show(run));
-        }
+        // The recorder may be on its way to another run than the shown one.
+        self.page.request(Request::Show(run));
         self.page.request(Request::LookAt(Some(at)));
     }
 
@@ -136,15 +146,22 @@ impl<S: Surroundings> Player<'_, S> {
         let shown = self.page.shown().moment.as_ref().map(|it| (it.run, it.at, it.end));
         if let Some(mut replay) = motion.replay.get() {
             let has_left_run = replay.run != LIVE && replay.run != self.page.shown_run();
+            let expects_others = !replay.is_answered && self.page.wall_ms() - replay.asked_wall_ms < EARLIER_ANSWERS_MS;
             if let Some((run, at, end)) = shown
                 && run == replay.run
                 && at == replay.asked.min(end)
             {
-                // The recording can end before the present, and does not grow while time stands.
-                let is_at_end = at < replay.asked && (run != LIVE || self.page.clock_stands());
-                replay.asked = at;
-                self.advance_replay(&mut replay, is_at_end);
-            } else if has_left_run || shown.map(|(_, at, _)| at) != replay.before {
+                replay.is_answered |= Some(at) != replay.before;
+                // The recording can end before the present.
+                let is_at_end = at < replay.asked;
+                if is_at_end && run == LIVE && self.does_recording_grow() {
+                    motion.replay.set(Some(replay));
+                    // The recorder gives up an instant whose inputs are late.
+                    self.page.request(Request::LookAt(Some(replay.asked)));
+                } else {
+                    self.advance_replay(&mut replay, is_at_end);
+                }
+            } else if !expects_others && (has_left_run || shown.map(|(_, at, _)| at) != replay.before) {
                 // A person has gone elsewhere.
                 self.end_replay();
             }
@@ -153,6 +170,13 @@ impl<S: Surroundings> Player<'_, S> {
         if motion.is_stepping.get() {
             self.page.schedule_step();
         }
+    }
+
+    /// Reports whether the live run gets longer by itself: time runs, and a node waits for a timer.
+    fn does_recording_grow(self) -> bool {
+        let has_timer = |node: &Node| node.status.as_ref().is_some_and(|it| it.deadline != Instant::NEVER);
+        let will_step = |node: &Node| node.is_up() && !node.paused && has_timer(node);
+        !self.page.clock_stands() && self.page.live().nodes().any(will_step)
     }
 
     fn advance_replay(self, replay: &mut Replay, is_at_end: bool) {

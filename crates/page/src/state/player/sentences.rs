@@ -20,12 +20,25 @@ impl<S: Surroundings> Player<'_, S> {
     /// Returns the place of the shown sentence.
     pub fn shown_place(self) -> Option<Place> {
         let (motion, story) = (self.motion(), self.page.shown_story());
-        let replayed = motion.replay.get().map(|replay| replay.reader.place());
-        let own = replayed.or(motion.chosen.get().map(|chosen| chosen.place));
-        own.or_else(|| match &self.page.shown().moment {
+        let replayed = motion.replay.get().map(|replay| (replay.run, replay.reader.place()));
+        let own = replayed.or(motion.chosen.get().map(|chosen| (chosen.run, chosen.place)));
+        // A late answer of the recorder can show another run, or bring a new story of this one.
+        let is_told = |place: Place| {
+            story
+                .episode(place.episode)
+                .is_some_and(|it| place.told <= it.sentences.len())
+        };
+        let own = own.filter(|(run, place)| *run == self.page.shown_run() && is_told(*place));
+        own.map(|(_, place)| place).or_else(|| match &self.page.shown().moment {
             None => self.live_place(),
             Some(moment) => story.place_at(moment.at),
         })
+    }
+
+    /// Returns the instant of the chosen sentence of the shown run. The recorder may not have shown it yet.
+    pub(super) fn chosen_at(self) -> Option<Instant> {
+        let chosen = self.motion().chosen.get()?;
+        (chosen.run == self.page.shown_run()).then_some(chosen.at)
     }
 
     fn live_place(self) -> Option<Place> {
