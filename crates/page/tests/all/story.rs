@@ -2,6 +2,7 @@
 
 mod cut;
 mod golden;
+mod monkey;
 mod oracle;
 mod reading;
 mod slow_motion;

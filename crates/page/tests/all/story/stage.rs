@@ -95,58 +95,68 @@ impl<'a> Stage<'a> {
 
     /// Carries out the deeds of one gesture. Skips a call if no client is free.
     pub(super) fn act(&mut self, deeds: impl IntoIterator<Item = Deed>) {
-        let now = self.world.now();
         for deed in deeds {
-            if matches!(deed, Deed::Call(_)) && !self.has_free_client() {
-                continue;
-            }
-            let episode = match deed {
-                Deed::Recover => self.begin_recovery(),
-                _ => self.story.begin(now, deed.clone(), &self.cluster),
-            };
-            self.check_sentences();
-            let action = match deed.clone() {
-                Deed::Recover => UserAction::Recover,
-                Deed::Crash(id) if self.sight.in_memory => UserAction::Wipe(id),
-                Deed::Crash(id) => UserAction::Crash(id),
-                Deed::Start(id) => UserAction::Start(id),
-                Deed::Wipe(id) => UserAction::Wipe(id),
-                Deed::SetPaused(id, paused) => UserAction::SetPaused(id, paused),
-                Deed::FireTimer(id) => UserAction::FireTimer(id),
-                Deed::Link { from, to, cut } => {
-                    self.set_link(from, to, cut);
-                    continue;
-                }
-                Deed::Admin(request) => {
-                    self.truth.request = Some(request.clone());
-                    UserAction::Admin(request)
-                }
-                Deed::Call(operation) => {
-                    self.submitting = Some(episode);
-                    self.truth.calls.push(Called {
-                        episode,
-                        at: now,
-                        operation: operation.clone(),
-                        beside: self.beside,
-                        result: None,
-                    });
-                    match self.beside {
-                        Some(id) => {
-                            self.story.confine_call(episode, id, &self.cluster);
-                            UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation))
-                        }
-                        None => UserAction::Submit(operation),
-                    }
-                }
-            };
-            // A person may break Raft's guarantees, and the story must stay true.
-            let _ = self.world.act(&action);
-            self.collect(true);
-            if let Deed::Wipe(id) = deed {
-                self.cluster.forget(id);
+            if let Some(episode) = self.begin(&deed) {
+                self.carry_out(deed, episode);
             }
         }
         self.update();
+    }
+
+    /// Begins the episode of a deed, and returns its number. Returns `None` for a call if no client is free.
+    pub(super) fn begin(&mut self, deed: &Deed) -> Option<u32> {
+        let episode = match deed {
+            Deed::Call(_) if !self.has_free_client() => return None,
+            Deed::Recover => self.begin_recovery(),
+            _ => self.story.begin(self.world.now(), deed.clone(), &self.cluster),
+        };
+        self.check_sentences();
+        Some(episode)
+    }
+
+    /// Carries out a deed that has begun. Call [`Stage::update`] after the last deed of a gesture.
+    pub(super) fn carry_out(&mut self, deed: Deed, episode: u32) {
+        let now = self.world.now();
+        let action = match deed.clone() {
+            Deed::Recover => UserAction::Recover,
+            Deed::Crash(id) if self.sight.in_memory => UserAction::Wipe(id),
+            Deed::Crash(id) => UserAction::Crash(id),
+            Deed::Start(id) => UserAction::Start(id),
+            Deed::Wipe(id) => UserAction::Wipe(id),
+            Deed::SetPaused(id, paused) => UserAction::SetPaused(id, paused),
+            Deed::FireTimer(id) => UserAction::FireTimer(id),
+            Deed::Link { from, to, cut } => {
+                self.set_link(from, to, cut);
+                return;
+            }
+            Deed::Admin(request) => {
+                self.truth.request = Some(request.clone());
+                UserAction::Admin(request)
+            }
+            Deed::Call(operation) => {
+                self.submitting = Some(episode);
+                self.truth.calls.push(Called {
+                    episode,
+                    at: now,
+                    operation: operation.clone(),
+                    beside: self.beside,
+                    result: None,
+                });
+                match self.beside {
+                    Some(id) => {
+                        self.story.confine_call(episode, id, &self.cluster);
+                        UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation))
+                    }
+                    None => UserAction::Submit(operation),
+                }
+            }
+        };
+        // A person may break Raft's guarantees, and the story must stay true.
+        let _ = self.world.act(&action);
+        self.collect(true);
+        if let Deed::Wipe(id) = deed {
+            self.cluster.forget(id);
+        }
     }
 
     /// Reports whether a call would begin at once. The calls of one side share a client.
@@ -394,7 +404,7 @@ impl<'a> Stage<'a> {
         self.cluster.forget_configuration();
     }
 
-    fn update(&mut self) {
+    pub(super) fn update(&mut self) {
         let now = self.world.now();
         self.next_update = now + UPDATE_EVERY;
         if self.story.update(now, &self.cluster, &self.scenario.settings.timing) {
