@@ -143,16 +143,20 @@ fn write_obstacle(f: &mut Formatter<'_>, node: NodeId, obstacle: Obstacle) -> fm
 
 fn write_refusal(f: &mut Formatter<'_>, voter: NodeId, candidate: NodeId, reason: VoteRefusal) -> fmt::Result {
     match reason {
-        VoteRefusal::StaleTerm { ours } => write!(f, "{voter} refused {candidate}: it was already in term {}.", ours.0),
+        VoteRefusal::StaleTerm { ours } => {
+            write!(f, "{voter} said no to {candidate}: it was already in term {}.", ours.0)
+        }
         VoteRefusal::AlreadyVoted { voted_for } if voted_for == voter => {
-            write!(f, "{voter} refused {candidate}: it had voted for itself.")
+            write!(f, "{voter} said no to {candidate}: it had voted for itself.")
         }
         VoteRefusal::AlreadyVoted { voted_for } => {
-            write!(f, "{voter} refused {candidate}: it had voted for {voted_for}.")
+            write!(f, "{voter} said no to {candidate}: it had voted for {voted_for}.")
         }
-        VoteRefusal::HearsLeader { .. } => write!(f, "{voter} refused {candidate}: the leader was alive."),
-        VoteRefusal::Rejoining => write!(f, "{voter} refused {candidate}: it had lost its disk."),
-        VoteRefusal::Leading => write!(f, "{voter} refused {candidate}: it had already won."),
-        VoteRefusal::LogBehind { .. } => write!(f, "{voter} refused {candidate}: its own log was newer."),
+        VoteRefusal::HearsLeader { .. } => {
+            write!(f, "{voter} said no to {candidate}: it had just heard from the leader.")
+        }
+        VoteRefusal::Rejoining => write!(f, "{voter} said no to {candidate}: it had lost its disk."),
+        VoteRefusal::Leading => write!(f, "{voter} said no to {candidate}: it had already won."),
+        VoteRefusal::LogBehind { .. } => write!(f, "{voter} said no to {candidate}: its own log was newer."),
     }
 }

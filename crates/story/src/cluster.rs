@@ -151,14 +151,14 @@ impl Cluster {
     /// Converts an instant that the recorder sent. Takes the storage of each node from `live`, because the recorder
     /// does not know it.
     pub fn at(shown: Shown, live: &Cluster) -> Cluster {
-        let mut cluster = Cluster::new(shown.nodes.iter().map(|node| node.id));
+        let mut flights = Flights::default();
         for node in &shown.nodes {
             for arriving in node
                 .arriving
                 .iter()
                 .filter(|arriving| arriving.arrives < Instant::NEVER)
             {
-                cluster.flights.insert(Flight {
+                flights.insert(Flight {
                     id: arriving.message,
                     to: node.id,
                     sent: arriving.sent,
@@ -169,10 +169,11 @@ impl Cluster {
                 });
             }
         }
-        let storage = |id| live.node(id).and_then(|node| node.storage.clone());
-        cluster.nodes = (shown.nodes.into_iter())
-            .map(|node| Node::at(storage(node.id), node))
-            .collect();
+        let mut cluster = Cluster::of_nodes(shown.nodes);
+        cluster.flights = flights;
+        for node in &mut cluster.nodes {
+            node.storage = live.node(node.id).and_then(|node| node.storage.clone());
+        }
         cluster.moment = Some(RunInstant {
             run: shown.run,
             name: shown.name,
@@ -183,6 +184,13 @@ impl Cluster {
             calls: shown.calls,
         });
         cluster.options = shown.options;
+        cluster
+    }
+
+    /// Converts the nodes of a recorded instant, which is enough for a [diagnosis](crate::diagnosis).
+    pub fn of_nodes(nodes: Vec<ShownNode>) -> Cluster {
+        let mut cluster = Cluster::new(nodes.iter().map(|node| node.id));
+        cluster.nodes = nodes.into_iter().map(Node::at).collect();
         cluster.follow_configuration();
         cluster
     }
@@ -454,11 +462,10 @@ impl Node {
         }
     }
 
-    fn at(storage: Option<Storage>, node: ShownNode) -> Node {
+    fn at(node: ShownNode) -> Node {
         Node {
             power: if node.runs { RunState::On } else { RunState::Off },
             boot: node.boot,
-            storage,
             paused: node.runs && node.status.as_ref().is_some_and(|status| status.paused),
             committed: (node.status.as_ref()).map_or(LogIndex::ZERO, |status| status.last_index.min(node.committed)),
             status: node.status,

@@ -1,5 +1,5 @@
-//! Says which nodes work, which of them reach each other, and what is short. The story, the headline, the status line
-//! and the explanation of an entry all ask here.
+//! Says which nodes work, which of them reach each other, and what is short. The story, the headline, the status line,
+//! the explanation of an entry and *Why?* all ask here.
 
 use raft_core::{NodeId, Role, Standing};
 use serde::{Deserialize, Serialize};
@@ -23,9 +23,49 @@ pub enum Shortage {
     Apart,
 }
 
+/// Why messages do not pass between two nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Obstacle {
+    /// This node does not run.
+    Down(NodeId),
+    /// This node is paused, or has no disk space.
+    Stalls(NodeId),
+    /// The link from the first node to the second is cut.
+    Cut(NodeId, NodeId),
+}
+
 /// Reports whether a node handles messages.
 pub fn works(node: &Node) -> bool {
     node.is_up() && !node.paused && node.lacks_room.is_none()
+}
+
+/// Returns why a node handles no messages, if it does not.
+pub fn halt(node: &Node) -> Option<Obstacle> {
+    match works(node) {
+        true => None,
+        false if node.is_up() => Some(Obstacle::Stalls(node.id)),
+        false => Some(Obstacle::Down(node.id)),
+    }
+}
+
+/// Returns what keeps the messages of one node from another. A node that the page does not observe counts as working.
+pub fn obstacle(cluster: &Cluster, from: NodeId, to: NodeId) -> Option<Obstacle> {
+    let halted = [to, from].into_iter().find_map(|id| halt(cluster.node(id)?));
+    halted.or(cluster.is_cut(from, to).then_some(Obstacle::Cut(from, to)))
+}
+
+/// Returns what keeps two nodes from exchanging messages.
+pub fn obstacle_between(cluster: &Cluster, one: NodeId, other: NodeId) -> Option<Obstacle> {
+    obstacle(cluster, one, other).or_else(|| obstacle(cluster, other, one))
+}
+
+/// Returns the node that shows a leader to be outdated: the cluster's leader if its term is later, or else the node with
+/// the latest term. The cluster's leader itself is never outdated.
+pub fn outdated_by<'a>(cluster: &'a Cluster, leader: &Node) -> Option<&'a Node> {
+    let present = cluster.leader().map(|present| present.id);
+    let later = cluster.nodes().filter(|other| other.term() > leader.term());
+    let witness = later.max_by_key(|other| (Some(other.id) == present, other.term()));
+    witness.filter(|_| present != Some(leader.id))
 }
 
 /// Reports whether a node can vote and acknowledge entries.
@@ -72,7 +112,7 @@ pub fn may_follow(cluster: &Cluster, leader: &Node, node: &Node) -> bool {
 }
 
 /// Reports whether a node works and exchanges messages with a majority.
-pub(crate) fn reaches_majority(cluster: &Cluster, node: &Node) -> bool {
+pub fn reaches_majority(cluster: &Cluster, node: &Node) -> bool {
     works(node) && count(cluster, &|other| cluster.are_linked(node.id, other.id)).is_enough()
 }
 

@@ -94,7 +94,7 @@ fn the_slowest_call_is_found_and_its_time_is_divided() {
         page.eval("window.slow = ftqueue.submit('push 1 42')");
         page.press("y");
         page.click(".res-line.waiting");
-        says(page, ".causes", "1 of 3 voters run");
+        says(page, ".causes", "1 of 3 is no majority");
         page.click("[data-do=close-answer]");
         page.restart(others[0]);
         let took_ms = page.eval("return (await slow).virtual_ms").as_f64().unwrap();

@@ -10,6 +10,7 @@ use wasm_bindgen_futures::JsFuture;
 use super::app::app;
 use super::{announcer, browser};
 use crate::state::flights::Flight;
+use crate::state::questions::in_story_order;
 
 /// The state of *Why?*. Call [`Questions::ask`], and draw `answer` or `refusal` while `is_open`.
 #[derive(Clone, Copy, Default)]
@@ -63,7 +64,7 @@ impl Questions {
                     .take(1)
                     .for_each(|first| announcer::announce(&first.text));
                 self.refusal.set(String::new());
-                self.answer.set(Some(answer));
+                self.answer.set(Some(in_story_order(answer)));
             }
             Err(why) => {
                 self.answer.set(None);

@@ -1,6 +1,7 @@
 //! The timer of a node as the ring shows it, and the few words at a node in the simple layout.
 
 use raft_core::{Duration, Instant, Role};
+use story::diagnosis::outdated_by;
 
 use super::cluster::{Cluster, Node};
 use super::quorum::Tally;
@@ -67,15 +68,11 @@ pub fn caption(cluster: &Cluster, node: &Node, timers_at: Option<Instant>) -> Ca
 
 /// Returns the claim that [`caption`] puts into words.
 pub fn caption_claim(cluster: &Cluster, node: &Node, timers_at: Option<Instant>) -> Option<CaptionClaim> {
-    let is_outdated = || {
-        cluster.nodes().any(|other| other.term() > node.term())
-            && cluster.leader().is_none_or(|leader| leader.id != node.id)
-    };
     Some(match node.role() {
         _ if node.is_removed() => CaptionClaim::Removed,
         _ if !node.runs() => CaptionClaim::Crashed,
         _ if node.paused => CaptionClaim::Paused,
-        Some(Role::Leader) if is_outdated() => CaptionClaim::Outdated,
+        Some(Role::Leader) if outdated_by(cluster, node).is_some() => CaptionClaim::Outdated,
         Some(Role::Leader) => CaptionClaim::Leads,
         _ if matches!(node.role_name(), "learner" | "joining") => CaptionClaim::Listens,
         Some(Role::Candidate) => {

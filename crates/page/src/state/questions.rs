@@ -2,6 +2,7 @@
 
 use ftqueue::QueueId;
 use raft_core::{Instant, LogIndex, NodeId};
+use trace::protocol::Explanation;
 
 use super::cluster::{Cluster, Node};
 use super::results::ResultLine;
@@ -9,6 +10,8 @@ use super::story::Headline;
 
 /// Stands for the number of the leader. An element can then keep its question while the leader changes.
 pub const LEADER: &str = "LEADER";
+/// The question about the cluster as a whole.
+const CLUSTER: &str = "state of the cluster";
 
 /// Returns a question with the number of the leader in it. Without a leader, it is about the node that knows most.
 pub fn completed(question: &str, cluster: &Cluster) -> String {
@@ -26,9 +29,21 @@ pub fn of_node(value: &str, node: Option<NodeId>) -> String {
 pub fn of_headline(headline: &Headline) -> String {
     match *headline {
         Headline::Election(candidate) => of_node("role", Some(candidate)),
-        Headline::Leads { leader, .. } | Headline::OutOfReach(leader) => of_node("leads", Some(leader)),
-        _ => of_node("leads", None),
+        Headline::Leads { leader, .. } => of_node("leads", Some(leader)),
+        _ => CLUSTER.to_owned(),
     }
+}
+
+/// Puts the causes that follow the answer into the order of the story: the oldest first.
+pub fn in_story_order(mut explanation: Explanation) -> Explanation {
+    let mut causes = std::mem::take(&mut explanation.causes).into_iter();
+    explanation.causes.extend(causes.next());
+    for cause in causes {
+        // Of two causes at one instant, the recorder names the effect first.
+        let earlier = explanation.causes[1..].partition_point(|known| known.at < cause.at);
+        explanation.causes.insert(1 + earlier, cause);
+    }
+    explanation
 }
 
 /// Returns the question about a place in a node's log: whether its entry is committed, or why it has none.

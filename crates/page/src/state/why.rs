@@ -5,8 +5,9 @@ mod claims;
 pub use claims::CommitClaim;
 use cluster::protocol::Status;
 use raft_core::{Instant, LogIndex, NodeId, Progress, Standing, Term};
+use story::diagnosis::{lacks_data, shortage};
 
-use super::availability::{Condition, availability};
+use super::availability::availability;
 use super::cluster::{Cluster, EntryMark, Node};
 
 /// How old a refusal may be to explain a held entry, in virtual microseconds.
@@ -252,13 +253,10 @@ fn leaderless(cluster: &Cluster) -> CommitExplanation {
         let (title, advice) = (CommitClaim::Unobserved(leader), vec![CommitClaim::TransferAdvice]);
         return CommitExplanation::held(cluster.term(), title, advice, "Raft §6");
     }
-    let (up, now) = (cluster.tally(&Node::is_up), availability(cluster));
-    let mut reasons = vec![match now.claim.condition {
-        Condition::PartlyShown(_) => CommitClaim::NeedsVotes,
-        _ if !up.is_enough() => CommitClaim::TooFewRun(up),
-        _ if !cluster.tally(&|node| node.is_up() && !node.is_rejoining()).is_enough() => CommitClaim::TooFewWithData,
-        _ if !now.is_available => CommitClaim::NoneReachesMajority,
-        _ => CommitClaim::NeedsVotes,
+    let mut reasons = vec![match shortage(cluster) {
+        Some(shortage) => CommitClaim::NoMajority(shortage),
+        None if lacks_data(cluster) => CommitClaim::TooFewWithData,
+        None => CommitClaim::NeedsVotes,
     }];
     reasons.extend(cluster.configuration().is_joint.then_some(CommitClaim::BothMajorities));
     CommitExplanation::held(cluster.term(), CommitClaim::NoLeader, reasons, "Raft §5.2")

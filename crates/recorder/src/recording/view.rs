@@ -5,11 +5,13 @@
 use cluster::Epoch;
 use cluster::protocol::{Arriving, MessageId};
 use raft_core::{Instant, NodeId, Rules};
+use story::cluster::Cluster;
 use trace::UserAction;
 use trace::protocol::{
     Clusters, Comparison, FromRecorder, LIVE, OnTheWay, Progress, Retained, RunId, RunSummary, Shown, ShownNode,
     Verdict,
 };
+use trace::tape::ClusterAt;
 
 use super::Recording;
 use crate::run::Run;
@@ -226,6 +228,34 @@ impl Recording {
         }
     }
 
+    /// Returns the cluster at an instant of the shown run, as the page would show it.
+    pub(crate) fn cluster_at(&self, at: Instant) -> Cluster {
+        let run = self.run_shown();
+        let moment = self.run_at(run, at).checked_run.tape.cluster_at(at);
+        let mut cluster = Cluster::of_nodes(self.described_nodes(&moment, at, None));
+        cluster.set_rules(self.rules_at(run, &moment));
+        cluster
+    }
+
+    /// Describes the nodes at an instant of the shown run, with what they do not know themselves.
+    fn described_nodes(&self, moment: &ClusterAt, at: Instant, before: Option<&[ShownNode]>) -> Vec<ShownNode> {
+        let run = self.run_shown();
+        let mut nodes = shown_nodes::nodes(moment, |node| self.disk_at(run, node, moment.at), before);
+        // The timeline of a scenario also has the commits that its rollbacks have undone.
+        let mut running = moment.nodes.iter().filter_map(|(_, node)| node.as_ref());
+        if run.scenario.is_none() || running.next().is_some_and(|node| node.epoch() == Epoch::default()) {
+            for node in &mut nodes {
+                node.committed = self.run_at(run, at).event_index.committed_by(node.id, moment.at);
+            }
+        }
+        if let Some(cuts) = &self.run_at(run, at).scenario_cuts {
+            for node in &mut nodes {
+                node.cut = cuts.cut_from(node.id, moment.at);
+            }
+        }
+        nodes
+    }
+
     /// Rebuilds the shown instant and sends it to the page.
     pub(super) fn send_shown(&mut self) {
         self.view.scripted.clear();
@@ -253,24 +283,8 @@ impl Recording {
             end: run.end(),
             hash: moment.hash(),
             note: run.notes.get(&at).cloned().unwrap_or_default(),
-            nodes: shown_nodes::nodes(
-                &moment,
-                |node| self.disk_at(run, node, moment.at),
-                previous.map(|(_, nodes)| nodes.as_slice()),
-            ),
+            nodes: self.described_nodes(&moment, at, previous.map(|(_, nodes)| nodes.as_slice())),
         };
-        // The timeline of a scenario also has the commits that its rollbacks have undone.
-        let mut running = moment.nodes.iter().filter_map(|(_, node)| node.as_ref());
-        if run.scenario.is_none() || running.next().is_some_and(|node| node.epoch() == Epoch::default()) {
-            for node in &mut shown.nodes {
-                node.committed = self.run_at(run, at).event_index.committed_by(node.id, moment.at);
-            }
-        }
-        if let Some(cuts) = &self.run_at(run, at).scenario_cuts {
-            for node in &mut shown.nodes {
-                node.cut = cuts.cut_from(node.id, moment.at);
-            }
-        }
         let scripted = add_scripted_messages(self.run_at(run, at), &mut shown);
         self.view.rules = self.rules_at(run, &moment);
         self.view.scripted = scripted;

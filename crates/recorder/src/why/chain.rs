@@ -7,8 +7,13 @@ mod items;
 mod obstacles;
 mod roles;
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
 use cluster::node::Node;
 use raft_core::{Duration, Instant, NodeId};
+use story::cluster::Cluster;
 use timeline::EventIndex;
 use trace::Alteration;
 
@@ -35,6 +40,8 @@ pub struct Reasons {
 struct Chain<'a> {
     recording: &'a Recording,
     reasons: Reasons,
+    /// The clusters at the instants that were diagnosed so far.
+    clusters: RefCell<BTreeMap<Instant, Rc<Cluster>>>,
 }
 
 /// Explains a topic at an instant of the shown run.
@@ -42,6 +49,7 @@ pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Resul
     let mut chain = Chain {
         recording,
         reasons: Reasons::default(),
+        clusters: RefCell::default(),
     };
     let members = chain.members(at);
     let follower = match *topic {
@@ -58,7 +66,8 @@ pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Resul
         return Err(format!("there is no node {id}; nodes are numbered from 1 to {count}"));
     }
     match *topic {
-        Topic::Role(node) => chain.role(node, at),
+        Topic::Cluster => chain.headline(at),
+        Topic::Role(node) => chain.present_role(node, at),
         Topic::Leads(node) => chain.leadership(node, at),
         Topic::Term(node) => chain.term(node, at),
         Topic::Vote(node) => chain.vote(node, at),
@@ -116,10 +125,16 @@ impl<'a> Chain<'a> {
         run.checked_run.tape.members_at(at)
     }
 
-    /// Returns the leader of the highest term.
+    /// Returns the cluster at an instant, for the [diagnosis](story::diagnosis).
+    fn cluster(&self, at: Instant) -> Rc<Cluster> {
+        let mut clusters = self.clusters.borrow_mut();
+        let cluster = clusters.entry(at);
+        Rc::clone(cluster.or_insert_with(|| Rc::new(self.recording.cluster_at(at))))
+    }
+
+    /// Returns the node that the page names as the leader.
     fn leader(&self, at: Instant) -> Option<Node> {
-        let (_, id) = self.index(at).leader(at)?;
-        self.node(id, at)
+        self.node(self.cluster(at).leader()?.id, at)
     }
 
     /// Returns the step in which `holds` became true of a node. If no step did, adds where the chain ends.

@@ -2,7 +2,9 @@
 
 use cluster::protocol::{AdminRequest, Arriving, Reply};
 use ftqueue::Operation;
-use raft_core::{Duration, FollowReason, Instant, LogIndex, NodeId, Term, TransferReason};
+use raft_core::{Duration, FollowReason, Instant, LogIndex, NodeId, Role, Term, TransferReason};
+use story::Shortage;
+use story::quorum::Tally;
 use trace::{Alteration, NonVoter};
 
 use crate::claims::ElectionClaim;
@@ -137,14 +139,24 @@ pub enum Claim {
     HasLeader(NodeId, NodeId),
     /// The node knows no leader, and its timer runs for so long.
     WaitsForTimer(NodeId, Duration),
-    /// The node asks for votes or pre-votes, and has so many, of so many voters.
-    LacksVotes(NodeId, usize, usize),
+    /// The node is a candidate or a pre-candidate, and has counted these votes or pre-votes.
+    LacksVotes(NodeId, Role, Tally),
     /// A sentence about the node's part in an election.
     Election(ElectionClaim),
     /// No node leads.
     NoLeader,
-    /// So many voters run, of so many. That is no majority.
-    TooFewRun(usize, usize),
+    /// No majority can work together.
+    NoMajority(Shortage),
+    /// The voters that have kept their data are no majority.
+    LacksData,
+    /// The node leads, but is paused or reaches no majority.
+    OutOfReach(NodeId),
+    /// The node acts as leader, although another one leads this later term.
+    Replaced(NodeId, NodeId, Term),
+    /// The node acts as leader, although another one is in this later term.
+    Outdated(NodeId, NodeId, Term),
+    /// The link from this node to another is cut.
+    IsCut(NodeId, NodeId),
     /// The last message from this node to another is on its way.
     OnItsWay(NodeId, NodeId),
     /// The last message from this node to another does not arrive.
@@ -157,8 +169,8 @@ pub enum Claim {
     LogEnds(NodeId, LogIndex),
     /// The node has an entry that a leader does not have.
     HasOtherEntry(NodeId, LogIndex, NodeId),
-    /// The leader counts these copies of an entry, of so many voters. That is no majority.
-    LacksCopies(NodeId, LogIndex, Vec<NodeId>, usize),
+    /// The leader counts these copies of an entry. They are too few.
+    LacksCopies(NodeId, LogIndex, Tally),
     /// A majority has the leader's entry, but it is of this earlier term.
     OfEarlierTerm(NodeId, LogIndex, Term),
     /// The node does not know yet that a leader has committed an entry.

@@ -74,7 +74,7 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
     };
     let view = node.view();
     match *topic {
-        Topic::Role(_) | Topic::Leads(_) if view.role == Role::Leader => format!("Why does {id} lead?"),
+        Topic::Role(_) | Topic::Leads(_) if view.role == Role::Leader => format!("Why does {id} lead {}?", view.term),
         Topic::Leads(_) => format!("Why does {id} not lead?"),
         Topic::Role(_) if view.role == Role::Follower => format!("Why is {id} a follower?"),
         Topic::Role(_) if view.role == Role::Candidate => format!("Why is {id} a candidate?"),
@@ -99,13 +99,19 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
         },
         Topic::Item(_, queue, item) if Wanted(queue, item).is_on(node) => format!("Why is item {item} on {id}?"),
         Topic::Item(_, _, item) => format!("Why is item {item} not on {id}?"),
-        Topic::Verdict | Topic::Call(..) => title_without_node(topic, answer),
+        Topic::Cluster | Topic::Verdict | Topic::Call(..) => title_without_node(topic, answer),
     }
 }
 
 fn title_without_node(topic: &Topic, answer: &Claim) -> String {
     match (topic, answer) {
         (_, Claim::Took(_, took, _)) => format!("Why did this call take {}?", milliseconds(*took)),
+        (Topic::Cluster, Claim::NoMajority(_)) => "Why is there no majority?".to_owned(),
+        (Topic::Cluster, Claim::OutOfReach(_)) => "Why is the leader out of reach?".to_owned(),
+        (Topic::Cluster, Claim::NoLeader | Claim::LacksData | Claim::Replaced(..) | Claim::Outdated(..)) => {
+            "Why is there no leader?".to_owned()
+        }
+        (Topic::Cluster, _) => "Why is the cluster in this state?".to_owned(),
         (Topic::Call(..), _) => "Why has this call no answer?".to_owned(),
         (
             Topic::Committed(_, index),

@@ -9,7 +9,8 @@ use ftqueue::{Operation, QueueId};
 use raft_core::{Instant, LogIndex, NodeId};
 
 /// One question of each kind.
-pub const EXAMPLES: [&str; 15] = [
+pub const EXAMPLES: [&str; 16] = [
+    "state of the cluster",
     "role of node 2",
     "node 2 leads",
     "term of node 2",
@@ -32,6 +33,8 @@ const BYTES_MAX: usize = 1_000;
 /// What a question is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Topic {
+    /// The state of the whole cluster, as the headline says it.
+    Cluster,
     /// The role of a node, or that it is down.
     Role(NodeId),
     /// Whether a node leads.
@@ -85,7 +88,7 @@ impl Topic {
             | Topic::NextIndex(node, _)
             | Topic::Item(node, ..) => Some(node),
             Topic::Committed(node, _) => node,
-            Topic::Verdict | Topic::Call(..) => None,
+            Topic::Cluster | Topic::Verdict | Topic::Call(..) => None,
         }
     }
 }
@@ -155,6 +158,7 @@ impl FromStr for Topic {
             Some(LogIndex::ZERO) => return Err("The first entry has the index 1.".to_owned()),
             Some(index) if is_about_commit => Topic::Committed(node().ok(), index),
             Some(index) => Topic::Entry(node()?, index),
+            None if nodes.is_empty() && words.has(&["cluster"]) => Topic::Cluster,
             None if words.has(&["nextindex", "next"]) => Topic::NextIndex(node()?, *nodes.get(1).ok_or_else(unknown)?),
             None if is_about_commit => Topic::CommitIndex(node()?),
             None if words.has(&["vote", "voted", "votes"]) => Topic::Vote(node()?),
@@ -171,6 +175,7 @@ impl FromStr for Topic {
 impl fmt::Display for Topic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Topic::Cluster => f.write_str("state of the cluster"),
             Topic::Role(NodeId(node)) => write!(f, "role of node {node}"),
             Topic::Leads(NodeId(node)) => write!(f, "node {node} leads"),
             Topic::Term(NodeId(node)) => write!(f, "term of node {node}"),

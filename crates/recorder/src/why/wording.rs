@@ -3,7 +3,9 @@
 use std::fmt::{self, Display, Formatter};
 
 use cluster::protocol::{MessageSummary, Reply};
-use raft_core::NodeId;
+use raft_core::{NodeId, Role};
+use story::Headline;
+use story::quorum::Tally;
 use trace::protocol::milliseconds;
 use trace::{NonVoter, timer_ms};
 
@@ -203,17 +205,30 @@ impl Display for Claim {
                     timer_ms(*left)
                 )
             }
-            Claim::LacksVotes(node, votes, voters) => {
-                write!(
-                    f,
-                    "{node} has the support of {votes} of {voters} voters, and needs a majority."
-                )
+            Claim::LacksVotes(node, Role::PreCandidate, Tally { count, needed, all }) => {
+                write!(f, "{node} has {count} of {all} pre-votes, and needs {needed}.")
+            }
+            Claim::LacksVotes(node, _, Tally { count, needed, all }) => {
+                write!(f, "{node} has {count} of {all} votes, and needs {needed}.")
             }
             Claim::Election(claim) => claim.fmt(f),
             Claim::NoLeader => f.write_str("No node leads, and only a leader commits entries."),
-            Claim::TooFewRun(running, voters) => {
-                write!(f, "{running} of {voters} voters run, and that is no majority.")
+            Claim::NoMajority(shortage) => story::Claim::NoMajority(*shortage).fmt(f),
+            Claim::LacksData => f.write_str(&Headline::LacksData.detail()),
+            Claim::OutOfReach(leader) => f.write_str(&Headline::OutOfReach(*leader).detail()),
+            Claim::Replaced(node, leader, term) => {
+                write!(
+                    f,
+                    "{node} still believes that it leads, but {leader} has replaced it in {term}."
+                )
             }
+            Claim::Outdated(node, other, term) => {
+                write!(
+                    f,
+                    "{node} still believes that it leads, but {other} is already in {term}."
+                )
+            }
+            Claim::IsCut(from, to) => write!(f, "The link from {from} to {to} is cut."),
             Claim::OnItsWay(from, to) => write!(f, "A message from {from} to {to} is still on its way."),
             Claim::Lost(from, to) => write!(f, "The last message from {from} to {to} was lost."),
             Claim::Writes(node, index) => write!(f, "{node} is still writing entry {index} to its disk."),
@@ -230,11 +245,10 @@ impl Display for Claim {
                     "The leader, {leader}, does not have the entry {index} of {node}, so it cannot commit it."
                 )
             }
-            Claim::LacksCopies(leader, index, copies, voters) => {
+            Claim::LacksCopies(leader, index, Tally { count, needed, all }) => {
                 write!(
                     f,
-                    "{leader} counts entry {index} on {} of {voters} disks, and needs a majority.",
-                    copies.len()
+                    "{leader} counts entry {index} on {count} of {all} nodes, and needs {needed}."
                 )
             }
             Claim::OfEarlierTerm(leader, index, term) => write!(

@@ -308,7 +308,8 @@ fn an_election_names_a_node_that_got_no_pre_votes() {
     page.act(crate::members::transfer(followers[1].0));
     let said = account(&mut page, 4_900_000);
     assert!(
-        said.contains(&format!("{} asked for pre-votes.", followers[0])) && said.contains("the leader was alive"),
+        said.contains(&format!("{} asked for pre-votes.", followers[0]))
+            && said.contains("it had just heard from the leader"),
         "{said}"
     );
 }

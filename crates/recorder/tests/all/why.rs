@@ -31,6 +31,7 @@ fn with_faults(seed: u64) -> Scenario {
 /// Returns questions about one node of a cluster, with entries and items around the ends of the logs.
 fn topics(truth: &Truth, id: NodeId, at: Instant) -> Vec<Topic> {
     let mut topics = vec![
+        Topic::Cluster,
         Topic::Role(id),
         Topic::Leads(id),
         Topic::Term(id),
@@ -282,7 +283,7 @@ fn what_does_not_happen_leads_to_the_faults_in_its_way() {
     ];
     let links = chain(&page.recording, &format!("entry {last} is not committed"), shown.at);
     assert!(
-        matches!(&links[0].claim, Claim::LacksCopies(_, _, copies, 5) if copies.len() == 2),
+        matches!(&links[0].claim, Claim::LacksCopies(_, _, tally) if (tally.count, tally.all) == (2, 5)),
         "{links:?}"
     );
     let found: Vec<_> = links[1..4].iter().map(|link| (link.claim.clone(), link.at.0)).collect();
@@ -300,6 +301,35 @@ fn what_does_not_happen_leads_to_the_faults_in_its_way() {
         kinds(&chain(&page.recording, &format!("role of {}", others[0]), shown.at))[0],
         "Follows"
     );
+}
+
+#[test]
+fn a_paused_node_is_missing_from_the_majority_as_in_the_headline() {
+    let (mut page, leader) = quiet_cluster();
+    let others: Vec<NodeId> = members(5).into_iter().filter(|id| *id != leader).collect();
+    page.act(UserAction::Crash(leader));
+    page.act(UserAction::Crash(others[0]));
+    page.act(UserAction::SetPaused(others[1], true));
+    let at = page.look(1_600_000).at;
+    let links = chain(&page.recording, "state of the cluster", at);
+    assert!(links[0].to_string().starts_with("2 of 5 is no majority."), "{links:?}");
+    for fault in [
+        Claim::Crashed(leader),
+        Claim::Crashed(others[0]),
+        Claim::Paused(others[1]),
+    ] {
+        assert!(links.iter().any(|link| link.claim == fault), "{links:?}");
+    }
+}
+
+#[test]
+fn a_paused_leader_is_out_of_reach_and_then_replaced() {
+    let (mut page, old) = quiet_cluster();
+    page.act(UserAction::SetPaused(old, true));
+    let links = chain(&page.recording, "state of the cluster", Instant(1_510_000));
+    assert_eq!(kinds(&links), ["OutOfReach", "Paused"]);
+    let links = chain(&page.recording, &format!("{old} leads"), Instant(3_400_000));
+    assert_eq!(kinds(&links)[..3], ["Replaced", "Paused", "Won"]);
 }
 
 #[test]

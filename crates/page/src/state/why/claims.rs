@@ -3,20 +3,17 @@
 use std::fmt::{self, Display, Formatter};
 
 use raft_core::{CommitHold, LogIndex, NodeId, Term};
-
-use crate::state::quorum::Tally;
+use story::{Claim, Shortage};
 
 /// A title or a reason. A reason is about the entry that its title names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CommitClaim {
     /// No leader has a majority that would take new entries.
     NoLeader,
-    /// Fewer voters run than a majority.
-    TooFewRun(Tally),
+    /// No majority can work together.
+    NoMajority(Shortage),
     /// A majority runs only together with nodes that have lost their disks.
     TooFewWithData,
-    /// No node reaches a majority of working nodes.
-    NoneReachesMajority,
     /// The next leader needs a majority of votes.
     NeedsVotes,
     /// This server process leads, and the page does not observe it.
@@ -103,15 +100,9 @@ impl Display for CommitClaim {
         use CommitClaim as C;
         match self {
             C::NoLeader => f.write_str("No leader, so no new write is committed."),
-            C::TooFewRun(Tally { count, needed, all }) => write!(
-                f,
-                "Only {count} of {all} nodes run, and a leader needs the votes of {needed}. Pushes wait in the console."
-            ),
+            C::NoMajority(shortage) => Claim::NoMajority(*shortage).fmt(f),
             C::TooFewWithData => f.write_str(
                 "Too few voters run with their data. The nodes that have lost their disks vote again only after a leader has admitted them.",
-            ),
-            C::NoneReachesMajority => f.write_str(
-                "A leader needs the votes of a majority, but no node can reach one. Pushes wait in the console.",
             ),
             C::NeedsVotes => f.write_str("The next leader needs the votes of a majority first."),
             C::Unobserved(leader) => write!(f, "{leader} leads, and this page does not observe it."),

@@ -12,6 +12,7 @@ use page::state::election::{self, VoteClaim};
 use page::state::entry::{self, EntryClaim};
 use page::state::no_queues::{NoQueues, no_queues};
 use page::state::quorum::Tally;
+use page::state::story::Shortage;
 use page::state::why::{CommitClaim, Copy, why};
 use raft_core::{Configuration, Instant, LogIndex, NodeId, Role, Term};
 
@@ -436,14 +437,15 @@ impl<'a> Oracle<'a> {
         Some(match claim {
             CommitClaim::NeedsVotes | CommitClaim::TransferAdvice | CommitClaim::SelectOne => true,
             CommitClaim::NoLeader => truth.leaders().all(|(id, _)| !truth.has_followers(id)),
-            CommitClaim::TooFewRun(tally) => {
-                let counts = |voters: &Vec<NodeId>| is_count(truth, *tally, voters, |id| truth.runs(id));
+            &CommitClaim::NoMajority(Shortage::TooFew { count, needed, all }) => {
+                let tally = Tally { count, needed, all };
+                let counts = |voters: &Vec<NodeId>| is_count(truth, tally, voters, |id| truth.works(id));
                 tally.count < tally.needed && voter_sets(configuration).iter().any(counts)
             }
             CommitClaim::TooFewWithData => {
                 truth.is_quorum(configuration, |id| truth.runs(id)) && !truth.is_quorum(configuration, has_data)
             }
-            CommitClaim::NoneReachesMajority => !self.any_reaches_majority(),
+            CommitClaim::NoMajority(Shortage::Apart) => !self.any_reaches_majority(),
             CommitClaim::Unobserved(id) => !truth.ids.contains(id),
             CommitClaim::BothMajorities => leader.map_or(configuration, |it| &it.status.configuration).is_joint,
             CommitClaim::AllCommitted(last) => {

@@ -287,7 +287,7 @@ impl Chain<'_> {
                 self.add(at, Claim::ConfirmsRead(leader.view().id));
                 self.unheard_voters(&leader, at);
             }
-            _ if self.index(at).leader(at).is_none() => self.no_leader(at),
+            _ if self.cluster(at).leader().is_none() => self.no_leader(at),
             _ if attempts.is_empty() => self.add(at, Claim::ReachedNobody),
             _ => self.lasting_faults(at),
         }

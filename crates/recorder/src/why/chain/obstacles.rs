@@ -1,8 +1,13 @@
 //! Explains why something is *not* so: what is in the way at an instant, and the fault behind that.
+//!
+//! The [diagnosis] of the story says what is in the way. This module finds out since when.
 
 use cluster::node::Node;
 use cluster::protocol::Arriving;
-use raft_core::{Event, Instant, LeadershipEvent, LogIndex, NodeId, Role};
+use raft_core::{Event, Instant, LeadershipEvent, LogIndex, NodeId, Role, Standing};
+use story::diagnosis::{self, Obstacle};
+use story::quorum::Threshold;
+use story::{Headline, Shortage, headline};
 use timeline::{Flight, FlightEnd};
 use trace::Membership;
 
@@ -15,12 +20,57 @@ use crate::why::claim::{Claim, Link, Message};
 const FAULTS_MAX: usize = 3;
 
 impl Chain<'_> {
+    /// Explains the headline of the page.
+    pub(super) fn headline(&mut self, at: Instant) {
+        match headline(&self.cluster(at)) {
+            Headline::Leads { leader, .. } => self.role(leader, at),
+            Headline::OutOfReach(leader) => self.out_of_reach(leader, at),
+            Headline::Election(candidate) => {
+                self.no_leader(at);
+                self.role(candidate, at);
+            }
+            _ => self.no_leader(at),
+        }
+    }
+
+    /// Explains the role of a node. Of an outdated leader, it first says what that node does not know.
+    pub(super) fn present_role(&mut self, id: NodeId, at: Instant) {
+        if self.node(id, at).is_some_and(|node| node.view().role == Role::Leader) {
+            self.outdated(id, at);
+        }
+        self.role(id, at);
+    }
+
+    /// Adds why a leader has not heard of a later term. Reports whether there is such a term.
+    fn outdated(&mut self, id: NodeId, at: Instant) -> bool {
+        let cluster = self.cluster(at);
+        let Some(later) = cluster.node(id).and_then(|node| diagnosis::outdated_by(&cluster, node)) else {
+            return false;
+        };
+        let claim = match later.role() {
+            Some(Role::Leader) => Claim::Replaced(id, later.id, later.term()),
+            _ => Claim::Outdated(id, later.id, later.term()),
+        };
+        self.add(at, claim);
+        self.obstacle(later.id, id, at);
+        true
+    }
+
+    /// Explains why a leader reaches no majority.
+    fn out_of_reach(&mut self, id: NodeId, at: Instant) {
+        self.add(at, Claim::OutOfReach(id));
+        let cluster = self.cluster(at);
+        for member in cluster.members_only().filter(|member| member.id != id) {
+            self.fault_between(id, member.id, at);
+        }
+    }
+
     /// Explains why a node leads, or why it does not.
     pub(super) fn leadership(&mut self, id: NodeId, at: Instant) {
         let Some(node) = self.running(id, at) else { return };
         let view = node.view();
         if view.role == Role::Leader {
-            return self.victory(id, view.term, at);
+            return self.present_role(id, at);
         }
         if let Some(non_voter) = Membership::of(&node).non_voter(view.role) {
             self.add(at, Claim::IsNoVoter(id, non_voter));
@@ -29,7 +79,7 @@ impl Chain<'_> {
             }
             return;
         }
-        if self.pause(&node, at) {
+        if self.fault(self.cluster(at).node(id).and_then(diagnosis::halt), at) {
             return;
         }
         match (view.role, view.leader) {
@@ -73,7 +123,8 @@ impl Chain<'_> {
     fn missing_votes(&mut self, node: &Node, at: Instant) {
         let (view, voters) = (node.view(), Membership::of(node).voters);
         let id = view.id;
-        self.add(at, Claim::LacksVotes(id, view.votes.len(), voters.len()));
+        let votes = Threshold::of(node.rules()).count(view.configuration, &|voter| view.votes.contains(&voter));
+        self.add(at, Claim::LacksVotes(id, view.role, votes.weakest()));
         let refusal = |event: &Event| match *event {
             Event::VoteRefused { candidate, reason, .. }
             | Event::Leadership(LeadershipEvent::PreVoteAnswered {
@@ -174,7 +225,9 @@ impl Chain<'_> {
             (has_acknowledged && !rejoins()) || (voter == id && view.durable_index >= index)
         };
         let copies_of = |index| -> Vec<NodeId> { voters.iter().copied().filter(|it| counts(*it, index)).collect() };
-        let is_majority = |copies: &[NodeId]| view.configuration.is_majority(|voter| copies.contains(&voter));
+        let threshold = Threshold::of(leader.rules());
+        let tally = |copies: &[NodeId]| (threshold.count(view.configuration, &|it| copies.contains(&it))).weakest();
+        let is_majority = |copies: &[NodeId]| tally(copies).is_enough();
         let term = view.entry(index).map_or(view.term, |entry| entry.term);
         let is_held = term < view.term && is_majority(&copies_of(index));
         // An entry of an earlier term waits for the leader's first own one.
@@ -189,7 +242,7 @@ impl Chain<'_> {
         let Some((awaited, copies)) = awaited.filter(|(_, copies)| !is_majority(copies)) else {
             return self.origin_in(leader, index, at);
         };
-        self.add(at, Claim::LacksCopies(id, awaited, copies.clone(), voters.len()));
+        self.add(at, Claim::LacksCopies(id, awaited, tally(&copies)));
         let term = view.entry(awaited).map_or(view.term, |entry| entry.term);
         for voter in voters.iter().copied().filter(|voter| !copies.contains(voter)) {
             match self.node(voter, at) {
@@ -205,23 +258,45 @@ impl Chain<'_> {
         self.origin_in(leader, awaited, at);
     }
 
-    /// Explains why no node leads.
+    /// Explains why no leader can commit entries.
     pub(super) fn no_leader(&mut self, at: Instant) {
-        self.add(at, Claim::NoLeader);
-        let running: Vec<Node> = self
-            .members(at)
-            .into_iter()
-            .filter_map(|id| self.node(id, at))
-            .collect();
-        let runs = |id: NodeId| running.iter().any(|node| node.view().id == id);
-        let newest = running.iter().max_by_key(|node| node.view().configuration_index);
-        if newest.is_some_and(|node| node.view().configuration.is_majority(runs)) {
-            return self.end_of_last_leader(at);
+        let cluster = self.cluster(at);
+        let shortage = diagnosis::shortage(&cluster);
+        let lacks_data = diagnosis::lacks_data(&cluster);
+        match shortage {
+            Some(shortage) => self.add(at, Claim::NoMajority(shortage)),
+            None if lacks_data => self.add(at, Claim::LacksData),
+            None => {}
         }
-        let voters = newest.map_or_else(|| self.members(at), |node| Membership::of(node).voters);
-        let down: Vec<NodeId> = voters.iter().copied().filter(|id| !runs(*id)).collect();
-        self.add(at, Claim::TooFewRun(voters.len() - down.len(), voters.len()));
-        down.into_iter().for_each(|id| self.crash(id, at));
+        let leaders = || cluster.nodes().filter(|node| node.role() == Some(Role::Leader));
+        if leaders().next().is_none() {
+            self.add(at, Claim::NoLeader);
+        }
+        if shortage.is_some() || lacks_data {
+            return self.absent_voters(shortage == Some(Shortage::Apart), at);
+        }
+        for leader in leaders() {
+            if !self.outdated(leader.id, at) && !diagnosis::reaches_majority(&cluster, leader) {
+                self.out_of_reach(leader.id, at);
+            }
+        }
+        self.end_of_last_leader(at);
+    }
+
+    /// Adds why each voter that cannot take part cannot. If the others `are_apart`, adds the cuts between them.
+    fn absent_voters(&mut self, are_apart: bool, at: Instant) {
+        let cluster = self.cluster(at);
+        let voters = || cluster.members_only().filter(|node| node.standing == Standing::Voter);
+        for voter in voters() {
+            if !self.fault(diagnosis::halt(voter), at) && voter.is_rejoining() {
+                self.add(at, Claim::IsNoVoter(voter.id, trace::NonVoter::Rejoining));
+            }
+        }
+        for one in voters().filter(|_| are_apart) {
+            for other in voters().filter(|other| other.id > one.id) {
+                self.fault_between(one.id, other.id, at);
+            }
+        }
     }
 
     /// Returns the node that was last elected up to an instant, and when it stopped leading, if it has by then.
@@ -232,7 +307,7 @@ impl Chain<'_> {
     }
 
     /// Explains why the last leader before an instant stopped leading.
-    pub(super) fn end_of_last_leader(&mut self, at: Instant) {
+    fn end_of_last_leader(&mut self, at: Instant) {
         if let Some((leader, Some(ended))) = self.last_leader(at) {
             self.role(leader, ended);
         }
@@ -268,19 +343,26 @@ impl Chain<'_> {
 
     /// Adds the crash, pause or cut that keeps two nodes from talking. Returns whether there is one.
     fn fault_between(&mut self, one: NodeId, other: NodeId, at: Instant) -> bool {
-        self.fault_on_the_way(one, other, at) || self.cut(other, one, at)
+        self.fault(diagnosis::obstacle_between(&self.cluster(at), one, other), at)
     }
 
-    /// Does the same for one direction.
+    /// Adds the crash, pause or cut that keeps the messages of one node from another. Returns whether there is one.
     fn fault_on_the_way(&mut self, from: NodeId, to: NodeId, at: Instant) -> bool {
-        let stands_still = [to, from].into_iter().any(|id| match self.node(id, at) {
-            Some(node) => self.pause(&node, at),
-            None => {
-                self.crash(id, at);
-                true
+        self.fault(diagnosis::obstacle(&self.cluster(at), from, to), at)
+    }
+
+    /// Adds when an obstacle began, if there is one. Returns whether there is one.
+    pub(super) fn fault(&mut self, obstacle: Option<Obstacle>, at: Instant) -> bool {
+        match obstacle {
+            Some(Obstacle::Down(id)) => self.crash(id, at),
+            Some(Obstacle::Stalls(id)) => {
+                let since = self.fault_since(id, at, Node::is_paused);
+                self.add(since.unwrap_or(at), Claim::Paused(id));
             }
-        });
-        stands_still || self.cut(from, to, at)
+            Some(Obstacle::Cut(from, to)) => self.cut(from, to, at),
+            None => {}
+        }
+        obstacle.is_some()
     }
 
     /// Adds when a node that is down has stopped.
@@ -291,27 +373,21 @@ impl Chain<'_> {
         self.add(stopped, Claim::Crashed(id));
     }
 
-    fn pause(&mut self, node: &Node, at: Instant) -> bool {
-        let id = node.view().id;
-        if node.is_paused() {
-            // The fault is the floor, because a node can be paused many times.
-            let floor = self.index(at).faults_at(at).map(|fault| fault.from).min().unwrap_or(at);
-            let since = self.past(id).since(at, floor, Node::is_paused);
-            self.add(since.map_or(at, |since| since.at()), Claim::Paused(id));
-        }
-        node.is_paused()
+    /// Returns since when a fault shows in the state of a node, if it shows there at an instant.
+    fn fault_since(&self, id: NodeId, at: Instant, shows: impl Fn(&Node) -> bool) -> Option<Instant> {
+        self.node(id, at).filter(&shows)?;
+        // The oldest lasting fault is the floor, because a node can have the same fault many times.
+        let floor = self.index(at).faults_at(at).map(|fault| fault.from).min().unwrap_or(at);
+        Some(self.past(id).since(at, floor, shows)?.at())
     }
 
-    /// Adds when a link was cut, if its sender simulates that. In a scenario, only the fate of a message shows a cut.
-    fn cut(&mut self, from: NodeId, to: NodeId, at: Instant) -> bool {
-        let is_cut = |node: &Node| node.links().any(|(peer, link)| peer == to && link.cut);
-        if !self.node(from, at).is_some_and(|node| is_cut(&node)) {
-            return false;
+    /// Adds when a link was cut. The nodes of a scenario do not know that, so its lasting faults stand for the cause.
+    fn cut(&mut self, from: NodeId, to: NodeId, at: Instant) {
+        if let Some(since) = self.fault_since(from, at, |node| node.cut_outbound().contains(&to)) {
+            return self.add(since, Claim::LinkCut(from, to));
         }
-        let floor = self.index(at).faults_at(at).map(|fault| fault.from).min().unwrap_or(at);
-        let since = self.past(from).since(at, floor, is_cut);
-        self.add(since.map_or(at, |since| since.at()), Claim::LinkCut(from, to));
-        true
+        self.add(at, Claim::IsCut(from, to));
+        self.lasting_faults(at);
     }
 
     /// Adds what has become of the last message from one node to another, unless it has arrived.

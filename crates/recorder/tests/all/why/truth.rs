@@ -1,4 +1,5 @@
-//! The true nodes and events of a simulation, which confirm or refute a claim. Nothing here comes from the recorder.
+//! The true nodes and events of a simulation, which confirm or refute a claim. Only the cuts of a scenario come from
+//! the recorder.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,15 +7,19 @@ use cluster::node::Node;
 use cluster::protocol::{MessageSummary, NodeEvent};
 use ftqueue::{Command, Operation, QueueId};
 use raft_core::{Instant, LogIndex, NodeId, Payload, Role, Standing};
+use recorder::ScenarioCuts;
 use recorder::claims::ElectionClaim;
 use recorder::why::{Claim, Link, Message};
 use sim::{Scenario, World};
+use story::Shortage;
+use story::quorum::Tally;
 use trace::{NonVoter, RunEvent, RunEventKind};
 
 pub(super) struct Truth {
     /// The running nodes at some instants.
     clusters: BTreeMap<Instant, Vec<Node>>,
     events: Vec<RunEvent>,
+    cuts: ScenarioCuts,
 }
 
 fn before(at: Instant) -> Instant {
@@ -45,7 +50,35 @@ fn progress(node: &Node, follower: NodeId) -> Option<(LogIndex, LogIndex)> {
     Some((progress.next_index, progress.match_index))
 }
 
+/// Returns the sets of voters of which a node needs a majority.
+fn voter_sets(node: &Node) -> Vec<Vec<NodeId>> {
+    let members = node.view().configuration;
+    let new = members.is_joint.then(|| members.next_voters().collect());
+    [members.voters().collect()].into_iter().chain(new).collect()
+}
+
+/// Reports whether a tally counts one of these sets of a node.
+fn is_count(node: &Node, tally: Tally, has: impl Fn(NodeId) -> bool) -> bool {
+    voter_sets(node).iter().any(|voters| {
+        let count = voters.iter().filter(|id| has(**id)).count();
+        (tally.count, tally.needed, tally.all) == (count, voters.len() / 2 + 1, voters.len())
+    })
+}
+
 impl Truth {
+    /// Reports whether a node runs, is not paused, and has its data.
+    fn takes_part(&self, id: NodeId, at: Instant) -> bool {
+        (self.node(id, at)).is_some_and(|node| !node.is_paused() && !node.view().is_rejoining)
+    }
+
+    /// Reports whether a node exchanges messages with a majority of the voters that it knows.
+    fn reaches_majority(&self, node: &Node, at: Instant) -> bool {
+        let id = node.view().id;
+        let sends = |from, to| !self.cuts.cut_from(from, at).contains(&to);
+        let is_reached = |other| self.takes_part(other, at) && sends(id, other) && sends(other, id);
+        !node.is_paused() && node.view().configuration.is_majority(is_reached)
+    }
+
     /// Runs a scenario, and keeps its nodes at these instants and just before them.
     pub(super) fn of(scenario: &Scenario, instants: impl Iterator<Item = Instant>) -> Truth {
         let mut world = World::new(scenario).unwrap();
@@ -59,8 +92,10 @@ impl Truth {
         });
         let (clusters, mut events) = (clusters.collect(), Vec::new());
         sim::run_observed(scenario, |_| true, |event| events.push(event));
+        let mut cuts = ScenarioCuts::new(scenario);
+        events.iter().for_each(|event| cuts.note(scenario, event));
         events.sort_by_key(|event| event.at);
-        Truth { clusters, events }
+        Truth { clusters, events, cuts }
     }
 
     pub(super) fn nodes(&self, at: Instant) -> impl Iterator<Item = &Node> {
@@ -289,12 +324,32 @@ impl Truth {
             Claim::WaitsForTimer(id, left) => is(id, &|node| {
                 node.view().leader.is_none() && node.view().deadline.since(at) == *left
             }),
-            Claim::LacksVotes(id, votes, all) => is(id, &|node| {
-                !leads(node) && (node.view().votes.len(), voters(node)) == (*votes, *all)
+            Claim::LacksVotes(id, role, tally) => is(id, &|node| {
+                let view = node.view();
+                !leads(node) && view.role == *role && is_count(node, *tally, |voter| view.votes.contains(&voter))
             }),
             Claim::Election(ElectionClaim::Refused(_, candidate, _)) if link.message.is_some() => is_from(candidate),
             Claim::NoLeader => !self.nodes(at).any(leads),
-            Claim::TooFewRun(running, _) => self.nodes(at).count() >= *running && !self.nodes(at).any(leads),
+            // The members can be known only to a node that is down.
+            &Claim::NoMajority(Shortage::TooFew { count, needed, all }) => {
+                let taking_part = self.nodes(at).filter(|node| self.takes_part(node.view().id, at));
+                count < needed && needed == all / 2 + 1 && taking_part.count() >= count
+            }
+            Claim::NoMajority(Shortage::Apart) => {
+                let newest = self.nodes(at).map(|node| node.view().configuration_index).max();
+                let mut informed = self.nodes(at).filter(|node| Some(node.view().configuration_index) == newest);
+                !informed.any(|node| voter_sets(node)[0].contains(&node.view().id) && self.reaches_majority(node, at))
+            }
+            Claim::LacksData => self.nodes(at).any(|node| {
+                !node.view().configuration.is_majority(|id| self.takes_part(id, at))
+            }),
+            Claim::OutOfReach(id) => is(id, &|node| leads(node) && !self.reaches_majority(node, at)),
+            Claim::Replaced(id, other, term) | Claim::Outdated(id, other, term) => {
+                is(id, &|node| leads(node) && node.view().term < *term)
+                    && is_or_down(other, &|node| node.view().term == *term)
+                    && is(other, &leads) == matches!(link.claim, Claim::Replaced(..))
+            }
+            Claim::IsCut(from, to) => self.cuts.cut_from(*from, at).contains(to),
             Claim::OnItsWay(from, _) | Claim::Lost(from, _) => is_from(from),
             Claim::Writes(id, index) => is(id, &|node| {
                 (node.view().durable_index.next()..=node.view().last_index()).contains(index)
@@ -307,13 +362,14 @@ impl Truth {
                 is(leader, &leads) && (term(id).is_none() || term(id) != term(leader))
             }
             Claim::LogEnds(id, last) => is_or_down(id, &|node| node.view().last_index() == *last),
-            Claim::LacksCopies(id, index, copies, all) => {
-                is(id, &|node| {
-                    leads(node) && node.view().commit_index < *index && voters(node) == *all
-                }) && is(id, &|node| {
-                    !node.view().configuration.is_majority(|voter| copies.contains(&voter))
-                })
-            }
+            Claim::LacksCopies(id, index, tally) => is(id, &|node| {
+                let has_it = |voter: NodeId| match progress(node, voter) {
+                    _ if voter == *id => node.view().durable_index >= *index,
+                    Some((_, matched)) => matched >= *index && !is(&voter, &|it| it.view().is_rejoining),
+                    None => false,
+                };
+                leads(node) && node.view().commit_index < *index && !tally.is_enough() && is_count(node, *tally, has_it)
+            }),
             Claim::OfEarlierTerm(id, index, term) => is(id, &|node| {
                 node.view().term > *term && node.view().entry(*index).is_some_and(|entry| entry.term == *term)
             }),
