@@ -74,6 +74,8 @@ pub(crate) struct Run {
     pub(crate) notes: BTreeMap<Instant, String>,
     /// The verdict of the simulated world in which a scenario ran. Such a run is not checked a second time.
     pub(crate) judged_elsewhere: Option<Verdict>,
+    /// The node on which that world has found a violation, if it was a single one.
+    pub(crate) violator: Option<NodeId>,
     /// The scenario, if the run comes from a `.ftq` file of the simulator.
     pub(crate) scenario: Option<Scenario>,
     /// The links that this scenario has cut.
@@ -149,6 +151,7 @@ impl Run {
             requests: Vec::new(),
             notes: BTreeMap::new(),
             judged_elsewhere: None,
+            violator: None,
             scenario: None,
             scenario_cuts: None,
             preventing: None,
@@ -235,6 +238,7 @@ impl Run {
             },
         )
         .await;
+        run.violator = outcome.violation.as_ref().and_then(|violation| violation.node);
         let tape = &run.checked_run.tape;
         let nodes = tape.members().filter_map(|id| tape.node(id));
         run.judged_elsewhere = Some(Verdict {

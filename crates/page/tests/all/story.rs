@@ -29,7 +29,7 @@ use stage::{Sight, Stage, isolation, kind, repair, split, start_all};
 const SECONDS: u32 = 6;
 
 /// The kinds of claims that the seeds cannot reach. Other tests here have them.
-const NOT_DRAWN: [&str; 3] = ["Redirects", "Retried", "Unseen"];
+const NOT_DRAWN: [&str; 4] = ["Redirects", "Retried", "Unseen", "Violated"];
 /// No text may have one of these.
 const BANNED: [&str; 10] = [
     "trial",

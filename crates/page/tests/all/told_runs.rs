@@ -1,13 +1,16 @@
 //! The stories that the recorder tells of other runs, held against the instants that it shows.
 
+use std::collections::BTreeSet;
+
 use cluster::codec;
 use page::state::cluster::Cluster;
 use page::state::lanes::Lanes;
-use page::state::story::{Claim, Deed, Episode, SENTENCES_MAX, Story, ToldRun};
-use raft_core::{Instant, NodeId, Role};
+use page::state::story::{Claim, Deed, Episode, SENTENCES_MAX, Sentence, Story, ToldRun};
+use raft_core::{Instant, NodeId, Role, Rule, Rules};
 use sim::{Scenario, ScenarioOptions};
 use trace::protocol::{LearnRequest, LessonFile, LogsRun, Question, Request, ToRecorder};
-use trace::{SimulatedFault, UserAction};
+use trace::{Guarantee, SimulatedFault, UserAction};
+use translation::{Catalogue, Translator};
 
 use crate::tab::{LIVE_NODES, Tab, live_run};
 
@@ -237,11 +240,63 @@ fn a_failure_is_told_up_to_its_violation() {
         let mut tab = tab();
         open_released(&mut tab, name);
         let told = checked_story(&mut tab);
-        let violated = tab.panel.verdict.violation.as_ref().unwrap().at;
+        let violation = tab.panel.verdict.violation.as_ref().unwrap();
+        let violated = violation.at;
         let last = told.episodes.last().unwrap();
         assert_eq!((told.until, last.began), (violated, violated));
         assert_eq!(last.heading, "A guarantee is violated");
         assert!(told.episodes.len() > 1);
+        let [Sentence { claim, .. }] = &last.sentences[..] else {
+            panic!("{last:?}")
+        };
+        assert!(matches!(claim, Claim::Violated { guarantee, .. } if *guarantee == violation.guarantee));
+    }
+}
+
+#[test]
+fn a_violation_names_its_guarantee_and_its_nodes_in_few_words_of_each_language() {
+    let german = Translator::new(Catalogue::parse(include_str!("../../../../www/texts/de/page.txt")).unwrap());
+    let mut forms = BTreeSet::new();
+    for first_seed in [0, 100, 200] {
+        let failing = (first_seed..first_seed + 100).find_map(|seed| {
+            let options = ScenarioOptions {
+                nodes: Some(3),
+                seconds: Some(3),
+                ..ScenarioOptions::default()
+            };
+            let mut scenario = Scenario::drawn(seed, options);
+            scenario.settings.rules = Rules::without(Rule::FullMajority);
+            Some((sim::run(&scenario, |_| true).violation?, scenario))
+        });
+        let ((violation, scenario), mut tab) = (failing.unwrap(), tab());
+        open(&mut tab, &scenario);
+        let told: ToldRun = codec::decode(&tab.story.take().unwrap()).unwrap();
+        let claim = &told.episodes.last().unwrap().sentences[0].claim;
+        let Claim::Violated { guarantee, node, rival } = *claim else {
+            panic!("{claim:?}")
+        };
+        assert_eq!(guarantee, violation.guarantee);
+        assert!(violation.node.is_none() || node == violation.node, "{violation}");
+        assert_eq!(rival.is_some(), guarantee == Guarantee::ElectionSafety, "{violation}");
+        forms.insert(claim.to_string());
+    }
+    let nodes = [(None, None), (Some(ONE), None), (Some(ONE), Some(NodeId(2)))];
+    let guarantees = [
+        Guarantee::NoVoteForAWorseLog,
+        Guarantee::NoVoteForAWorseLog,
+        Guarantee::ElectionSafety,
+    ];
+    for ((node, rival), guarantee) in nodes.into_iter().zip(guarantees) {
+        let claim = Claim::Violated { guarantee, node, rival };
+        assert_eq!(claim.actor(), node);
+        forms.insert(claim.to_string());
+    }
+    for english in forms {
+        let translation = german.translate(&english);
+        assert!(translation.is_complete, "{english}");
+        for text in [&english, &translation.text] {
+            assert!(text.split(' ').count() <= 16, "{text}");
+        }
     }
 }
 

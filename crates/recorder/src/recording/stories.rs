@@ -7,7 +7,8 @@ use std::rc::{Rc, Weak};
 
 use cluster::codec;
 use raft_core::{Duration, Instant};
-use story::{Narrator, ToldRun};
+use story::{Claim, Narrator, ToldRun};
+use trace::Guarantee;
 use trace::protocol::{FromRecorder, LIVE, RunId};
 
 use self::replay::Replay;
@@ -183,7 +184,7 @@ impl Recording {
             }
         }
         let node_count = run.checked_run.tape.members().map(|id| id.0).max();
-        let (mut episodes, lanes) = narrator.finish(subject.is_violated);
+        let (mut episodes, lanes) = narrator.finish(violation_of(run).filter(|_| subject.is_violated));
         episodes.drain(..episodes.len().saturating_sub(EPISODES_MAX));
         self.out.push(FromRecorder::Story(codec::encode(&ToldRun {
             run: subject.run,
@@ -194,4 +195,20 @@ impl Recording {
             lanes,
         })));
     }
+}
+
+/// Returns the claim about the first violation of a run.
+fn violation_of(run: &Run) -> Option<Claim> {
+    let violation = run.first_violation()?;
+    let guarantee = violation.guarantee;
+    let leaders = (run.event_index.two_leaders(violation.at)).filter(|_| guarantee == Guarantee::ElectionSafety);
+    let violator = || {
+        run.violator
+            .or_else(|| run.checked_run.report().violations.first()?.node)
+    };
+    Some(Claim::Violated {
+        guarantee,
+        node: leaders.map(|(.., second)| second).or_else(violator),
+        rival: leaders.map(|(_, first, _)| first),
+    })
 }

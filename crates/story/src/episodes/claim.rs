@@ -4,6 +4,7 @@ use cluster::client::Failure;
 use ftqueue::{Answer, Operation, QueueId, Write};
 use raft_core::{LogIndex, NodeId, Standing, Term};
 use serde::{Deserialize, Serialize};
+use trace::Guarantee;
 
 use crate::diagnosis::Shortage;
 
@@ -225,6 +226,13 @@ pub enum Claim {
     Lags { node: NodeId, leader: NodeId },
     /// The cluster has voters that the page does not observe.
     Unseen,
+    /// The checkers have found the run's first violation, on this node if it was a single one. With a `rival`, that
+    /// node has won the same term before. Only the story of a recorded run has this claim.
+    Violated {
+        guarantee: Guarantee,
+        node: Option<NodeId>,
+        rival: Option<NodeId>,
+    },
 }
 
 impl Claim {
@@ -269,6 +277,7 @@ impl Claim {
             | C::Disturbed { node, .. }
             | C::Lost { leader: node, .. }
             | C::Lags { node, .. } => Some(*node),
+            C::Violated { node, .. } => *node,
             C::Links { .. }
             | C::Committed { .. }
             | C::Done { .. }

@@ -13,7 +13,7 @@ use trace::ClientEvent;
 use trace::tape::Tape;
 
 use self::callers::Callers;
-use super::{Deed, Episode, Story};
+use super::{Claim, Deed, Episode, Story};
 use crate::cluster::Cluster;
 use crate::lanes::Lanes;
 
@@ -175,12 +175,12 @@ impl Narrator {
         self.story.is_open()
     }
 
-    /// Ends at the last instant, at which a guarantee may be violated. Returns the episodes and the lanes.
-    pub fn finish(mut self, is_violated: bool) -> (Vec<Episode>, Lanes) {
+    /// Ends at the last instant, with a [`Claim::Violated`] if there is one. Returns the episodes and the lanes.
+    pub fn finish(mut self, violation: Option<Claim>) -> (Vec<Episode>, Lanes) {
         self.gesture_at = None;
         self.update();
         self.sum_up_calls(true);
-        let episodes = self.story.into_episodes(self.now, is_violated, &self.cluster);
+        let episodes = self.story.into_episodes(self.now, violation, &self.cluster);
         (episodes, self.lanes)
     }
 

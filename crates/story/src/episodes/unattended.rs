@@ -60,10 +60,11 @@ impl Story {
     }
 
     /// Ends the story with its run, and returns its episodes.
-    pub(super) fn into_episodes(mut self, at: Instant, is_violated: bool, cluster: &Cluster) -> Vec<Episode> {
+    pub(super) fn into_episodes(mut self, at: Instant, violation: Option<Claim>, cluster: &Cluster) -> Vec<Episode> {
         self.advance(at, cluster, true);
-        if is_violated {
+        if let Some(claim) = violation {
             self.add_closed(at, "violation", "A guarantee is violated");
+            self.add_sentence(at, cluster.term(), claim);
         }
         self.episodes
     }

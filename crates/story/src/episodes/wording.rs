@@ -275,6 +275,16 @@ fn text(claim: &Claim) -> String {
         C::NoLeaderYet => "No leader has got to work yet. The cluster keeps trying.".to_owned(),
         C::Lags { node, leader } => format!("{node} has not caught up with {leader} yet."),
         C::Unseen => "This page does not see all nodes, so it cannot tell the rest.".to_owned(),
+        C::Violated { guarantee, node, rival } => {
+            let guarantee = guarantee.name();
+            match (node, rival) {
+                (Some(node), Some(rival)) => {
+                    format!("{node} wins a term that {rival} has won. That violates {guarantee}.")
+                }
+                (Some(node), None) => format!("On {node}, the run violates the guarantee {guarantee}."),
+                (None, _) => format!("The run violates the guarantee {guarantee}."),
+            }
+        }
     }
 }
 

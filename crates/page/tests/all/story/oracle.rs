@@ -337,6 +337,8 @@ impl Oracle<'_> {
                         (node.term, node.leader) != (own.term, Some(*leader)) || node.is_rejoining || node.last_applied < own.commit_index
                     })
             }),
+            // Only a recorded run has it. `told_runs` holds it against the checkers.
+            C::Violated { .. } => false,
             C::Unseen => self.by_members(|members| members.voters().any(|id| id.0 > self.observed)),
         }
     }
