@@ -4,6 +4,7 @@
 //! run from its file. A branch gets them from a simulated [`World`] that continues from an instant of another run. A scenario gets them from a
 //! world, too, which has its own checkers.
 
+mod authors;
 mod events;
 mod external_event;
 mod in_progress;
@@ -57,6 +58,8 @@ pub(crate) struct Run {
     pub(crate) is_own: bool,
     /// Whether a person has acted in it during this visit.
     pub(crate) is_acted_on: bool,
+    /// The number of its first actions that no person has made, but a lesson, a search or the recorder.
+    pub(crate) prepared_acts: usize,
     /// The run that it continues from, and at which instant.
     pub(crate) branched_from: Option<(RunId, Instant)>,
     /// The recorded node inputs and the checkers.
@@ -142,6 +145,7 @@ impl Run {
             name,
             is_own: false,
             is_acted_on: false,
+            prepared_acts: 0,
             branched_from: None,
             checked_run: CheckedRun::new(members, bytes_max),
             event_index,

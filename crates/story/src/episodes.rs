@@ -37,7 +37,7 @@ use serde::{Deserialize, Serialize};
 
 use super::cluster::Cluster;
 use calls::Calls;
-pub use claim::{Claim, Detour, Objection};
+pub use claim::{Caller, Claim, Detour, Objection};
 pub use deed::Deed;
 use deed::Gesture;
 pub use headline::{Headline, headline};

@@ -176,9 +176,15 @@ fn nothing_is_told_unless_the_page_asks() {
 }
 
 #[track_caller]
+fn assert_reader_is_not_named(told: &ToldRun) {
+    let text = text(told).to_lowercase();
+    assert!(!text.contains("you") && !text.contains("the page"), "{text}");
+}
+
+#[track_caller]
 fn assert_unattended(told: &ToldRun) {
     assert_eq!(told.shared_until, None);
-    assert!(!headings(&told.episodes).iter().any(|it| it.starts_with("You")));
+    assert_reader_is_not_named(told);
     assert!(text(told).contains("becomes leader."));
 }
 
@@ -189,6 +195,23 @@ fn the_runs_of_typed_logs_are_told() {
         let question = Question::RunLogs("1 2 4\n1 2\n1 2\n1\n1 3".to_owned(), wanted);
         tab.send(ToRecorder::Ask { number: 1, question });
         assert_unattended(&checked_story(&mut tab));
+    }
+}
+
+#[test]
+fn a_person_who_acts_in_a_prepared_run_has_not_made_its_earlier_actions() {
+    for is_at_once in [true, false] {
+        let mut tab = tab();
+        let question = Question::RunLogs("1 2\n1 2\n1".to_owned(), LogsRun::Start(None));
+        tab.send(ToRecorder::Ask { number: 1, question });
+        let until = checked_story(&mut tab).until;
+        look_at(&mut tab, if is_at_once { Instant(0) } else { until });
+        tab.send(ToRecorder::Act(UserAction::Submit("create_queue 7".parse().unwrap())));
+        let told = checked_story(&mut tab);
+        assert_eq!(
+            headings(&told.episodes),
+            ["Nodes 1, 2 and 3 start", "You asked for a new queue"]
+        );
     }
 }
 
@@ -220,10 +243,10 @@ fn faults_and_calls_begin_the_episodes_of_a_seed() {
         };
         open(&mut tab, &Scenario::drawn(seed, options));
         let told = checked_story(&mut tab);
-        assert!(!headings(&told.episodes).iter().any(|it| it.starts_with("You")));
+        assert_reader_is_not_named(&told);
         all += &text(&told);
     }
-    for expected in ["A client sends", "Clients send many requests", "crashes"] {
+    for expected in ["A client sends", "The client ", "Clients send many requests", "crashes"] {
         assert!(all.contains(expected), "{expected}");
     }
 }

@@ -103,8 +103,8 @@ impl Recording {
             branch
         };
         let Some(run) = self.runs.get_mut(&id) else { return };
+        run.hand_to_person();
         run.act(act);
-        run.is_acted_on = true;
         run.extend(at + GOES_ON);
         (self.view.run, self.view.at) = (id, Some(at));
         self.keep_playing();
@@ -146,7 +146,8 @@ impl Recording {
             rebuilt.name = std::mem::take(&mut run.name);
             rebuilt.notes = std::mem::take(&mut run.notes);
             rebuilt.branched_from = run.branched_from;
-            rebuilt.is_acted_on = true;
+            run.hand_to_person();
+            (rebuilt.is_acted_on, rebuilt.prepared_acts) = (true, run.prepared_acts);
             *run = rebuilt;
         }
         self.view.is_stale = true;

@@ -1,10 +1,10 @@
-//! Follows the operations of a person through the logs, until their answers are told.
+//! Follows the operations of clients through the logs, until their answers are told.
 
 use cluster::client::Failure;
 use ftqueue::{Answer, Command, Operation, Write};
 use raft_core::{Duration, Entry, Instant, LogIndex, NodeId, Payload, Rules, Term};
 
-use super::claim::{Claim, Detour};
+use super::claim::{Caller, Claim, Detour};
 use super::ledger::{WriteId, write_id};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{is_reached, shortage, strength};
@@ -19,6 +19,7 @@ const TRIES_TOLD_MIN: u32 = 3;
 #[derive(Debug)]
 pub(super) struct Call {
     episode: u32,
+    pub(super) caller: Caller,
     pub(super) operation: Operation,
     /// The node on whose side it began. Without one, it reaches all nodes.
     pub(super) beside: Option<NodeId>,
@@ -64,15 +65,22 @@ impl Call {
 
     /// Returns the statement that it has no result.
     pub(super) fn waits(&self, cluster: &Cluster) -> Claim {
-        let operation = self.operation.clone();
         match self.stranded_with(cluster) {
             Some(Tally { count, all, .. }) => Claim::Stranded {
-                operation,
+                operation: self.operation.clone(),
                 count,
                 all,
                 is_taken: self.entry.is_some() || self.leader(cluster).is_some(),
             },
-            None => Claim::Waits { operation },
+            None => self.keeps_trying(),
+        }
+    }
+
+    /// Returns the statement that it has no result, without a reason.
+    pub(super) fn keeps_trying(&self) -> Claim {
+        Claim::Waits {
+            caller: self.caller,
+            operation: self.operation.clone(),
         }
     }
 
@@ -137,6 +145,7 @@ impl Call {
     pub(super) fn answer(&self, cluster: &Cluster) -> Option<Claim> {
         let (_, result) = self.result?;
         Some(Claim::Answered {
+            caller: self.caller,
             operation: self.operation.clone(),
             result,
             detour: self.detour(cluster).filter(|_| result.is_ok()),
@@ -153,6 +162,7 @@ impl Calls {
     pub(super) fn add(&mut self, episode: u32, operation: Operation, cluster: &Cluster) {
         let mut call = Call {
             episode,
+            caller: Caller::Reader,
             operation,
             beside: None,
             tries: 0,

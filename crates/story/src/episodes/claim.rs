@@ -17,6 +17,15 @@ pub enum Objection {
     NewerLog,
 }
 
+/// Who has called an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Caller {
+    /// The person who reads the story.
+    Reader,
+    /// Another client, such as one of a scenario or a lesson.
+    Client,
+}
+
 /// What happened to a write that did not take the usual way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Detour {
@@ -144,12 +153,13 @@ pub enum Claim {
         count: usize,
         all: usize,
     },
-    /// The node has answered a request of the client with the name of the leader.
+    /// The node has answered a request of the reader with the name of the leader.
     Redirects { node: NodeId, leader: NodeId },
-    /// The client has sent the operation so many times.
+    /// The reader has sent the operation so many times.
     Retried { operation: Operation, tries: u32 },
     /// The write has this answer, and these nodes have applied it.
     Done {
+        caller: Caller,
         write: Write,
         answer: Answer,
         nodes: Vec<NodeId>,
@@ -160,6 +170,7 @@ pub enum Claim {
     Confirmed { leader: NodeId },
     /// The client has this result.
     Answered {
+        caller: Caller,
         operation: Operation,
         result: Result<Answer, Failure>,
         detour: Option<Detour>,
@@ -167,8 +178,8 @@ pub enum Claim {
     /// So many calls of earlier episodes have ended, and `failed` of them without success.
     AnsweredMany { count: usize, failed: usize },
     /// The client has no result for the operation.
-    Waits { operation: Operation },
-    /// The client has no result, and only `count` of `all` voters work on its side. Without `is_taken`, none of them
+    Waits { caller: Caller, operation: Operation },
+    /// The reader has no result, and only `count` of `all` voters work on its side. Without `is_taken`, none of them
     /// leads or has stored the operation.
     Stranded {
         operation: Operation,

@@ -3,6 +3,7 @@
 use cluster::protocol::AdminRequest;
 use ftqueue::Operation;
 use raft_core::{NodeId, Standing};
+use trace::UserAction;
 
 use super::wording::{name, named};
 use crate::cluster::Cluster;
@@ -37,6 +38,26 @@ pub enum Deed {
     FireTimer(NodeId),
     /// Starts all members with the best log. Only [`super::Story::recover`] begins this deed.
     Recover,
+}
+
+impl Deed {
+    /// Returns the deed of an action on nodes, links or members, if the story tells such actions.
+    pub fn of(action: &UserAction) -> Option<Deed> {
+        Some(match *action {
+            UserAction::Crash(id) => Deed::Crash(id),
+            UserAction::Start(id) => Deed::Start(id),
+            UserAction::Wipe(id) => Deed::Wipe(id),
+            UserAction::SetPaused(id, paused) => Deed::SetPaused(id, paused),
+            UserAction::SetLink { from, to, settings } => Deed::Link {
+                from,
+                to,
+                cut: settings.cut,
+            },
+            UserAction::FireTimer(id) => Deed::FireTimer(id),
+            UserAction::Admin(ref request) => Deed::Admin(request.clone()),
+            _ => return None,
+        })
+    }
 }
 
 /// The deeds of one click, which are all of one kind.

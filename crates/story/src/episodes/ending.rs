@@ -5,6 +5,7 @@ use ftqueue::Operation;
 use raft_core::{Duration, Instant, LogIndex, Role};
 
 use super::Sentence;
+use super::calls::Call;
 use super::claim::Claim;
 use super::deed::Deed;
 use super::ledger::LeaderFinding;
@@ -91,10 +92,9 @@ impl<'a> Telling<'a> {
         self.tell_earlier_answers();
         let is_call = matches!(self.scene.gesture.first, Deed::Call(_));
         let waiting = self.calls.waiting().filter(|_| self.has_room(Rank::Answer));
-        let Some(operation) = waiting.map(|call| call.operation.clone()) else {
+        let Some(waits) = waiting.map(Call::keeps_trying) else {
             return self.tell(Rank::Last, why);
         };
-        let waits = Claim::Waits { operation };
         let (first, last) = if is_call { (why, waits) } else { (waits, why) };
         self.tell(Rank::Answer, first);
         self.tell(Rank::Last, last);
@@ -204,8 +204,8 @@ impl<'a> Telling<'a> {
         if let Some(outcome) = self.call_outcome().or_else(|| self.request_outcome(leader)) {
             return outcome;
         }
-        if let Some(operation) = self.calls.waiting().map(|call| call.operation.clone()) {
-            self.tell(Rank::Answer, Claim::Waits { operation });
+        if let Some(waits) = self.calls.waiting().map(Call::keeps_trying) {
+            self.tell(Rank::Answer, waits);
         }
         if let Some(node) = lagging {
             return Claim::Lags {
@@ -262,6 +262,7 @@ impl<'a> Telling<'a> {
         let nodes: Vec<_> = cluster.nodes().filter(has_applied).map(|node| node.id).collect();
         let outcome = match (&call.operation, call.result) {
             (Operation::Write(write), Some((_, Ok(answer)))) if !nodes.is_empty() => Claim::Done {
+                caller: call.caller,
                 write: write.clone(),
                 answer,
                 nodes,

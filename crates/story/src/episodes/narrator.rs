@@ -39,8 +39,8 @@ pub struct Happenings {
     pub continued: Vec<(u16, Operation, NodeId)>,
     /// For each node, the nodes that it cannot send to. `None` if the nodes cut their own links.
     pub cuts: Option<Vec<(NodeId, Vec<NodeId>)>>,
-    /// Whether the reader of the story has acted at this instant.
-    pub is_by_reader: bool,
+    /// What the reader of the story has done at this instant. The call of an operation can begin later.
+    pub by_reader: Vec<Deed>,
 }
 
 /// Feeds a [`Story`] and [`Lanes`] from the replay of a tape.
@@ -121,7 +121,7 @@ impl Narrator {
             confined,
             continued,
             cuts,
-            is_by_reader,
+            by_reader,
         } = happenings;
         for (client, operation, beside) in continued {
             self.continue_call(client, operation, beside);
@@ -138,7 +138,7 @@ impl Narrator {
         let mut has_news = !deeds_in_order.is_empty() || !calls.is_empty();
         for deed in deeds_in_order {
             if !is_recovery && self.concerns_members(&deed) {
-                self.begin(deed.clone(), is_by_reader);
+                self.begin(deed.clone(), by_reader.contains(&deed));
                 if let Deed::Start(id) = deed
                     && ended.contains(&id)
                 {
@@ -148,8 +148,10 @@ impl Narrator {
             self.carry_out(&deed, tape);
         }
         self.callers.confined.extend(confined);
+        let submitted = by_reader.into_iter().filter(|deed| matches!(deed, Deed::Call(_)));
+        self.callers.by_reader.extend(submitted);
         for (client, event) in calls {
-            self.follow_call(client, event, is_by_reader);
+            self.follow_call(client, event);
         }
         for (id, facts) in facts {
             if let Some(node) = tape.node(id) {

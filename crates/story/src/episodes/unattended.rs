@@ -3,7 +3,7 @@
 use ftqueue::Operation;
 use raft_core::{Instant, NodeId};
 
-use super::claim::Claim;
+use super::claim::{Caller, Claim};
 use super::deed::Deed;
 use super::ledger::Ledger;
 use super::wording::name;
@@ -14,6 +14,9 @@ impl Story {
     /// Does what [`Story::begin`] does, for a fault or the call of a client.
     pub(super) fn begin_unattended(&mut self, at: Instant, deed: Deed, cluster: &Cluster) -> u32 {
         let number = self.begin(at, deed, cluster);
+        if let Some(call) = self.calls.of(number) {
+            call.caller = Caller::Client;
+        }
         if let (Some(scene), Some(episode)) = (&self.scene, self.episodes.last_mut()) {
             let gesture = &scene.gesture;
             episode.heading = match &gesture.first {

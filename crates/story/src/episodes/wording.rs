@@ -6,7 +6,7 @@ use cluster::client::Failure;
 use ftqueue::{Answer, Operation, QueueError, Read, Write};
 use raft_core::{NodeId, Standing};
 
-use super::claim::{Claim, Detour, Objection};
+use super::claim::{Caller, Claim, Detour, Objection};
 use crate::diagnosis::Shortage;
 
 /// The most items or nodes that a sentence lists.
@@ -148,11 +148,19 @@ fn text(claim: &Claim) -> String {
         }
         C::Redirects { node, leader } => format!("{node} does not lead. It sends you to {leader}."),
         C::Retried { operation, tries } => format!("You have sent “{}” {tries} times.", name(operation)),
-        C::Done { write, answer, nodes } => {
+        C::Done {
+            caller,
+            write,
+            answer,
+            nodes,
+        } => {
             let place = on_nodes(nodes.len());
             match (write.pushes(), answer) {
                 (Some((_, [item])), _) => format!("{item} joins the queue {place}."),
                 (Some((_, items)), _) => format!("{} items join the queue {place}.", items.len()),
+                (None, Answer::Item(item)) if *caller == Caller::Client => {
+                    format!("The client gets {item}. It leaves the queue {place}.")
+                }
                 (None, Answer::Item(item)) => format!("You get {item}. It leaves the queue {place}."),
                 (None, _) => format!("The new queue exists {place}."),
             }
@@ -160,30 +168,48 @@ fn text(claim: &Claim) -> String {
         C::OnlyReads { operation } => format!("“{}” changes nothing, so no node has to store it.", name(operation)),
         C::Confirmed { leader } => format!("A majority confirms that {leader} is still the leader, so it may answer."),
         C::Answered {
+            caller,
             operation: Operation::Write(write),
             result: Ok(answer),
             detour: Some(detour),
         } => {
             let what = subject(write);
+            let is_client = *caller == Caller::Client;
             let way = match detour {
                 Detour::Survived => format!("The new leader already had {what}."),
+                Detour::SentAgain if is_client => format!("The new leader lacked {what}. The client resent it."),
                 Detour::SentAgain => format!("The new leader lacked {what}. You sent it again."),
+                Detour::Repeated if is_client => format!("The client resent {what}, but it counts once."),
                 Detour::Repeated => format!("You sent {what} again, but it counts once."),
                 Detour::InTime(_) => format!("Enough nodes had stored {what} just in time."),
             };
             let end = match answer {
+                Answer::Item(item) if is_client => format!("The client gets {item}."),
                 Answer::Item(item) => format!("You get {item}."),
                 Answer::Qid(_) => "The new queue is ready.".to_owned(),
+                _ if is_client => "The push is done.".to_owned(),
                 _ => "Your push is done.".to_owned(),
             };
             format!("{way} {end}")
         }
+        C::Answered {
+            caller: Caller::Client,
+            operation,
+            result: Err(Failure::OutcomeUnknown),
+            ..
+        } => format!(
+            "The client has given up on “{}”. It may still have taken effect.",
+            name(operation)
+        ),
         C::Answered { operation, result, .. } => outcome(operation, result),
         C::AnsweredMany { count, failed: 0 } => format!("{count} earlier requests are done."),
         C::AnsweredMany { count, failed } => {
             format!("{count} earlier requests have ended, {failed} of them without success.")
         }
-        C::Waits { operation } => format!("“{}” has no answer yet. The page keeps trying.", name(operation)),
+        C::Waits { caller, operation } => match caller {
+            Caller::Reader => format!("“{}” has no answer yet. The page keeps trying.", name(operation)),
+            Caller::Client => format!("“{}” has no answer yet. The client keeps trying.", name(operation)),
+        },
         C::Stranded {
             operation,
             count,

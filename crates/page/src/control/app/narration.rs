@@ -64,20 +64,9 @@ impl App {
 
     /// Begins the episode of an action on the live cluster, if the story tells such actions.
     pub(super) fn tell_action(&self, action: &UserAction) {
-        self.tell(match *action {
-            UserAction::Crash(id) => Deed::Crash(id),
-            UserAction::Start(id) => Deed::Start(id),
-            UserAction::Wipe(id) => Deed::Wipe(id),
-            UserAction::SetPaused(id, paused) => Deed::SetPaused(id, paused),
-            UserAction::SetLink { from, to, settings } => Deed::Link {
-                from,
-                to,
-                cut: settings.cut,
-            },
-            UserAction::FireTimer(id) => Deed::FireTimer(id),
-            UserAction::Admin(ref request) => Deed::Admin(request.clone()),
-            _ => return,
-        });
+        if let Some(deed) = Deed::of(action) {
+            self.tell(deed);
+        }
     }
 
     /// Begins the episode of a person's operation, and returns its number. Pass it to [`App::tell_result`].

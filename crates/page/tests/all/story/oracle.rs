@@ -189,7 +189,7 @@ impl Oracle<'_> {
                     && self.by_members(|members| self.are_too_few(members, (*count, *all), &|id| side.contains(&id)))
                     && (*is_taken || !side.iter().any(always_leads))
             }),
-            C::Done { write, answer, nodes } => {
+            C::Done { write, answer, nodes, .. } => {
                 let has_applied = |id: &NodeId| {
                     let mut own = self.truth.committed.iter().filter(|(at, _, entry)| *at >= self.began && written(entry) == Some(write));
                     own.any(|(_, index, entry)| {
@@ -205,7 +205,7 @@ impl Oracle<'_> {
             C::Confirmed { leader } => {
                 self.is(*leader, leads) && self.decides(*leader, |event| matches!(event, Event::ReadConfirmed { .. }))
             }
-            C::Answered { operation, result, detour } => {
+            C::Answered { operation, result, detour, .. } => {
                 self.results().any(|called| called == (operation, *result))
                     && detour.is_none_or(|detour| self.took(operation, detour))
             }
@@ -213,7 +213,7 @@ impl Oracle<'_> {
                 self.results().filter(|(_, result)| result.is_ok()).count() >= count - failed
                     && self.results().filter(|(_, result)| result.is_err()).count() >= *failed
             }
-            C::Waits { operation } => self.truth.calls.iter().any(|called| {
+            C::Waits { operation, .. } => self.truth.calls.iter().any(|called| {
                 called.operation == *operation && called.at <= self.at && called.result.is_none_or(|(at, _)| at >= self.at)
             }),
 

@@ -48,9 +48,11 @@ impl Replay {
             coming.entry(at).or_default().deeds.push(Deed::Recover);
         }
         let acts = run.branch.iter().flat_map(|branch| &branch.acts);
-        for (at, act) in acts.filter(|(at, _)| is_inside(at)) {
+        for (position, (at, act)) in acts.enumerate().filter(|(_, (at, _))| is_inside(at)) {
             let happenings = coming.entry(*at).or_default();
-            happenings.is_by_reader = run.is_own || run.is_acted_on;
+            if run.is_by_person(position) {
+                happenings.by_reader.extend(deed_of(act));
+            }
             match act {
                 UserAction::Admin(request) => happenings.deeds.push(Deed::Admin(request.clone())),
                 UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) => {
@@ -114,7 +116,7 @@ impl Replay {
             happenings.calls.extend(due.calls);
             happenings.confined.extend(due.confined);
             happenings.continued.extend(due.continued);
-            happenings.is_by_reader |= due.is_by_reader;
+            happenings.by_reader.extend(due.by_reader);
         }
         let cuts = run.scenario_cuts.as_ref();
         happenings.cuts = cuts.map(|cuts| self.tape.members().map(|id| (id, cuts.cut_from(id, at))).collect());
@@ -168,6 +170,17 @@ impl Replay {
         let until = self.read_until.entry(node).or_default();
         *until = own.unwrap_or_default().max(*until);
         *until
+    }
+}
+
+/// Returns the deed as which the narrator finds an action in a branch. It finds the calls on one side of a cut by itself.
+fn deed_of(action: &UserAction) -> Option<Deed> {
+    match action {
+        UserAction::Submit(operation) | UserAction::Simulate(SimulatedFault::SubmitTo(_, operation)) => {
+            Some(Deed::Call(operation.clone()))
+        }
+        UserAction::Simulate(SimulatedFault::TornWrite(id)) => Some(Deed::Crash(*id)),
+        action => Deed::of(action),
     }
 }
 

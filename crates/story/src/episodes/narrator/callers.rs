@@ -22,6 +22,8 @@ pub(super) struct Callers {
     open: BTreeMap<u16, Option<u32>>,
     /// The operations on one side of a cut whose calls have not begun.
     pub(super) confined: Vec<(Operation, NodeId)>,
+    /// The calls that the reader has submitted, and that have not begun.
+    pub(super) by_reader: Vec<Deed>,
     /// When the last calls began.
     latest: VecDeque<Instant>,
     /// The client whose read has an episode and no result, and when the read began.
@@ -45,9 +47,9 @@ impl Callers {
 }
 
 impl Narrator {
-    pub(super) fn follow_call(&mut self, client: u16, event: ClientEvent, is_by_reader: bool) {
+    pub(super) fn follow_call(&mut self, client: u16, event: ClientEvent) {
         let result = match event {
-            ClientEvent::Invoked(operation) => return self.begin_call(client, operation, is_by_reader),
+            ClientEvent::Invoked(operation) => return self.begin_call(client, operation),
             ClientEvent::Sent(..) => return,
             ClientEvent::Returned(result) => result.map_err(Failure::Queue),
             ClientEvent::Cancelled => Err(Failure::Cancelled),
@@ -77,12 +79,14 @@ impl Narrator {
         }
     }
 
-    fn begin_call(&mut self, client: u16, operation: Operation, is_by_reader: bool) {
+    fn begin_call(&mut self, client: u16, operation: Operation) {
         let confined = &mut self.callers.confined;
         let position = confined.iter().position(|(waiting, _)| *waiting == operation);
         let beside = position.map(|position| confined.remove(position).1);
-        // Only a person calls on one side, and such a call can have waited for its turn.
-        let is_by_reader = is_by_reader || beside.is_some();
+        let own = &mut self.callers.by_reader;
+        let position = (own.iter()).position(|deed| matches!(deed, Deed::Call(waiting) if *waiting == operation));
+        // Only a person calls on one side.
+        let is_by_reader = position.map(|position| own.remove(position)).is_some() || beside.is_some();
         let (now, latest) = (self.now, &mut self.callers.latest);
         latest.push_back(now);
         let oldest = (latest.len() > CROWD).then(|| latest.pop_front()).flatten();
