@@ -62,7 +62,7 @@ impl Lanes {
     }
 
     /// Reports whether a message belongs to an election. Each election becomes an episode, even if nobody caused it.
-    pub fn elects(summary: &MessageSummary) -> bool {
+    pub(crate) fn elects(summary: &MessageSummary) -> bool {
         matches!(
             summary,
             MessageSummary::PreVote { .. }
@@ -84,7 +84,7 @@ impl Lanes {
 
     /// If room is short, drops the messages that were sent after `told_until`, and that no further episode will show.
     /// Nodes without a majority ask for votes for ever.
-    pub fn make_room_after(&mut self, told_until: Instant, now: Instant) {
+    pub(crate) fn make_room_after(&mut self, told_until: Instant, now: Instant) {
         if self.messages.len() >= MESSAGES_MAX - 1 {
             let before = Instant(now.0.saturating_sub(UNTOLD_MAX.0));
             self.messages

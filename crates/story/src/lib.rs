@@ -14,6 +14,7 @@ pub mod behind;
 pub mod cluster;
 pub mod diagnosis;
 mod episodes;
+mod feed;
 pub mod flights;
 pub mod lanes;
 pub mod members;
@@ -25,4 +26,5 @@ pub mod write_words;
 
 pub use diagnosis::Shortage;
 pub use episodes::*;
+pub use feed::store_report;
 pub use told_run::{RunStory, ToldRun};

@@ -98,69 +98,89 @@ fn text_width(letters: usize) -> u32 {
     (letters as u32 * LETTER_WIDTH + PADDING_WIDTH).max(TEXT_WIDTH_MIN)
 }
 
-/// Returns the last columns of the logs that fit into a width, but at least one.
-pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
-    let nodes = || cluster.nodes().filter(|node| !node.is_removed());
-    let last = nodes().map(Node::last_index).max().unwrap_or_default();
-    let fold_width = text_width(last.to_string().len() + 1);
-    let terms_at = |index: LogIndex| {
+/// The entries of all rows at one index.
+struct Column {
+    index: LogIndex,
+    width: u32,
+    /// The terms of its entries, the earliest first.
+    terms: Vec<Term>,
+    /// For each row, the entry of its log.
+    contents: Vec<Option<Content>>,
+}
+
+impl Column {
+    /// Returns the column at an index, unless no log has an entry there.
+    fn of(nodes: &[&Node], index: LogIndex) -> Option<Column> {
         let mut terms: Vec<Term> = Vec::new();
-        for term in nodes().filter_map(|node| Some(node.entry(index)?.term)) {
+        for term in nodes.iter().filter_map(|node| Some(node.entry(index)?.term)) {
             if let Err(position) = terms.binary_search(&term) {
                 terms.insert(position, term);
             }
         }
-        terms
-    };
+        let contents: Vec<_> = nodes.iter().map(|node| Content::of(node, index)).collect();
+        let letters = (terms.len() > 1).then(|| terms.iter().map(|term| term.0.to_string().len() + 1).sum());
+        let widths = contents.iter().flatten().map(Content::width);
+        Some(Column {
+            index,
+            width: widths.chain(letters.map(text_width)).max()?,
+            terms,
+            contents,
+        })
+    }
+}
+
+/// Returns the last columns of the logs that fit into a width, but at least one.
+pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
+    let nodes: Vec<&Node> = cluster.nodes().filter(|node| !node.is_removed()).collect();
+    let last = nodes.iter().map(|node| node.last_index()).max().unwrap_or_default();
+    let fold_width = text_width(last.to_string().len() + 1);
     let (mut columns, mut used) = (Vec::new(), 0);
-    for index in (1..=last.0).rev().map(LogIndex) {
-        let widths = nodes().filter_map(|node| Some(Content::of(node, index)?.width()));
-        let terms = Some(terms_at(index)).filter(|terms| terms.len() > 1);
-        let letters = terms.map(|terms| terms.iter().map(|term| term.0.to_string().len() + 1).sum());
-        let Some(width) = widths
-            .chain(letters.map(text_width))
-            .max()
-            .filter(|width| used + width <= room || used == 0)
-        else {
+    for column in (1..=last.0)
+        .rev()
+        .map_while(|index| Column::of(&nodes, LogIndex(index)))
+    {
+        if used + column.width > room && used > 0 {
             break;
-        };
-        columns.push((index, width));
-        used += width;
+        }
+        used += column.width;
+        columns.push(column);
     }
     let is_folded = (columns.len() as u64) < last.0;
     while is_folded && used + fold_width > room && columns.len() > 1 {
-        used -= columns.pop().map_or(0, |(_, width)| width);
+        used -= columns.pop().map_or(0, |column| column.width);
     }
-    columns.reverse();
 
     let fold_width = if is_folded { fold_width } else { 0 };
+    let row = |node: &&Node| Row {
+        id: node.id,
+        folded: node.last_index().0.min(last.0 - columns.len() as u64),
+        cells: Vec::new(),
+    };
+    let mut rows: Vec<Row> = nodes.iter().map(row).collect();
     let mut terms: Vec<(Vec<Term>, u32)> = Vec::new();
-    for &(index, width) in &columns {
-        let here = terms_at(index);
+    for column in columns.into_iter().rev() {
+        let Column { index, width, .. } = column;
         match terms.last_mut() {
-            Some((before, together)) if *before == here => *together += width,
-            _ => terms.push((here, width)),
+            Some((before, together)) if *before == column.terms => *together += width,
+            _ => terms.push((column.terms, width)),
+        }
+        for ((row, node), content) in rows.iter_mut().zip(&nodes).zip(column.contents) {
+            if index <= node.last_index() {
+                row.cells.push(cell(cluster, node, index, width, content));
+            }
         }
     }
     if let Some((_, width)) = terms.last_mut() {
         *width += room.saturating_sub(used + fold_width);
     }
-    let row = |node: &Node| Row {
-        id: node.id,
-        folded: node.last_index().0.min(last.0 - columns.len() as u64),
-        cells: (columns.iter())
-            .filter(|(index, _)| *index <= node.last_index())
-            .map(|&(index, width)| cell(cluster, node, index, width))
-            .collect(),
-    };
     LogTable {
         fold_width,
         terms,
-        rows: nodes().map(row).collect(),
+        rows,
     }
 }
 
-fn cell(cluster: &Cluster, node: &Node, index: LogIndex, width: u32) -> Cell {
+fn cell(cluster: &Cluster, node: &Node, index: LogIndex, width: u32, content: Option<Content>) -> Cell {
     // A past instant does not say what a follower knew before its crash.
     let is_committed_on_disk =
         cluster.moment.is_some() && !node.runs() && cluster.mark(node, index) == Some(EntryMark::CommittedUnawares);
@@ -168,7 +188,7 @@ fn cell(cluster: &Cluster, node: &Node, index: LogIndex, width: u32) -> Cell {
         index,
         width,
         term: node.entry(index).map(|entry| entry.term),
-        content: Content::of(node, index).unwrap_or(Content::InSnapshot),
+        content: content.unwrap_or(Content::InSnapshot),
         is_committed: index <= node.last_committed() || is_committed_on_disk,
     }
 }

@@ -3,10 +3,10 @@
 use std::cell::{Cell, RefCell};
 
 use cluster::client::Failure;
-use cluster::protocol::{NodeEvent, Report};
+use cluster::protocol::Report;
 use ftqueue::{Answer, Operation, QueueId};
 use leptos::prelude::*;
-use raft_core::{Event, Instant, NodeId};
+use raft_core::{Instant, NodeId};
 use trace::UserAction;
 
 use super::{App, app};
@@ -149,34 +149,15 @@ impl App {
     /// Stores a node's report. Returns whether anything changed except its timer.
     pub(super) fn store_report(&self, id: NodeId, report: Report) -> bool {
         let (mut story, mut lanes) = (self.narration.story.borrow_mut(), self.narration.lanes.borrow_mut());
-        let (mut sent, mut changed_at) = (Vec::new(), report.now);
-        for (at, fact) in &report.facts {
-            story.observe(id, *at, fact);
-            match fact {
-                NodeEvent::Sent { message, summary, .. } if story.is_open() || Lanes::elects(summary) => {
-                    sent.push(*message);
-                }
-                NodeEvent::Raft(Event::BecameLeader { .. } | Event::BecameFollower { .. }) => changed_at = *at,
-                _ => {}
-            }
-        }
-        let since = report.facts.first().map_or(report.now, |(at, _)| *at);
-        let now = report.now;
-        let mut live = self.live.borrow_mut();
-        let has_changed = live.report(id, report);
-        if let Some(node) = live.node(id) {
-            lanes.follow(node, changed_at);
-        }
-        if !sent.is_empty() {
-            lanes.make_room_after(story.told_until(now), now);
-            let read_since = self.narration.read.get().map(|(_, since)| since);
-            for flight in live.flights.between(since, now) {
-                if flight.id.from == id && sent.binary_search(&flight.id).is_ok() {
-                    lanes.add(flight, &live, read_since);
-                }
-            }
-        }
-        has_changed
+        let read_since = self.narration.read.get().map(|(_, since)| since);
+        story::store_report(
+            &mut story,
+            &mut lanes,
+            &mut self.live.borrow_mut(),
+            id,
+            report,
+            read_since,
+        )
     }
 
     /// Ends the lane of a node that has stopped.

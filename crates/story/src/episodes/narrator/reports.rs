@@ -1,12 +1,12 @@
 //! Makes the reports that the nodes of a recorded run would have sent to the page.
 
 use cluster::node::Node;
-use cluster::protocol::{LogPatch, MessageId, NodeEvent, Recovery, Report};
+use cluster::protocol::{LogPatch, NodeEvent, Recovery, Report};
 use raft_core::{Event, FollowReason, Instant, LogIndex, NodeId, Options};
 
 use super::Narrator;
 use crate::cluster::Node as KnownNode;
-use crate::lanes::Lanes;
+use crate::feed::store_report;
 
 impl Narrator {
     /// Marks a node as running, with what it has on its disk.
@@ -65,18 +65,8 @@ impl Narrator {
         self.follow_settings(node);
 
         facts.retain(|(_, fact)| fact.is_shown_live());
-        let (mut sent, mut has_altered) = (Vec::<MessageId>::new(), false);
-        for (at, fact) in &facts {
-            self.story.observe(id, *at, fact);
-            match fact {
-                NodeEvent::Sent { message, summary, .. } if self.story.is_open() || Lanes::elects(summary) => {
-                    sent.push(*message);
-                }
-                NodeEvent::Altered { .. } | NodeEvent::Dropped { .. } => has_altered = true,
-                _ => {}
-            }
-        }
-        let (now, since) = (self.now, facts.first().map_or(self.now, |(at, _)| *at));
+        let alters = |fact: &NodeEvent| matches!(fact, NodeEvent::Altered { .. } | NodeEvent::Dropped { .. });
+        let (now, has_altered) = (self.now, facts.iter().any(|(_, fact)| alters(fact)));
         let report = Report {
             now,
             status,
@@ -84,18 +74,15 @@ impl Narrator {
             log,
             queues,
         };
-        let has_changed = self.cluster.report(id, report);
-        if let Some(known) = self.cluster.node(id) {
-            self.lanes.follow(known, now);
-        }
-        if !sent.is_empty() {
-            self.lanes.make_room_after(self.story.told_until(now), now);
-            for flight in self.cluster.flights.between(since, now) {
-                if sent.contains(&flight.id) {
-                    self.lanes.add(flight, &self.cluster, self.callers.read_since());
-                }
-            }
-        }
+        let read_since = self.callers.read_since();
+        let has_changed = store_report(
+            &mut self.story,
+            &mut self.lanes,
+            &mut self.cluster,
+            id,
+            report,
+            read_since,
+        );
         if has_altered {
             self.lanes.correct(&self.cluster.flights, now);
         }
