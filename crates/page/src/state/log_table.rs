@@ -62,6 +62,8 @@ pub enum Content {
     SetUp,
     /// It is the first entry of a leader.
     NoOp,
+    /// It has no command, and follows another entry of its term. Typed logs consist of such entries.
+    Blank,
     /// It changes the members.
     Members,
     /// It is a push or a pop, with this sign.
@@ -72,7 +74,10 @@ pub enum Content {
 
 impl Content {
     fn of(node: &Node, index: LogIndex) -> Option<Content> {
-        Some(match &node.entry(index)?.payload {
+        let entry = node.entry(index)?;
+        let continues_term = || node.entry(index.prev()).is_some_and(|before| before.term == entry.term);
+        Some(match &entry.payload {
+            Payload::NoOp if continues_term() => Content::Blank,
             Payload::NoOp => Content::NoOp,
             Payload::Configuration(_) => Content::Members,
             Payload::Command(Command::Write { write, .. }) => match write_words::sign(write) {
@@ -87,7 +92,7 @@ impl Content {
     fn width(&self) -> u32 {
         match self {
             Content::InSnapshot | Content::SetUp => SLIVER_WIDTH,
-            Content::NoOp | Content::Members => MARK_WIDTH,
+            Content::NoOp | Content::Blank | Content::Members => MARK_WIDTH,
             Content::Write(sign) => text_width(sign.len()),
             Content::Repeat(sign) => text_width(sign.len() + 2),
         }
@@ -253,6 +258,14 @@ mod tests {
             contents,
             [&Content::Write(seven()), &Content::NoOp, &Content::Repeat(seven())]
         );
+    }
+
+    #[test]
+    fn only_the_first_entry_of_a_term_is_drawn_as_that_of_a_new_leader() {
+        let table = log_table(&with_logs(&[&[1, 1, 1, 4, 4].map(no_op)]), 200);
+        let contents: Vec<_> = table.rows[0].cells.iter().map(|cell| cell.content.clone()).collect();
+        let (first, other) = (|| Content::NoOp, || Content::Blank);
+        assert_eq!(contents, [first(), other(), other(), first(), other()]);
     }
 
     #[test]

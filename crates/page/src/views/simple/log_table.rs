@@ -168,6 +168,7 @@ fn cell(node: &Node, cell: &Cell) -> Item {
         Content::InSnapshot => ("set-up", "", "An old entry, kept only as its result"),
         Content::SetUp => ("set-up", "", "An entry that prepares a client or a queue"),
         Content::NoOp => ("no-op", "", "The first entry of a new leader"),
+        Content::Blank => ("", "", "An entry without a command"),
         Content::Members => ("new-members", "", "An entry that changes the members"),
         Content::Repeat(sign) => ("sent-again", &**sign, "The client sent this request again"),
         Content::Write(sign) if cell.is_committed => ("", &**sign, "A committed entry: it is final"),
