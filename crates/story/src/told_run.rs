@@ -14,6 +14,8 @@ pub struct ToldRun {
     pub run: RunId,
     /// The last instant that it shares with the live run. The page has its own story up to there.
     pub shared_until: Option<Instant>,
+    /// Whether it tells what would have happened: it leaves the live run, or the person has acted in it.
+    pub is_what_if: bool,
     /// The last instant of the story: the end of the run, or its violation.
     pub until: Instant,
     /// The highest number of a node.
@@ -31,6 +33,8 @@ pub struct RunStory {
     pub run: RunId,
     /// The last instant that it shares with the live run.
     pub shared_until: Option<Instant>,
+    /// Whether it leaves the live run, or the person has acted in it.
+    pub is_what_if: bool,
     /// The last instant of the story.
     pub until: Instant,
     /// The highest number of a node.
@@ -51,6 +55,7 @@ impl ToldRun {
         RunStory {
             run: self.run,
             shared_until: self.shared_until,
+            is_what_if: self.is_what_if,
             until: self.until,
             node_count: self.node_count,
             first_own: story.episodes().last().map_or(0, |last| last.number) + 1 - own,

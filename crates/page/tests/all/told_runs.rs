@@ -251,6 +251,50 @@ fn faults_and_calls_begin_the_episodes_of_a_seed() {
     }
 }
 
+#[test]
+fn a_branch_of_a_seed_keeps_the_cuts_of_its_instant() {
+    let cuts = |tab: &Tab| -> Vec<Vec<NodeId>> { tab.cluster().nodes().map(|node| node.cut.clone()).collect() };
+    let mut branches = 0;
+    for seed in 0..4 {
+        let mut tab = tab();
+        let options = ScenarioOptions {
+            nodes: Some(5),
+            seconds: Some(4),
+            every_fault: true,
+            ..ScenarioOptions::default()
+        };
+        open(&mut tab, &Scenario::drawn(seed, options));
+        let recorded: ToldRun = codec::decode(&tab.story.take().unwrap()).unwrap();
+        assert!(!recorded.is_what_if);
+        let has_cut = |at: &Instant| {
+            look_at(&mut tab, *at);
+            tab.cluster().nodes().any(|node| !node.cut.is_empty())
+        };
+        let Some(at) = (1..40).map(|tenth| Instant(tenth * 100_000)).find(has_cut) else {
+            continue;
+        };
+        let before = cuts(&tab);
+        tab.send(ToRecorder::Act(UserAction::Submit("create_queue 99".parse().unwrap())));
+        let told: ToldRun = codec::decode(&tab.story.take().unwrap()).unwrap();
+        assert!(told.is_what_if && told.run != recorded.run);
+        let own = told
+            .episodes
+            .iter()
+            .filter(|it| it.began >= at && !it.heading.is_empty());
+        assert_eq!(
+            own.map(|it| &it.heading).collect::<Vec<_>>(),
+            ["You asked for a new queue"],
+            "seed {seed}"
+        );
+        for later in [at, told.until] {
+            look_at(&mut tab, later);
+            assert_eq!(cuts(&tab), before, "seed {seed} at {later}");
+        }
+        branches += 1;
+    }
+    assert!(branches >= 2, "{branches}");
+}
+
 fn open_released(tab: &mut Tab, name: &str) {
     let path = format!("{}/../../tests/released/{name}", env!("CARGO_MANIFEST_DIR"));
     let (name, bytes) = (name.to_owned(), std::fs::read(path).unwrap());

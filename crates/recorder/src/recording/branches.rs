@@ -9,6 +9,7 @@ use timeline::{FlightEnd, Subject};
 use trace::UserAction;
 use trace::protocol::{FromRecorder, LIVE, RunId};
 
+use super::sides::cuts_of_scenario;
 use super::{RUNS_MAX, Recording, cut};
 use crate::run::{GOES_ON, Run};
 
@@ -170,7 +171,8 @@ impl Recording {
         let confinements = self.confinements(parent, at, &in_progress.calls);
         let mut run = Run::branch(parent, branch, at, frames, Some(in_progress), seed);
         run.extend(at);
-        confinements.iter().for_each(|act| run.act(act));
+        let cuts = cuts_of_scenario(parent, at);
+        cuts.iter().chain(&confinements).for_each(|act| run.act(act));
         self.next_run += 1;
         self.runs.insert(branch, run);
         Some(branch)

@@ -1,6 +1,7 @@
-//! Keeps the calls of a person on their sides of a cut when a branch continues them.
+//! Lets a branch continue the cuts of a scenario, and the calls of a person on their sides of a cut.
 
 use ftqueue::Operation;
+use netem::LinkSettings;
 use raft_core::{Instant, NodeId};
 use trace::protocol::LIVE;
 use trace::{OpenCall, SimulatedFault, UserAction};
@@ -46,4 +47,19 @@ impl Recording {
         // Of equal calls, the later one has the client with the higher number.
         calls.iter().rev().filter_map(confine).collect()
     }
+}
+
+/// Returns the actions with which a branch cuts the links that a scenario has cut at an instant. The simulated network
+/// has cut them, so the states of the nodes do not have them.
+pub(super) fn cuts_of_scenario(parent: &Run, at: Instant) -> Vec<UserAction> {
+    let Some((cuts, link)) = parent.scenario_cuts.as_ref().zip(parent.links()) else {
+        return Vec::new();
+    };
+    let settings = LinkSettings { cut: true, ..link };
+    let members = parent.checked_run.tape.members_at(at);
+    let of_sender = |&from: &NodeId| {
+        let receivers = cuts.cut_from(from, at).into_iter().filter(|to| members.contains(to));
+        receivers.map(move |to| UserAction::SetLink { from, to, settings })
+    };
+    members.iter().flat_map(of_sender).collect()
 }

@@ -183,12 +183,14 @@ impl Recording {
                 return self.follow_shown_run();
             }
         }
+        let is_changed_by_person = subject.acts.checked_sub(1).is_some_and(|last| run.is_by_person(last));
         let node_count = run.checked_run.tape.members().map(|id| id.0).max();
         let (mut episodes, lanes) = narrator.finish(violation_of(run).filter(|_| subject.is_violated));
         episodes.drain(..episodes.len().saturating_sub(EPISODES_MAX));
         self.out.push(FromRecorder::Story(codec::encode(&ToldRun {
             run: subject.run,
             shared_until: subject.shared_until,
+            is_what_if: subject.shared_until.is_some() || is_changed_by_person,
             until: subject.until,
             node_count: node_count.unwrap_or_default(),
             episodes,

@@ -85,9 +85,9 @@ fn is_branch(app: &App) -> bool {
 
 /// Says how time runs, unless it runs as usual.
 fn state(app: &App) -> String {
-    let leaves_live = app.other_story().is_some_and(|other| other.shared_until.is_some());
+    let is_what_if = app.other_story().is_some_and(|other| other.is_what_if);
     match app.slowed() {
-        _ if leaves_live => "What would have happened".to_owned(),
+        _ if is_what_if => "What would have happened".to_owned(),
         _ if is_branch(app) => "A recorded run".to_owned(),
         Some(_) if app.shows_past() => "A replay".to_owned(),
         _ if app.shows_past() => "An earlier instant".to_owned(),
