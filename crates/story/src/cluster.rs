@@ -509,7 +509,7 @@ impl Node {
             (RunState::On, Some(Role::Leader)) => "leader",
             _ if self.is_removed() => "removed",
             _ if !self.is_member() => "joining",
-            _ if self.is_rejoining() || (self.runs() && self.standing == Standing::Learner) => "learner",
+            _ if self.non_voter().is_some() => "learner",
             (RunState::On, Some(Role::PreCandidate)) => "pre-candidate",
             (RunState::On, Some(Role::Candidate)) => "candidate",
             (RunState::On | RunState::Starting, _) => "follower",

@@ -54,6 +54,7 @@ use super::{builds, previous_page};
 use crate::state::cluster::Cluster;
 use crate::state::flights::Flight;
 use crate::state::lateness::Lateness;
+use crate::state::notices::Notice;
 use crate::state::panel::Panel;
 use crate::state::results::{ResultLine, Results};
 use crate::state::selection::{Selection, SideTab};
@@ -146,9 +147,7 @@ pub(crate) struct Signals {
     /// The tab that the panel on the right shows.
     pub(crate) side_tab: RwSignal<SideTab>,
     /// Notices that were not dismissed yet.
-    pub(crate) notices: RwSignal<Vec<String>>,
-    /// Those of them that are about the live cluster. They wait while a simulated lesson is shown.
-    pub(crate) live_notices: RwSignal<Vec<String>>,
+    pub(crate) notices: RwSignal<Vec<Notice>>,
     /// The link that a person has to copy, because the page may not use the clipboard; or an empty text.
     pub(crate) link_to_copy: RwSignal<String>,
 }
@@ -216,7 +215,6 @@ impl App {
                 selected: RwSignal::new(Selection::Leader),
                 side_tab: RwSignal::new(SideTab::Console),
                 notices: RwSignal::new(Vec::new()),
-                live_notices: RwSignal::new(Vec::new()),
                 link_to_copy: RwSignal::new(String::new()),
             },
             timeline: RefCell::default(),
@@ -355,24 +353,20 @@ impl App {
 
     /// Shows a notice about the live cluster, but not beside the nodes of a simulated lesson.
     pub(crate) fn notify_of_live(&self, text: String) {
-        let shown = self.signals.notices.get_untracked();
-        self.signals.live_notices.update(|live| {
-            live.retain(|known| shown.contains(known) && *known != text);
-            live.push(text.clone());
+        self.show_notice(Notice {
+            is_of_live: true,
+            ..Notice::plain(text)
         });
-        self.notify(text);
+    }
+
+    /// Shows a plain notice.
+    pub(crate) fn notify(&self, text: String) {
+        self.show_notice(Notice::plain(text));
     }
 
     /// Shows a notice until a person dismisses it.
-    pub(crate) fn notify(&self, text: String) {
-        /// The most notices. Beyond this, the oldest are removed.
-        const NOTICES_MAX: usize = 50;
-        self.signals.notices.update(|notices| {
-            if !notices.contains(&text) {
-                notices.drain(..notices.len().saturating_sub(NOTICES_MAX - 1));
-                notices.push(text);
-            }
-        });
+    pub(crate) fn show_notice(&self, notice: Notice) {
+        self.signals.notices.update(|notices| notice.add_to(notices));
     }
 
     /// Shows the error of an action as a notice.
@@ -386,7 +380,7 @@ impl App {
     pub(crate) fn check_for_new_build(&self) {
         browser::spawn(async {
             if let Some(notice) = builds::newer_build_notice().await {
-                app().notify(notice);
+                app().show_notice(notice);
             }
         });
     }

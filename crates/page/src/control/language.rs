@@ -11,6 +11,7 @@ use web_sys::Url;
 use super::app::app;
 use super::site_storage::Store;
 use super::{browser, site_files};
+use crate::state::notices::Notice;
 
 /// The name of the choice in the address and in the browser's storage.
 const KEY: &str = "lang";
@@ -58,16 +59,16 @@ pub(crate) async fn load() -> Option<Translator> {
     }
     let path = format!("texts/{language}/page.txt");
     let Some(file) = fetch_in_time(&path).await else {
-        stay_english(
+        stay_english(Notice::with_reload(
             "The translation did not load, so the page is in English. Check the connection and reload the page."
                 .to_owned(),
-        );
+        ));
         return None;
     };
     let catalogue = Catalogue::parse(&file).map_err(|error| {
-        stay_english(format!(
+        stay_english(Notice::plain(format!(
             "The page is in English, because {path} has a mistake in {error}."
-        ))
+        )))
     });
     let translator = Translator::new(catalogue.ok()?);
     let shared = translator.clone();
@@ -94,11 +95,11 @@ async fn fetch_in_time(path: &str) -> Option<String> {
         .as_string()
 }
 
-fn stay_english(notice: String) {
+fn stay_english(notice: Notice) {
     if let Some(root) = browser::find("html") {
         root.set_lang(ENGLISH);
     }
-    app().notify(notice);
+    app().show_notice(notice);
 }
 
 fn address() -> Result<Url, JsValue> {

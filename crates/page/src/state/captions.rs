@@ -74,7 +74,7 @@ pub fn caption_claim(cluster: &Cluster, node: &Node, timers_at: Option<Instant>)
         _ if node.paused => CaptionClaim::Paused,
         Some(Role::Leader) if outdated_by(cluster, node).is_some() => CaptionClaim::Outdated,
         Some(Role::Leader) => CaptionClaim::Leads,
-        _ if matches!(node.role_name(), "learner" | "joining") => CaptionClaim::Listens,
+        _ if node.non_voter().is_some() => CaptionClaim::Listens,
         Some(Role::Candidate) => {
             let votes = node.status.as_ref().map_or(&[][..], |status| &status.votes);
             CaptionClaim::Candidate(cluster.tally_for(node, &|voter| votes.contains(&voter.id)))

@@ -24,6 +24,7 @@ pub mod log_table;
 mod member_tests;
 pub mod needs;
 pub mod no_queues;
+pub mod notices;
 pub mod numbers;
 pub mod pace;
 pub mod panel;

@@ -82,19 +82,6 @@ pub fn of_call(answered: Option<Instant>) -> String {
     answered.map_or("unanswered call".to_owned(), |at| format!("call at {at}"))
 }
 
-/// Returns the question about a row of the inspector, if its value has one.
-pub fn of_row(name: &str, node: NodeId) -> Option<String> {
-    let value = match name {
-        "term" | "term that is not on disk yet" => "term",
-        "voted for" => "vote",
-        "role" | "leader" | "votes from" | "pre-votes from" => "role",
-        "commit index" | "last applied" => "commit index",
-        "election timer" | "next heartbeat" => "timer",
-        _ => return None,
-    };
-    Some(of_node(value, Some(node)))
-}
-
 fn number(node: Option<NodeId>) -> String {
     node.map_or(LEADER.to_owned(), |node| node.0.to_string())
 }

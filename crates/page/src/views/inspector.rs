@@ -15,7 +15,8 @@ use crate::state::selection::{Selection, SideTab};
 use crate::state::{entry, members, questions};
 
 /// Names and their values.
-type Pairs = Vec<(&'static str, String)>;
+/// The name and the value of each row, and how a question of *Why?* names that value, if one does.
+type Rows = Vec<(&'static str, String, Option<&'static str>)>;
 
 /// The content of the inspector.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -23,7 +24,7 @@ struct Shown {
     node: Option<NodeId>,
     failure: Option<String>,
     /// What survives a crash, and what does not. `None` if the node has not reported its state.
-    halves: Option<(Pairs, Pairs)>,
+    halves: Option<(Rows, Rows)>,
     is_up: bool,
     /// Whether the node keeps in memory what it should keep on a disk.
     has_no_disk: bool,
@@ -152,54 +153,61 @@ impl Shown {
     }
 }
 
-fn durable(status: &Status, node: &Node) -> Pairs {
-    let mut pairs = vec![
-        ("term", status.durable_hard_state.term.0.to_string()),
-        ("voted for", someone(status.durable_hard_state.voted_for)),
+fn durable(status: &Status, node: &Node) -> Rows {
+    let mut rows = vec![
+        ("term", status.durable_hard_state.term.0.to_string(), Some("term")),
+        ("voted for", someone(status.durable_hard_state.voted_for), Some("vote")),
     ];
     if status.snapshot_index > LogIndex::ZERO {
-        pairs.push(("snapshot", format!("1 to {}", status.snapshot_index)));
+        rows.push(("snapshot", format!("1 to {}", status.snapshot_index), None));
     }
-    pairs.push((
+    rows.push((
         "log",
         format!("{} to {}", status.snapshot_index.next(), status.durable_index),
+        None,
     ));
-    pairs.push(("configuration", status.configuration.to_string()));
+    rows.push(("configuration", status.configuration.to_string(), None));
     if status.configuration_index > LogIndex::ZERO {
-        pairs.push(("in force since", format!("entry {}", status.configuration_index)));
+        rows.push(("in force since", format!("entry {}", status.configuration_index), None));
     }
     if status.is_rejoining {
-        pairs.push(("lost its disk", "acts as a learner until it has caught up".to_owned()));
+        rows.push((
+            "lost its disk",
+            "acts as a learner until it has caught up".to_owned(),
+            None,
+        ));
     }
-    pairs.extend(node.lacks_room.clone().map(|why| ("no disk space", why)));
-    pairs.extend(node.storage.as_ref().map(|storage| match storage {
-        Storage::Opfs => ("on disk", format!("{} bytes, private file", status.disk_bytes)),
+    rows.extend(node.lacks_room.clone().map(|why| ("no disk space", why, None)));
+    rows.extend(node.storage.as_ref().map(|storage| match storage {
+        Storage::Opfs => ("on disk", format!("{} bytes, private file", status.disk_bytes), None),
         Storage::Process { pid, in_memory } => (
             if *in_memory { "in memory" } else { "on disk" },
             format!("{} bytes, process {pid}", status.disk_bytes),
+            None,
         ),
-        Storage::Memory { why } => ("in memory", format!("{} bytes: {why}", status.disk_bytes)),
+        Storage::Memory { why } => ("in memory", format!("{} bytes: {why}", status.disk_bytes), None),
     }));
-    pairs
+    rows
 }
 
-fn volatile(node: &Node, status: &Status, now: Instant) -> Pairs {
-    let mut pairs = vec![
-        ("role", status.role.to_string()),
-        ("leader", someone(status.leader)),
-        ("commit index", status.commit_index.to_string()),
-        ("last applied", status.last_applied.to_string()),
+fn volatile(node: &Node, status: &Status, now: Instant) -> Rows {
+    let mut rows = vec![
+        ("role", status.role.to_string(), Some("role")),
+        ("leader", someone(status.leader), Some("role")),
+        ("commit index", status.commit_index.to_string(), Some("commit index")),
+        ("last applied", status.last_applied.to_string(), Some("commit index")),
     ];
     if status.term != status.durable_hard_state.term {
-        pairs.push(("term that is not on disk yet", status.term.0.to_string()));
+        rows.push(("term that is not on disk yet", status.term.0.to_string(), Some("term")));
     }
-    pairs.push((
+    rows.push((
         "being written",
         match status.last_index.0.saturating_sub(status.durable_index.0) {
             0 => "nothing".to_owned(),
             1 => "1 entry".to_owned(),
             behind => format!("{behind} entries"),
         },
+        None,
     ));
     if node.is_up() && status.deadline != Instant::NEVER {
         let timer = match status.role {
@@ -208,27 +216,33 @@ fn volatile(node: &Node, status: &Status, now: Instant) -> Pairs {
         };
         // In steps of 10 ms: nobody can read faster changes.
         let left_ms = status.deadline.since(now).0 / 10_000 * 10;
-        pairs.push((timer, format!("{left_ms} of {} ms", status.timeout.0 / 1_000)));
+        rows.push((
+            timer,
+            format!("{left_ms} of {} ms", status.timeout.0 / 1_000),
+            Some("timer"),
+        ));
     }
-    pairs.push((
+    rows.push((
         "timeout factor",
         members::stretch(node).unwrap_or_else(|| "×1".to_owned()),
+        None,
     ));
-    pairs.extend(status.transfer_to.map(|to| ("hands over to", to.to_string())));
+    rows.extend(status.transfer_to.map(|to| ("hands over to", to.to_string(), None)));
     if !status.votes.is_empty() {
         let votes: Vec<String> = status.votes.iter().map(|voter| voter.0.to_string()).collect();
-        pairs.push((
+        rows.push((
             if status.role == Role::PreCandidate {
                 "pre-votes from"
             } else {
                 "votes from"
             },
             votes.join(", "),
+            Some("role"),
         ));
     }
-    pairs.push(("sessions", status.sessions.to_string()));
-    pairs.push(("unreadable messages", status.bad_frames.to_string()));
-    pairs
+    rows.push(("sessions", status.sessions.to_string(), None));
+    rows.push(("unreadable messages", status.bad_frames.to_string(), None));
+    rows
 }
 
 fn recovered(found: &Recovery) -> String {
@@ -262,13 +276,13 @@ fn body(shown: Shown) -> impl IntoView {
         "survives a crash (figure 2)"
     };
     let node = shown.node;
-    let question = move |name: &str| questions::of_row(name, node?);
-    let half = |title: &'static str, note: &'static str, class: &'static str, pairs: Pairs| {
+    let question = move |asked: Option<&str>| Some(questions::of_node(asked?, Some(node?)));
+    let half = |title: &'static str, note: &'static str, class: &'static str, rows: Rows| {
         view! {
             <div>
                 <h3>{title}" "<small>{note}</small></h3>
                 <dl class=class>
-                    {pairs.into_iter().map(|(name, value)| view! { <dt>{name}</dt><dd data-why=question(name)>{value}</dd> }).collect_view()}
+                    {rows.into_iter().map(|(name, value, asked)| view! { <dt>{name}</dt><dd data-why=question(asked)>{value}</dd> }).collect_view()}
                 </dl>
             </div>
         }

@@ -12,6 +12,7 @@ use wasm_bindgen_futures::JsFuture;
 use super::{page, question_mounts, translated_document};
 use crate::control::app::app;
 use crate::control::{browser, language, site_files};
+use crate::state::notices::Notice;
 
 /// How long the page waits for a first leader before it fetches the views, in wall milliseconds.
 const PATIENCE_MS: i32 = 1_000;
@@ -91,9 +92,9 @@ fn fetch_question_views() {
         let style = JsFuture::from(site_files::add_style("questions.css"));
         match (link_question_views().await, style.await) {
             (Ok(mount), Ok(_)) => mount(),
-            _ => app().notify(
+            _ => app().show_notice(Notice::with_reload(
                 "Part of the page did not load, so Why? and other questions get no answer. Check the connection and reload the page.".to_owned(),
-            ),
+            )),
         }
     });
 }

@@ -12,22 +12,23 @@ use super::widgets::{act, flag, text};
 use crate::control::app::{App, app, ask_a_person};
 use crate::control::learning::learning;
 use crate::control::{browser, builds};
+use crate::state::notices::Notice;
 
 /// The notices that were not dismissed yet, and the notice about storage while it applies.
 #[component]
 pub(crate) fn Notices() -> impl IntoView {
-    let (notices, of_live) = (app().signals.notices, app().signals.live_notices);
+    let notices = app().signals.notices;
     let beside_lesson = Memo::new(|_| {
         app().signals.version.track();
         shows_simulated_lesson(&app())
     });
     let shown = move || {
-        let waits = move |notice: &String| beside_lesson.get() && of_live.with(|live| live.contains(notice));
+        let waits = move |notice: &Notice| beside_lesson.get() && notice.is_of_live;
         notices.get().into_iter().filter(move |notice| !waits(notice))
     };
     browser::spawn(async {
         if let Some(notice) = builds::replaced_site_notice().await {
-            app().notify(notice);
+            app().show_notice(notice);
         }
     });
     view! {
@@ -38,8 +39,8 @@ pub(crate) fn Notices() -> impl IntoView {
         <LinkToCopy />
             {move || shown().map(|notice| view! {
                 <div class="notice">
-                    <span>{notice.clone()}</span>
-                    <button hidden={!notice.to_ascii_lowercase().contains("reload the page")} on:click=act(builds::reload)>"Reload"</button>
+                    <span>{notice.text.clone()}</span>
+                    <button hidden={!notice.offers_reload} on:click=act(builds::reload)>"Reload"</button>
                     <button aria-label="Dismiss" on:click=act(move || {
                         notices.update(|notices| notices.retain(|kept| *kept != notice));
                     })>"✕"</button>

@@ -385,12 +385,12 @@ fn look(app: &App, id: NodeId) -> NodeLook {
     let unknown = Node::new(id);
     let node = cluster.node(id).unwrap_or(&unknown);
     let up = node.runs();
-    let letter = match node.role_name() {
-        "leader" => "L",
-        "pre-candidate" => "P",
-        "candidate" => "C",
-        "follower" => "F",
-        _ => "",
+    let letter = match node.role() {
+        _ if !up || node.non_voter().is_some() => "",
+        Some(Role::Leader) => "L",
+        Some(Role::PreCandidate) => "P",
+        Some(Role::Candidate) => "C",
+        Some(Role::Follower) | None => "F",
     };
     let number = id.0.to_string();
     // A node that is down has a cross in the middle, and its number in place of the role's letter.

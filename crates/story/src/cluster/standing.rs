@@ -1,6 +1,7 @@
 //! Which nodes belong to the cluster, and which of them count in a majority.
 
 use raft_core::{Configuration, LogIndex, NodeId, Role, Rules, Standing, Term};
+use trace::NonVoter;
 
 use super::{Cluster, Node};
 use crate::quorum::{Tally, Threshold};
@@ -98,6 +99,16 @@ impl Node {
     /// Reports whether it runs and acts as a learner, because it has lost its disk.
     pub fn is_rejoining(&self) -> bool {
         self.is_up() && self.status.as_ref().is_some_and(|status| status.is_rejoining)
+    }
+
+    /// Returns why it has no vote, unless it leads. A learner that is down counts only as crashed.
+    pub fn non_voter(&self) -> Option<NonVoter> {
+        match self.role() {
+            Some(Role::Leader) => None,
+            _ if !self.is_member() => Some(NonVoter::Outside),
+            _ if self.is_rejoining() => Some(NonVoter::Rejoining),
+            _ => (self.runs() && self.standing == Standing::Learner).then_some(NonVoter::Learner),
+        }
     }
 
     /// Returns the term of its last entry. Nodes do not report the term of a snapshot, so their own stands for it.

@@ -15,6 +15,7 @@ use crate::control::cluster_slot::{self, ClusterSlot};
 use crate::control::fleet::no_such_node;
 use crate::control::{announcer, browser, stored_settings};
 use crate::state::cluster::Node;
+use crate::state::notices::Notice;
 use crate::state::settings::Settings;
 
 /// Why a node fails whose Worker ends without a message.
@@ -132,6 +133,14 @@ impl App {
             return;
         }
         self.fleet.borrow_mut().terminate(id);
+        let advice = match remedy {
+            Remedy::Restart if why.is_empty() => {
+                "The server of this page may have stopped. Start ftq again, or check the connection. Then press the node."
+            }
+            Remedy::Restart => "Press it to start it again.",
+            Remedy::Wipe => "It cannot take part until its disk is wiped. Its menu has this command.",
+            Remedy::Reload => "Reload the page.",
+        };
         let why = if why.contains("unreachable") {
             format!("its Worker crashed, perhaps because there was not enough memory ({why})")
         } else if why.is_empty() {
@@ -139,31 +148,27 @@ impl App {
         } else {
             why
         };
-        self.mark_crashed(id, Some((why, remedy)));
+        let text = self.mark_crashed(id, Some(why));
+        self.show_notice(Notice {
+            text: format!("{text}. {advice}"),
+            is_of_live: true,
+            offers_reload: matches!(remedy, Remedy::Reload),
+        });
         // Code that is missing or does not fit may belong to another build.
         self.check_for_new_build();
     }
 
-    fn mark_crashed(&self, id: NodeId, failure: Option<(String, Remedy)>) {
+    /// Marks a node as down, and returns what has happened to it in words.
+    fn mark_crashed(&self, id: NodeId, failure: Option<String>) -> String {
         let now = self.now();
         let text = match &failure {
             None => format!("{id} crashed"),
-            Some((why, _)) => format!("{id} failed: {why}"),
+            Some(why) => format!("{id} failed: {why}"),
         };
         self.announce_event(&text);
-        if let Some((why, remedy)) = &failure {
-            let advice = match remedy {
-                Remedy::Restart if why == NO_CODE => {
-                    "The server of this page may have stopped. Start ftq again, or check the connection. Then press the node."
-                }
-                Remedy::Restart => "Press it to start it again.",
-                Remedy::Wipe => "It cannot take part until its disk is wiped. Its menu has this command.",
-                Remedy::Reload => "Reload the page.",
-            };
-            self.notify_of_live(format!("{text}. {advice}"));
-        }
-        self.mark_stopped(id, now, failure.map(|(why, _)| why));
-        self.begin_fault(now, crash_key(id), text);
+        self.mark_stopped(id, now, failure);
+        self.begin_fault(now, crash_key(id), text.clone());
+        text
     }
 
     /// Tells the recorder, the clients and the views that the Worker of a node has ended.

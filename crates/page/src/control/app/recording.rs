@@ -15,6 +15,7 @@ use crate::control::layout::Layout;
 use crate::control::site_storage::site_name;
 use crate::control::{browser, learning, previous_page};
 use crate::state::cluster::Cluster;
+use crate::state::notices::Notice;
 use crate::state::selection::Selection;
 
 /// How long the events of clients are collected before they are sent, in wall milliseconds.
@@ -319,7 +320,7 @@ impl App {
         self.handle_learn_report(LearnReport::Lesson(None));
         self.finish_interrupted_rollback();
         self.check_for_new_build();
-        self.notify(why.to_owned());
+        self.show_notice(Notice::with_reload(why.to_owned()));
     }
 }
 
@@ -345,7 +346,7 @@ pub(crate) fn copy_link(link: String) {
         app.notify(text.clone());
         let notices = app.signals.notices;
         browser::after(COPIED_MS, move || {
-            notices.update(|notices| notices.retain(|kept| *kept != text))
+            notices.update(|notices| notices.retain(|kept| kept.text != text))
         });
     });
 }

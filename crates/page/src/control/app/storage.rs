@@ -18,6 +18,7 @@ use wasm_bindgen_futures::JsFuture;
 use super::{App, app};
 use crate::control::{announcer, browser, cluster_slot};
 use crate::state::cluster::Node;
+use crate::state::notices::Notice;
 
 /// The time between two checks of files and free space, in wall milliseconds.
 const LOOK_EVERY_MS: i32 = 2_000;
@@ -151,7 +152,9 @@ impl App {
         browser::spawn(async move {
             match cluster_slot::delete(&root).await {
                 Ok(()) => app().open_cluster("", None),
-                Err(why) => app().notify(format!("The cluster was not deleted: {why}. Reload the page.")),
+                Err(why) => app().show_notice(Notice::with_reload(format!(
+                    "The cluster was not deleted: {why}. Reload the page."
+                ))),
             }
         });
     }
