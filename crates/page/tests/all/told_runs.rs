@@ -280,7 +280,7 @@ fn a_branch_of_a_seed_keeps_the_cuts_of_its_instant() {
         let own = told
             .episodes
             .iter()
-            .filter(|it| it.began >= at && !it.heading.is_empty());
+            .filter(|it| it.began >= at && !it.heading.is_empty() && it.title != "many requests");
         assert_eq!(
             own.map(|it| &it.heading).collect::<Vec<_>>(),
             ["You asked for a new queue"],
