@@ -4,6 +4,7 @@ mod ablation;
 mod branches;
 mod comparison;
 mod deleted_runs;
+mod earlier_commits;
 mod elections;
 mod empty_starts;
 mod gaps;

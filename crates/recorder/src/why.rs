@@ -49,7 +49,8 @@ pub fn reasons(recording: &Recording, topic: &Topic, at: Instant) -> Result<Reas
     chain::follow(recording, topic, at)
 }
 
-/// Answers a question about an instant of the shown run. Without an instant, it is about the shown one.
+/// Answers a question about an instant of the shown run. The question itself can name the instant. Without any, it
+/// is about the shown one.
 ///
 /// # Errors
 /// The text is no question, or the run has no such node, call or instant.
@@ -58,7 +59,11 @@ pub fn explain(recording: &Recording, question: &str, at: Option<Instant>) -> Re
     let (run, shown) = recording.shown();
     // In the present, a call can be newer than the last step of any node.
     let is_present = run.id == LIVE && recording.view.at.is_none() && matches!(topic, Topic::Call(..));
-    let at = at.unwrap_or(if is_present { recording.end_of(run) } else { shown });
+    // The clock of the page can be a little ahead of the recording.
+    let named = topic::instant_in(question).map(|named| named.min(recording.end_of(run)));
+    let at = named
+        .or(at)
+        .unwrap_or(if is_present { recording.end_of(run) } else { shown });
     let reasons = reasons(recording, &topic, at)?;
     Ok(report::in_words(recording, &topic, at, reasons))
 }

@@ -10,7 +10,7 @@ use wasm_bindgen_futures::JsFuture;
 use super::app::app;
 use super::{announcer, browser};
 use crate::state::flights::Flight;
-use crate::state::questions::in_story_order;
+use crate::state::questions::{in_story_order, without_instant};
 
 /// The state of *Why?*. Call [`Questions::ask`], and draw `answer` or `refusal` while `is_open`.
 #[derive(Clone, Copy, Default)]
@@ -26,17 +26,17 @@ pub(crate) struct Questions {
     pub(crate) visited: RwSignal<Option<usize>>,
     /// Whether the last question has no answer yet.
     is_waiting: RwSignal<bool>,
-    /// The last question, and how many were asked.
+    /// The last question without its instant, and how many were asked.
     asked: RwSignal<(String, u32)>,
     /// The run and the instant that the page showed until the answer led away. No instant is the present.
     came_from: RwSignal<Option<(RunId, Option<Instant>)>>,
 }
 
 impl Questions {
-    /// Asks about the shown instant.
+    /// Asks about the shown instant, unless the question names another.
     pub(crate) fn ask(self, question: String) {
         let number = self.asked.with_untracked(|(_, count)| count + 1);
-        self.asked.set((question.clone(), number));
+        self.asked.set((without_instant(&question).to_owned(), number));
         self.is_armed.set(false);
         self.is_open.set(true);
         self.is_waiting.set(true);

@@ -5,7 +5,7 @@
 use ftqueue::Command;
 use raft_core::{LogIndex, NodeId, Payload, Term};
 
-use super::cluster::{Cluster, EntryMark, Node};
+use super::cluster::{Cluster, Node};
 use super::entry::repeated;
 use super::write_words;
 
@@ -171,7 +171,7 @@ pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
         }
         for ((row, node), content) in rows.iter_mut().zip(&nodes).zip(column.contents) {
             if index <= node.last_index() {
-                row.cells.push(cell(cluster, node, index, width, content));
+                row.cells.push(cell(node, index, width, content));
             }
         }
     }
@@ -185,26 +185,23 @@ pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
     }
 }
 
-fn cell(cluster: &Cluster, node: &Node, index: LogIndex, width: u32, content: Option<Content>) -> Cell {
-    // A past instant does not say what a follower knew before its crash.
-    let is_committed_on_disk =
-        cluster.moment.is_some() && !node.runs() && cluster.mark(node, index) == Some(EntryMark::CommittedUnawares);
+fn cell(node: &Node, index: LogIndex, width: u32, content: Option<Content>) -> Cell {
     Cell {
         index,
         width,
         term: node.entry(index).map(|entry| entry.term),
         content: content.unwrap_or(Content::InSnapshot),
-        is_committed: index <= node.last_committed() || is_committed_on_disk,
+        is_committed: index <= node.last_committed(),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use ftqueue::{QueueId, Sequence, SessionId, Write};
-    use raft_core::{Entry, Instant, Role};
+    use raft_core::{Entry, Role};
 
     use super::*;
-    use crate::state::cluster::{RunInstant, RunState, example};
+    use crate::state::cluster::example;
 
     fn no_op(term: u64) -> Entry<Command> {
         Entry {
@@ -280,35 +277,5 @@ mod tests {
             }
         }
         assert_eq!(log_table(&cluster, 0).rows[0].cells.len(), 1);
-    }
-
-    #[test]
-    fn at_an_earlier_instant_a_crashed_follower_has_its_committed_entries_filled() {
-        let mut cluster = example(&[(Role::Leader, 1), (Role::Follower, 1), (Role::Follower, 1)]);
-        for (id, commit_index) in [(1, 1), (2, 0), (3, 0)] {
-            cluster.set(NodeId(id), |node| {
-                node.log = [1, 1].map(no_op).into();
-                let status = node.status.as_mut().unwrap();
-                (status.last_index, status.durable_index) = (LogIndex(2), LogIndex(2));
-                status.commit_index = LogIndex(commit_index);
-            });
-        }
-        cluster.set(NodeId(3), |node| node.power = RunState::Off);
-        let filled = |cluster: &Cluster, id: usize| -> Vec<bool> {
-            let table = log_table(cluster, 100);
-            table.rows[id - 1].cells.iter().map(|cell| cell.is_committed).collect()
-        };
-        assert_eq!(filled(&cluster, 3), [false, false], "the present knows better");
-        cluster.moment = Some(RunInstant {
-            run: trace::protocol::LIVE,
-            name: String::new(),
-            at: Instant(1),
-            end: Instant(2),
-            hash: 0,
-            note: String::new(),
-            calls: Vec::new(),
-        });
-        assert_eq!(filled(&cluster, 3), [true, false]);
-        assert_eq!(filled(&cluster, 2), [false, false], "it runs, and has not learned it");
     }
 }

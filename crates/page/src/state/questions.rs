@@ -5,24 +5,87 @@ use raft_core::{Instant, LogIndex, NodeId};
 use trace::protocol::Explanation;
 
 use super::cluster::{Cluster, Node};
+use super::queue_items;
 use super::results::ResultLine;
-use super::story::Headline;
+use super::story::{Claim, Headline, Sentence};
 
 /// Stands for the number of the leader. An element can then keep its question while the leader changes.
 pub const LEADER: &str = "LEADER";
+/// Stands for the number of the node whose queues the page shows as those of the cluster.
+const SOURCE: &str = "SOURCE";
+/// Begins a question that is about another instant than the shown one. The instant and a comma follow.
+const AT_INSTANT: &str = "at instant ";
 /// The question about the cluster as a whole.
 const CLUSTER: &str = "state of the cluster";
 
-/// Returns a question with the number of the leader in it. Without a leader, it is about the node that knows most.
+/// Returns a question with the numbers of its nodes in it. Without a leader, it is about the node that knows most.
 pub fn completed(question: &str, cluster: &Cluster) -> String {
     let knowledge = |node: &&Node| (node.runs(), node.term(), node.status.as_ref().map(|it| it.last_applied));
     let node = cluster.leader().or_else(|| cluster.nodes().max_by_key(knowledge));
-    question.replace(LEADER, &node.map_or(1, |node| node.id.0).to_string())
+    let number = |node: Option<&Node>| node.map_or(1, |node| node.id.0).to_string();
+    (question.replace(LEADER, &number(node))).replace(SOURCE, &number(queue_items::source(cluster)))
 }
 
 /// Returns the question about a value of a node, such as its `term`. Without a node, it is about the leader.
 pub fn of_node(value: &str, node: Option<NodeId>) -> String {
     format!("{value} of node {}", number(node))
+}
+
+/// Returns the question about the word that the ring has at a node, such as *leader* or *paused*.
+pub fn of_state(node: NodeId) -> String {
+    of_node("state", Some(node))
+}
+
+/// Returns the question about what a sentence says, at the instant of that sentence. No recorded value stands for the
+/// remaining sentences, such as those about links.
+pub fn of_sentence(sentence: &Sentence) -> Option<String> {
+    use Claim as C;
+    let value = |value: &str, node: &NodeId| of_node(value, Some(*node));
+    // A long operation is shortened, and no longer parses.
+    let call = |which: &str, operation: String| {
+        (cluster::command_line::parse(&operation).is_ok()).then(|| format!("{which} call: {operation}"))
+    };
+    let question = match &sentence.claim {
+        C::Gone { nodes, .. } | C::Wiped { nodes } | C::Paused { nodes, .. } | C::Start { nodes } => {
+            of_state(*nodes.first()?)
+        }
+        C::Back { node, .. } | C::Rejoins { node } | C::Learns { node, .. } | C::Members { node, .. } => {
+            of_state(*node)
+        }
+        C::TimesOut { .. }
+        | C::Stands { .. }
+        | C::Competes { .. }
+        | C::Wins { .. }
+        | C::Elected { .. }
+        | C::StepsDown { .. }
+        | C::StillBelieves { .. }
+        | C::Follows { .. }
+        | C::GoesOn { .. }
+        | C::Undisturbed { .. } => value("role", &sentence.claim.actor()?),
+        C::Refuses { candidate: node, .. } | C::Disturbed { leader: node, .. } => value("leads", node),
+        C::RaisedTerm { node, .. } | C::KeptTerm { node, .. } => value("term", node),
+        C::Lags { node, .. } => value("commit index", node),
+        C::Written { leader, index, .. } | C::Lost { leader, index } => value(&format!("entry {index}"), leader),
+        C::CaughtUp { nodes, index, .. } => value(&format!("entry {index}"), nodes.first()?),
+        C::Committed { leader, index, .. } => value(&format!("committed entry {index}"), leader),
+        C::NothingLost { qid, items, nodes, .. } => of_item(*items.first()?, *qid, Some(*nodes.first()?)),
+        C::Done { write, .. } => call("last", write.to_string())?,
+        C::Answered { operation, .. } | C::Retried { operation, .. } | C::OnlyReads { operation } => {
+            call("last", operation.to_string())?
+        }
+        C::CannotCommit { write, .. } => call("unanswered", write.to_string())?,
+        C::Waits { operation, .. } | C::Stranded { operation, .. } => call("unanswered", operation.to_string())?,
+        C::LeaderSplitOff { .. } | C::NoMajority(_) | C::LacksData { .. } | C::NoLeaderYet => CLUSTER.to_owned(),
+        C::Violated { .. } => "verdict".to_owned(),
+        _ => return None,
+    };
+    Some(format!("{AT_INSTANT}{}, {question}", sentence.at))
+}
+
+/// Returns the same question about the shown instant.
+pub fn without_instant(question: &str) -> &str {
+    let parts = question.strip_prefix(AT_INSTANT).and_then(|rest| rest.split_once(", "));
+    parts.map_or(question, |(_, question)| question)
 }
 
 /// Returns the question about the headline.
@@ -56,9 +119,10 @@ pub fn of_entry(node: &Node, index: LogIndex) -> String {
     of_node(&format!("{value} {index}"), Some(node.id))
 }
 
-/// Returns the question about an item on a node.
+/// Returns the question about an item on a node. Without a node, it is about the queue of the cluster.
 pub fn of_item(item: i64, queue: QueueId, node: Option<NodeId>) -> String {
-    of_node(&format!("item {item} in queue {queue}"), node)
+    let node = node.map_or(SOURCE.to_owned(), |node| node.0.to_string());
+    format!("item {item} in queue {queue} of node {node}")
 }
 
 /// Returns the question about the leader's `nextIndex` for a follower.

@@ -2,6 +2,7 @@
 
 use cluster::protocol::QueueSummary;
 use ftqueue::{Label, QueueId};
+use raft_core::Role;
 
 use super::cluster::{Cluster, Node};
 
@@ -14,13 +15,15 @@ pub enum Shown {
     More(u64),
 }
 
-/// Returns the queues of the node that has applied the most entries.
+/// Returns the node whose queues stand for those of the cluster: it has applied the most entries, and runs if possible.
+pub fn source(cluster: &Cluster) -> Option<&Node> {
+    let applied = |node: &Node| node.status.as_ref().map(|status| status.last_applied);
+    (cluster.nodes()).max_by_key(|node| (applied(node), node.is_up(), node.role() == Some(Role::Leader)))
+}
+
+/// Returns the queues of that node.
 pub fn queues(cluster: &Cluster) -> &[QueueSummary] {
-    let applied = |node: &&Node| node.status.as_ref().map(|status| status.last_applied);
-    cluster
-        .nodes()
-        .max_by_key(applied)
-        .map_or(&[], |node| &node.queues.queues)
+    source(cluster).map_or(&[], |node| &node.queues.queues)
 }
 
 /// Returns the queue that the simple layout shows: the wanted one, or else the first one that does not have the label

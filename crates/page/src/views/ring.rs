@@ -59,7 +59,10 @@ pub(crate) fn Ring() -> impl IntoView {
     });
     asking::ask_in_picture(".ring-stage", |area, x, y| {
         let (id, is_on_timer) = node_near((x - area.left()) / area.width(), (y - area.top()) / area.width())?;
-        Some(questions::of_node(if is_on_timer { "timer" } else { "role" }, Some(id)))
+        Some(questions::of_node(
+            if is_on_timer { "timer" } else { "state" },
+            Some(id),
+        ))
     });
     move || ring_buttons(shown.get())
 }
@@ -259,7 +262,7 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
         <div class=seat style:left=left style:top=top style:--out-x=(x - 0.5).to_string() style:--out-y=(y - ASPECT / 2.0).to_string()
             style:--node=(2.0 * node_radius(count)).to_string() style:--c=colour>
             <button class=class aria-label=seen(|look| look.name) title=title
-                data-node=id.0.to_string() data-why=questions::of_node("role", Some(id)) data-word=seen(|look| look.word.to_owned()) data-marks="timer heartbeat stretch configuration" on:click=toggle
+                data-node=id.0.to_string() data-why=questions::of_state(id) data-word=seen(|look| look.word.to_owned()) data-marks="timer heartbeat stretch configuration" on:click=toggle
                 on:contextmenu=widgets::on(move |event: web_sys::MouseEvent| {
                     event.prevent_default();
                     menu::open_menu(&format!("menu-{}", id.0));

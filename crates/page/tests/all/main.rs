@@ -1,5 +1,6 @@
 //! All integration tests of the page's state, in one program.
 
+mod asking;
 mod citations;
 mod claims;
 mod colours;

@@ -117,6 +117,11 @@ impl Tab {
         self.shown.as_ref().expect("the page shows a past instant")
     }
 
+    /// Returns the recorder's answer to a question of *Why?*.
+    pub(crate) fn why(&self, question: &str) -> Result<trace::protocol::Explanation, String> {
+        recorder::why::explain(&self.recorder.recording, question, None)
+    }
+
     /// Returns the texts of the verdict's badges. That of a violation begins with a cross.
     pub(crate) fn verdict(&self) -> String {
         let texts = pills(&self.panel.verdict).into_iter().map(|badge| match badge {

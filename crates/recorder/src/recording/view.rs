@@ -245,7 +245,8 @@ impl Recording {
         let mut running = moment.nodes.iter().filter_map(|(_, node)| node.as_ref());
         if run.scenario.is_none() || running.next().is_some_and(|node| node.epoch() == Epoch::default()) {
             for node in &mut nodes {
-                node.committed = self.run_at(run, at).event_index.committed_by(node.id, moment.at);
+                let as_leader = self.run_at(run, at).event_index.committed_by(node.id, moment.at);
+                node.committed = as_leader.max(self.committed_before_crash(node, moment.at).unwrap_or_default());
             }
         }
         if let Some(cuts) = &self.run_at(run, at).scenario_cuts {

@@ -67,6 +67,7 @@ pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Resul
     }
     match *topic {
         Topic::Cluster => chain.headline(at),
+        Topic::State(node) => chain.state(node, at),
         Topic::Role(node) => chain.present_role(node, at),
         Topic::Leads(node) => chain.leadership(node, at),
         Topic::Term(node) => chain.term(node, at),
@@ -74,7 +75,8 @@ pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Resul
         Topic::Timer(node) => chain.timer(node, at),
         Topic::CommitIndex(node) => chain.commit_index(node, at),
         Topic::Entry(node, index) => chain.entry(node, index, at),
-        Topic::Committed(node, index) => chain.commitment(node, index, at),
+        Topic::Committed(Some(node), index) => chain.filled_entry(node, index, at),
+        Topic::Committed(None, index) => chain.commitment(None, index, at),
         Topic::NextIndex(leader, follower) => chain.next_index(leader, follower, at),
         Topic::Item(node, queue, item) => chain.item(node, queue, item, at),
         Topic::Verdict => chain.verdict(at),

@@ -22,7 +22,7 @@ pub(super) fn around(recording: &Recording, topic: &Topic, at: Instant) -> Chang
         _ => topic.node().or(index.leader(at).map(|(_, leader)| leader)),
     };
     let Some(id) = id else { return (None, None) };
-    if let Topic::Role(_) | Topic::Leads(_) = topic {
+    if let Topic::State(_) | Topic::Role(_) | Topic::Leads(_) = topic {
         return of_role(recording, id, matches!(topic, Topic::Leads(_)), at);
     }
     let past = Past::of(recording, id);
@@ -75,7 +75,9 @@ fn value(topic: &Topic, node: &Node) -> (u64, u64) {
             progress.map_or((0, 0), |progress| (view.term.0, progress.next_index.0))
         }
         Topic::Item(_, queue, item) => (Wanted(queue, item).is_on(node).into(), 0),
-        Topic::Cluster | Topic::Role(_) | Topic::Leads(_) | Topic::Verdict | Topic::Call(..) => (0, 0),
+        Topic::Cluster | Topic::State(_) | Topic::Role(_) | Topic::Leads(_) | Topic::Verdict | Topic::Call(..) => {
+            (0, 0)
+        }
     }
 }
 

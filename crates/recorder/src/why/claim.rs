@@ -111,6 +111,8 @@ pub enum Claim {
     Committed(NodeId, LogIndex, Vec<NodeId>),
     /// The node learned from another one that an entry is committed.
     Learned(NodeId, LogIndex, NodeId),
+    /// The node knew before a crash that an entry is committed.
+    KnewCommit(NodeId, LogIndex),
     /// The node has learned of no commit since it started.
     KnowsNoCommit(NodeId),
     /// The node applied an entry that pushes an item.
@@ -133,6 +135,8 @@ pub enum Claim {
     // What is in the way.
     /// The node is down.
     IsDown(NodeId),
+    /// The node is down, so it has no queues.
+    HasNoQueues(NodeId),
     /// The node does not vote, for a reason.
     IsNoVoter(NodeId, NonVoter),
     /// The node follows another one.

@@ -4,6 +4,7 @@ use cluster::node::Node;
 use cluster::protocol::MessageSummary;
 use raft_core::{Instant, NodeId, Role};
 use serde_json::{Value, json};
+use trace::NonVoter;
 use trace::protocol::{Cause, CauseMessage, Explanation, FurtherQuestion, TimePart, milliseconds};
 
 use super::chain::{Reasons, Wanted};
@@ -19,7 +20,10 @@ const FOLLOWERS_OFFERED_MAX: usize = 6;
 pub(super) fn in_words(recording: &Recording, topic: &Topic, at: Instant, reasons: Reasons) -> Explanation {
     let running = topic.node().and_then(|id| Past::of(recording, id).node_at(at));
     let disk = || Some(recording.disk_at(recording.run_shown(), topic.node()?, at)?.starts_as);
-    let is_durable = matches!(topic, Topic::Term(_) | Topic::Vote(_) | Topic::Entry(..));
+    let is_durable = matches!(
+        topic,
+        Topic::Term(_) | Topic::Vote(_) | Topic::Entry(..) | Topic::Committed(..)
+    );
     let node = running.or_else(|| is_durable.then(disk).flatten());
     let (previous_change, next_change) = changes::around(recording, topic, at);
     let parts = reasons.parts.iter().map(|(phase, took)| TimePart {
@@ -65,6 +69,13 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
     let Some(id) = topic.node() else {
         return title_without_node(topic, answer);
     };
+    match (topic, answer) {
+        (Topic::State(_), Claim::Paused(_)) => return format!("Why is {id} paused?"),
+        (Topic::State(_), Claim::IsNoVoter(_, NonVoter::Outside)) => return format!("Why is {id} not a member?"),
+        (Topic::State(_), Claim::IsNoVoter(..)) => return format!("Why is {id} a learner?"),
+        (_, Claim::KnewCommit(_, index)) => return format!("Why is entry {index} committed on {id}?"),
+        _ => {}
+    }
     let Some(node) = node else {
         return match *topic {
             Topic::Leads(_) => format!("Why does {id} not lead?"),
@@ -74,11 +85,13 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
     };
     let view = node.view();
     match *topic {
-        Topic::Role(_) | Topic::Leads(_) if view.role == Role::Leader => format!("Why does {id} lead {}?", view.term),
+        Topic::State(_) | Topic::Role(_) | Topic::Leads(_) if view.role == Role::Leader => {
+            format!("Why does {id} lead {}?", view.term)
+        }
         Topic::Leads(_) => format!("Why does {id} not lead?"),
-        Topic::Role(_) if view.role == Role::Follower => format!("Why is {id} a follower?"),
-        Topic::Role(_) if view.role == Role::Candidate => format!("Why is {id} a candidate?"),
-        Topic::Role(_) => format!("Why does {id} ask for pre-votes?"),
+        Topic::State(_) | Topic::Role(_) if view.role == Role::Follower => format!("Why is {id} a follower?"),
+        Topic::State(_) | Topic::Role(_) if view.role == Role::Candidate => format!("Why is {id} a candidate?"),
+        Topic::State(_) | Topic::Role(_) => format!("Why does {id} ask for pre-votes?"),
         Topic::Term(_) => format!("Why is {id} in {}?", view.term),
         Topic::Vote(_) => match view.voted_for.filter(|vote| *vote != NodeId::NOBODY) {
             Some(candidate) if candidate == id => format!("Why has {id} voted for itself?"),
@@ -157,7 +170,10 @@ fn further(topic: &Topic, node: Option<&Node>) -> Vec<FurtherQuestion> {
         }
         (_, None) => offer("Slowest call", Topic::Call(WhichCall::Slowest, None)),
     }
-    let others = all.into_iter().filter(|(_, other)| other != topic);
+    let others = all.into_iter().filter(|(_, other)| match *topic {
+        Topic::State(id) => *other != Topic::Role(id),
+        _ => other != topic,
+    });
     let question = |(label, topic): (String, Topic)| FurtherQuestion {
         label,
         question: topic.to_string(),

@@ -9,8 +9,9 @@ use ftqueue::{Operation, QueueId};
 use raft_core::{Instant, LogIndex, NodeId};
 
 /// One question of each kind.
-pub const EXAMPLES: [&str; 16] = [
+pub const EXAMPLES: [&str; 17] = [
     "state of the cluster",
+    "state of node 2",
     "role of node 2",
     "node 2 leads",
     "term of node 2",
@@ -35,6 +36,8 @@ const BYTES_MAX: usize = 1_000;
 pub enum Topic {
     /// The state of the whole cluster, as the headline says it.
     Cluster,
+    /// What the ring calls a node: crashed, paused, no member, a learner, or else its role.
+    State(NodeId),
     /// The role of a node, or that it is down.
     Role(NodeId),
     /// Whether a node leads.
@@ -78,7 +81,8 @@ impl Topic {
     /// Returns the node whose value it is.
     pub fn node(&self) -> Option<NodeId> {
         match *self {
-            Topic::Role(node)
+            Topic::State(node)
+            | Topic::Role(node)
             | Topic::Leads(node)
             | Topic::Term(node)
             | Topic::Vote(node)
@@ -96,7 +100,25 @@ impl Topic {
 /// The words of a question, in lower case.
 struct Words(Vec<String>);
 
+/// Returns the instant that a question is about, if it names one with `instant 1.25`.
+pub(super) fn instant_in(text: &str) -> Option<Instant> {
+    let question = text.split_once(':').map_or(text, |(question, _)| question);
+    Words::of(question).instant_after("instant").ok()?
+}
+
 impl Words {
+    fn of(question: &str) -> Words {
+        let parts = question.split(|sign: char| !(sign.is_alphanumeric() || sign == '-' || sign == '.'));
+        let parts = parts.map(|word| word.trim_end_matches('.').to_lowercase());
+        Words(parts.filter(|word| !word.is_empty()).collect())
+    }
+
+    /// Returns the instant whose seconds follow a word.
+    fn instant_after(&self, key: &str) -> Result<Option<Instant>, String> {
+        let seconds = self.after::<f64>(key)?;
+        Ok(seconds.first().map(|seconds| Instant((seconds * 1e6).round() as u64)))
+    }
+
     fn has(&self, keys: &[&str]) -> bool {
         self.0.iter().any(|word| keys.contains(&word.as_str()))
     }
@@ -113,8 +135,8 @@ impl Words {
     }
 
     fn which_call(&self) -> Result<WhichCall, String> {
-        Ok(match self.after::<f64>("at")?.first() {
-            Some(seconds) => WhichCall::At(Instant((seconds * 1e6).round() as u64)),
+        Ok(match self.instant_after("at")? {
+            Some(at) => WhichCall::At(at),
             None if self.has(&["slowest", "slow"]) => WhichCall::Slowest,
             None if self.has(&["unanswered", "no", "not"]) => WhichCall::Unanswered,
             None => WhichCall::Last,
@@ -136,9 +158,7 @@ impl FromStr for Topic {
         if question.len() > BYTES_MAX {
             return Err(unknown());
         }
-        let parts = question.split(|sign: char| !(sign.is_alphanumeric() || sign == '-' || sign == '.'));
-        let parts = parts.map(|word| word.trim_end_matches('.').to_lowercase());
-        let words = Words(parts.filter(|word| !word.is_empty()).collect());
+        let words = Words::of(question);
         if words.has(&["call", "operation"]) {
             let operation = Some(operation.trim()).filter(|operation| !operation.is_empty());
             let operation = operation.map(cluster::command_line::parse).transpose()?;
@@ -166,6 +186,7 @@ impl FromStr for Topic {
             None if words.has(&["lead", "leads", "leader"]) => Topic::Leads(node()?),
             None if words.has(&["term"]) => Topic::Term(node()?),
             None if words.has(&["role", "follower", "candidate", "crashed", "run", "down"]) => Topic::Role(node()?),
+            None if words.has(&["state", "paused", "learner"]) => Topic::State(node()?),
             None => return Err(unknown()),
         })
     }
@@ -176,6 +197,7 @@ impl fmt::Display for Topic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Topic::Cluster => f.write_str("state of the cluster"),
+            Topic::State(NodeId(node)) => write!(f, "state of node {node}"),
             Topic::Role(NodeId(node)) => write!(f, "role of node {node}"),
             Topic::Leads(NodeId(node)) => write!(f, "node {node} leads"),
             Topic::Term(NodeId(node)) => write!(f, "term of node {node}"),

@@ -144,6 +144,12 @@ impl Display for Claim {
             Claim::Learned(node, index, leader) => {
                 write!(f, "A message of {leader} told {node} that entry {index} is committed.")
             }
+            Claim::KnewCommit(node, index) => {
+                write!(
+                    f,
+                    "{node} knew before its crash that entry {index} is committed. That stays true."
+                )
+            }
             Claim::KnowsNoCommit(node) => {
                 write!(
                     f,
@@ -182,6 +188,12 @@ impl Display for Claim {
             }
 
             Claim::IsDown(node) => write!(f, "{node} does not run."),
+            Claim::HasNoQueues(node) => {
+                write!(
+                    f,
+                    "{node} has crashed. It builds its queues from its log when it starts."
+                )
+            }
             Claim::IsNoVoter(node, NonVoter::Learner) => {
                 write!(f, "{node} is a learner, so it neither stands nor counts.")
             }

@@ -8,6 +8,7 @@ use raft_core::NodeId;
 use super::headline::is_first_screen;
 use crate::control::app::{App, app};
 use crate::control::language::translated;
+use crate::state::questions;
 use crate::state::story::Place;
 use crate::views::glossary;
 
@@ -37,6 +38,7 @@ struct Said {
     text: String,
     lit: Option<NodeId>,
     place: Option<Place>,
+    question: Option<String>,
 }
 
 /// The sentence. Screen readers get it from the list *What happens*.
@@ -83,6 +85,7 @@ fn said(app: &App) -> Said {
             text: sentence.claim.to_string(),
             lit: app.lit_node(),
             place: Some(place),
+            question: questions::of_sentence(sentence),
         },
         None => plain(
             story
@@ -94,7 +97,14 @@ fn said(app: &App) -> Said {
 }
 
 /// Shows a sentence with the name of its node lit, and its new words dotted.
-fn marked(Said { text, lit, place }: Said) -> AnyView {
+fn marked(
+    Said {
+        text,
+        lit,
+        place,
+        question,
+    }: Said,
+) -> AnyView {
     let text = translated(&text);
     let name = lit.map(|id| translated(&id.to_string())).unwrap_or_default();
     // "Node 1" is also the beginning of "Node 12".
@@ -104,7 +114,7 @@ fn marked(Said { text, lit, place }: Said) -> AnyView {
     let words = |part: &str| glossary::explained_if(part, Box::new(move |key| is_new(key, place)));
     let is_unnamed = start == end;
     view! {
-        <p data-own-text="">{words(&text[..start])}<mark hidden=is_unnamed>{text[start..end].to_owned()}</mark>{words(&text[end..])}</p>
+        <p data-own-text="" data-why=question>{words(&text[..start])}<mark hidden=is_unnamed>{text[start..end].to_owned()}</mark>{words(&text[end..])}</p>
     }
     .into_any()
 }

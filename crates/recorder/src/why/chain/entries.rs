@@ -5,6 +5,7 @@ use cluster::node::Node;
 use cluster::protocol::{MessageSummary, NodeEvent};
 use ftqueue::Command;
 use raft_core::{Event, Instant, LogIndex, NodeId, Payload, Progress, Role, Term};
+use story::cluster::Node as KnownNode;
 use trace::Alteration;
 
 use super::Chain;
@@ -141,6 +142,25 @@ impl Chain<'_> {
             if let Some(part) = self.add_step(step, step.message(position), claim) {
                 self.commit(leader, index, part.flight.sent);
             }
+        }
+    }
+
+    /// Explains why the table of the logs has an entry of a node filled, or why it has not.
+    pub(super) fn filled_entry(&mut self, id: NodeId, index: LogIndex, at: Instant) {
+        let cluster = self.cluster(at);
+        let filled = cluster.node(id).filter(|node| node.last_committed() >= index);
+        let knows = |node: &KnownNode| node.status.as_ref().is_some_and(|status| status.commit_index >= index);
+        match filled {
+            Some(node) if !knows(node) => {
+                self.add(at, Claim::KnewCommit(id, index));
+                let mut boots = self.recording.commits_before_crashes(id, at);
+                if let Some((then, _)) = boots.find(|(_, known)| *known >= index) {
+                    self.commit(id, index, then);
+                }
+            }
+            // It is in the snapshot on the node's disk.
+            Some(node) if !node.is_up() => self.entry(id, index, at),
+            _ => self.commitment(Some(id), index, at),
         }
     }
 

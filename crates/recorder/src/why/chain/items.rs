@@ -52,7 +52,10 @@ fn commands(node: &Node) -> impl DoubleEndedIterator<Item = (LogIndex, &Command)
 
 impl Chain<'_> {
     pub(super) fn item(&mut self, id: NodeId, queue: Option<QueueId>, item: i64, at: Instant) {
-        let Some(node) = self.running(id, at) else { return };
+        let Some(node) = self.node(id, at) else {
+            self.add(at, Claim::HasNoQueues(id));
+            return self.crash(id, at);
+        };
         let (wanted, view) = (Wanted(queue, item), node.view());
         let applied = || {
             let in_snapshot = || {

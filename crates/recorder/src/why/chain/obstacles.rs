@@ -33,6 +33,27 @@ impl Chain<'_> {
         }
     }
 
+    /// Explains the word that the ring has at a node.
+    pub(super) fn state(&mut self, id: NodeId, at: Instant) {
+        let cluster = self.cluster(at);
+        let Some(node) = cluster.node(id) else { return };
+        match node.non_voter() {
+            _ if node.paused && !node.is_removed() => {
+                self.fault(diagnosis::halt(node), at);
+                self.lasting_faults(at);
+            }
+            Some(non_voter) => {
+                self.add(at, Claim::IsNoVoter(id, non_voter));
+                if node.is_rejoining() {
+                    self.step(id, at, |node| node.view().is_rejoining);
+                } else if let Some(informed) = self.leader(at).or_else(|| self.node(id, at)) {
+                    self.origin_in(&informed, informed.view().configuration_index, at);
+                }
+            }
+            None => self.present_role(id, at),
+        }
+    }
+
     /// Explains the role of a node. Of an outdated leader, it first says what that node does not know.
     pub(super) fn present_role(&mut self, id: NodeId, at: Instant) {
         if self.node(id, at).is_some_and(|node| node.view().role == Role::Leader) {

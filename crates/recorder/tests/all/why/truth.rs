@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cluster::node::Node;
 use cluster::protocol::{MessageSummary, NodeEvent};
 use ftqueue::{Command, Operation, QueueId};
-use raft_core::{Instant, LogIndex, NodeId, Payload, Role, Standing};
+use raft_core::{Event, Instant, LogIndex, NodeId, Payload, Role, Standing};
 use recorder::ScenarioCuts;
 use recorder::claims::ElectionClaim;
 use recorder::why::{Claim, Link, Message};
@@ -292,6 +292,13 @@ impl Truth {
             Claim::Learned(id, index, leader) => {
                 is_from(leader) && becomes(id, &|node| node.view().commit_index >= *index)
             }
+            Claim::KnewCommit(id, index) => {
+                let commits = |event: &RunEvent| {
+                    matches!(&event.what, RunEventKind::Reported { node, fact: NodeEvent::Raft(Event::CommitAdvanced { to, .. }) } if node == id && to >= index)
+                };
+                let mut since = self.events.iter().take_while(|it| it.at <= at).skip_while(|it| !commits(it));
+                since.any(|it| matches!(&it.what, RunEventKind::Crashed { node } if node == id))
+            }
             Claim::KnowsNoCommit(id) => is(id, &|node| node.view().commit_index == LogIndex::ZERO),
             Claim::Pushed(id, index, item) => becomes(id, &|node| {
                 node.view().last_applied >= *index && pushes(node, *index, *item)
@@ -314,7 +321,7 @@ impl Truth {
                 }) && !(matches!(link.claim, Claim::NextBegan(..)) && is(id, &is_known))
             }
             Claim::HasNoNext(id, other) => is(id, &|node| progress(node, *other).is_none()),
-            Claim::IsDown(id) => self.node(*id, at).is_none(),
+            Claim::IsDown(id) | Claim::HasNoQueues(id) => self.node(*id, at).is_none(),
             Claim::IsNoVoter(id, why) => is(id, &|node| match why {
                 NonVoter::Rejoining => node.view().is_rejoining,
                 NonVoter::Learner => node.view().configuration.standing(*id) == Standing::Learner,
