@@ -4,6 +4,7 @@
 //! run from its file. A branch gets them from a simulated [`World`] that continues from an instant of another run. A scenario gets them from a
 //! world, too, which has its own checkers.
 
+mod authors;
 mod events;
 mod external_event;
 mod in_progress;
@@ -57,6 +58,8 @@ pub(crate) struct Run {
     pub(crate) is_own: bool,
     /// Whether a person has acted in it during this visit.
     pub(crate) is_acted_on: bool,
+    /// The number of its first actions that no person has made, but a lesson, a search or the recorder.
+    pub(crate) prepared_acts: usize,
     /// The run that it continues from, and at which instant.
     pub(crate) branched_from: Option<(RunId, Instant)>,
     /// The recorded node inputs and the checkers.
@@ -74,6 +77,8 @@ pub(crate) struct Run {
     pub(crate) notes: BTreeMap<Instant, String>,
     /// The verdict of the simulated world in which a scenario ran. Such a run is not checked a second time.
     pub(crate) judged_elsewhere: Option<Verdict>,
+    /// The node on which that world has found a violation, if it was a single one.
+    pub(crate) violator: Option<NodeId>,
     /// The scenario, if the run comes from a `.ftq` file of the simulator.
     pub(crate) scenario: Option<Scenario>,
     /// The links that this scenario has cut.
@@ -140,6 +145,7 @@ impl Run {
             name,
             is_own: false,
             is_acted_on: false,
+            prepared_acts: 0,
             branched_from: None,
             checked_run: CheckedRun::new(members, bytes_max),
             event_index,
@@ -149,6 +155,7 @@ impl Run {
             requests: Vec::new(),
             notes: BTreeMap::new(),
             judged_elsewhere: None,
+            violator: None,
             scenario: None,
             scenario_cuts: None,
             preventing: None,
@@ -235,6 +242,7 @@ impl Run {
             },
         )
         .await;
+        run.violator = outcome.violation.as_ref().and_then(|violation| violation.node);
         let tape = &run.checked_run.tape;
         let nodes = tape.members().filter_map(|id| tape.node(id));
         run.judged_elsewhere = Some(Verdict {

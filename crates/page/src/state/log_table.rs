@@ -5,7 +5,7 @@
 use ftqueue::Command;
 use raft_core::{LogIndex, NodeId, Payload, Term};
 
-use super::cluster::{Cluster, EntryMark, Node};
+use super::cluster::{Cluster, Node};
 use super::entry::repeated;
 use super::write_words;
 
@@ -62,6 +62,8 @@ pub enum Content {
     SetUp,
     /// It is the first entry of a leader.
     NoOp,
+    /// It has no command, and follows another entry of its term. Typed logs consist of such entries.
+    Blank,
     /// It changes the members.
     Members,
     /// It is a push or a pop, with this sign.
@@ -72,7 +74,10 @@ pub enum Content {
 
 impl Content {
     fn of(node: &Node, index: LogIndex) -> Option<Content> {
-        Some(match &node.entry(index)?.payload {
+        let entry = node.entry(index)?;
+        let continues_term = || node.entry(index.prev()).is_some_and(|before| before.term == entry.term);
+        Some(match &entry.payload {
+            Payload::NoOp if continues_term() => Content::Blank,
             Payload::NoOp => Content::NoOp,
             Payload::Configuration(_) => Content::Members,
             Payload::Command(Command::Write { write, .. }) => match write_words::sign(write) {
@@ -87,7 +92,7 @@ impl Content {
     fn width(&self) -> u32 {
         match self {
             Content::InSnapshot | Content::SetUp => SLIVER_WIDTH,
-            Content::NoOp | Content::Members => MARK_WIDTH,
+            Content::NoOp | Content::Blank | Content::Members => MARK_WIDTH,
             Content::Write(sign) => text_width(sign.len()),
             Content::Repeat(sign) => text_width(sign.len() + 2),
         }
@@ -98,88 +103,105 @@ fn text_width(letters: usize) -> u32 {
     (letters as u32 * LETTER_WIDTH + PADDING_WIDTH).max(TEXT_WIDTH_MIN)
 }
 
-/// Returns the last columns of the logs that fit into a width, but at least one.
-pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
-    let nodes = || cluster.nodes().filter(|node| !node.is_removed());
-    let last = nodes().map(Node::last_index).max().unwrap_or_default();
-    let fold_width = text_width(last.to_string().len() + 1);
-    let terms_at = |index: LogIndex| {
+/// The entries of all rows at one index.
+struct Column {
+    index: LogIndex,
+    width: u32,
+    /// The terms of its entries, the earliest first.
+    terms: Vec<Term>,
+    /// For each row, the entry of its log.
+    contents: Vec<Option<Content>>,
+}
+
+impl Column {
+    /// Returns the column at an index, unless no log has an entry there.
+    fn of(nodes: &[&Node], index: LogIndex) -> Option<Column> {
         let mut terms: Vec<Term> = Vec::new();
-        for term in nodes().filter_map(|node| Some(node.entry(index)?.term)) {
+        for term in nodes.iter().filter_map(|node| Some(node.entry(index)?.term)) {
             if let Err(position) = terms.binary_search(&term) {
                 terms.insert(position, term);
             }
         }
-        terms
-    };
+        let contents: Vec<_> = nodes.iter().map(|node| Content::of(node, index)).collect();
+        let letters = (terms.len() > 1).then(|| terms.iter().map(|term| term.0.to_string().len() + 1).sum());
+        let widths = contents.iter().flatten().map(Content::width);
+        Some(Column {
+            index,
+            width: widths.chain(letters.map(text_width)).max()?,
+            terms,
+            contents,
+        })
+    }
+}
+
+/// Returns the last columns of the logs that fit into a width, but at least one.
+pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
+    let nodes: Vec<&Node> = cluster.nodes().filter(|node| !node.is_removed()).collect();
+    let last = nodes.iter().map(|node| node.last_index()).max().unwrap_or_default();
+    let fold_width = text_width(last.to_string().len() + 1);
     let (mut columns, mut used) = (Vec::new(), 0);
-    for index in (1..=last.0).rev().map(LogIndex) {
-        let widths = nodes().filter_map(|node| Some(Content::of(node, index)?.width()));
-        let terms = Some(terms_at(index)).filter(|terms| terms.len() > 1);
-        let letters = terms.map(|terms| terms.iter().map(|term| term.0.to_string().len() + 1).sum());
-        let Some(width) = widths
-            .chain(letters.map(text_width))
-            .max()
-            .filter(|width| used + width <= room || used == 0)
-        else {
+    for column in (1..=last.0)
+        .rev()
+        .map_while(|index| Column::of(&nodes, LogIndex(index)))
+    {
+        if used + column.width > room && used > 0 {
             break;
-        };
-        columns.push((index, width));
-        used += width;
+        }
+        used += column.width;
+        columns.push(column);
     }
     let is_folded = (columns.len() as u64) < last.0;
     while is_folded && used + fold_width > room && columns.len() > 1 {
-        used -= columns.pop().map_or(0, |(_, width)| width);
+        used -= columns.pop().map_or(0, |column| column.width);
     }
-    columns.reverse();
 
     let fold_width = if is_folded { fold_width } else { 0 };
+    let row = |node: &&Node| Row {
+        id: node.id,
+        folded: node.last_index().0.min(last.0 - columns.len() as u64),
+        cells: Vec::new(),
+    };
+    let mut rows: Vec<Row> = nodes.iter().map(row).collect();
     let mut terms: Vec<(Vec<Term>, u32)> = Vec::new();
-    for &(index, width) in &columns {
-        let here = terms_at(index);
+    for column in columns.into_iter().rev() {
+        let Column { index, width, .. } = column;
         match terms.last_mut() {
-            Some((before, together)) if *before == here => *together += width,
-            _ => terms.push((here, width)),
+            Some((before, together)) if *before == column.terms => *together += width,
+            _ => terms.push((column.terms, width)),
+        }
+        for ((row, node), content) in rows.iter_mut().zip(&nodes).zip(column.contents) {
+            if index <= node.last_index() {
+                row.cells.push(cell(node, index, width, content));
+            }
         }
     }
     if let Some((_, width)) = terms.last_mut() {
         *width += room.saturating_sub(used + fold_width);
     }
-    let row = |node: &Node| Row {
-        id: node.id,
-        folded: node.last_index().0.min(last.0 - columns.len() as u64),
-        cells: (columns.iter())
-            .filter(|(index, _)| *index <= node.last_index())
-            .map(|&(index, width)| cell(cluster, node, index, width))
-            .collect(),
-    };
     LogTable {
         fold_width,
         terms,
-        rows: nodes().map(row).collect(),
+        rows,
     }
 }
 
-fn cell(cluster: &Cluster, node: &Node, index: LogIndex, width: u32) -> Cell {
-    // A past instant does not say what a follower knew before its crash.
-    let is_committed_on_disk =
-        cluster.moment.is_some() && !node.runs() && cluster.mark(node, index) == Some(EntryMark::CommittedUnawares);
+fn cell(node: &Node, index: LogIndex, width: u32, content: Option<Content>) -> Cell {
     Cell {
         index,
         width,
         term: node.entry(index).map(|entry| entry.term),
-        content: Content::of(node, index).unwrap_or(Content::InSnapshot),
-        is_committed: index <= node.last_committed() || is_committed_on_disk,
+        content: content.unwrap_or(Content::InSnapshot),
+        is_committed: index <= node.last_committed(),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use ftqueue::{QueueId, Sequence, SessionId, Write};
-    use raft_core::{Entry, Instant, Role};
+    use raft_core::{Entry, Role};
 
     use super::*;
-    use crate::state::cluster::{RunInstant, RunState, example};
+    use crate::state::cluster::example;
 
     fn no_op(term: u64) -> Entry<Command> {
         Entry {
@@ -236,6 +258,14 @@ mod tests {
     }
 
     #[test]
+    fn only_the_first_entry_of_a_term_is_drawn_as_that_of_a_new_leader() {
+        let table = log_table(&with_logs(&[&[1, 1, 1, 4, 4].map(no_op)]), 200);
+        let contents: Vec<_> = table.rows[0].cells.iter().map(|cell| cell.content.clone()).collect();
+        let (first, other) = (|| Content::NoOp, || Content::Blank);
+        assert_eq!(contents, [first(), other(), other(), first(), other()]);
+    }
+
+    #[test]
     fn earlier_entries_are_counted_for_each_node_and_the_rest_fits() {
         let log: Vec<_> = (1..=20).map(|item| push(1, item)).collect();
         let cluster = with_logs(&[&log, &log[..5]]);
@@ -247,35 +277,5 @@ mod tests {
             }
         }
         assert_eq!(log_table(&cluster, 0).rows[0].cells.len(), 1);
-    }
-
-    #[test]
-    fn at_an_earlier_instant_a_crashed_follower_has_its_committed_entries_filled() {
-        let mut cluster = example(&[(Role::Leader, 1), (Role::Follower, 1), (Role::Follower, 1)]);
-        for (id, commit_index) in [(1, 1), (2, 0), (3, 0)] {
-            cluster.set(NodeId(id), |node| {
-                node.log = [1, 1].map(no_op).into();
-                let status = node.status.as_mut().unwrap();
-                (status.last_index, status.durable_index) = (LogIndex(2), LogIndex(2));
-                status.commit_index = LogIndex(commit_index);
-            });
-        }
-        cluster.set(NodeId(3), |node| node.power = RunState::Off);
-        let filled = |cluster: &Cluster, id: usize| -> Vec<bool> {
-            let table = log_table(cluster, 100);
-            table.rows[id - 1].cells.iter().map(|cell| cell.is_committed).collect()
-        };
-        assert_eq!(filled(&cluster, 3), [false, false], "the present knows better");
-        cluster.moment = Some(RunInstant {
-            run: trace::protocol::LIVE,
-            name: String::new(),
-            at: Instant(1),
-            end: Instant(2),
-            hash: 0,
-            note: String::new(),
-            calls: Vec::new(),
-        });
-        assert_eq!(filled(&cluster, 3), [true, false]);
-        assert_eq!(filled(&cluster, 2), [false, false], "it runs, and has not learned it");
     }
 }

@@ -1,13 +1,16 @@
 //! The stories that the recorder tells of other runs, held against the instants that it shows.
 
+use std::collections::BTreeSet;
+
 use cluster::codec;
 use page::state::cluster::Cluster;
 use page::state::lanes::Lanes;
-use page::state::story::{Claim, Deed, Episode, SENTENCES_MAX, Story, ToldRun};
-use raft_core::{Instant, NodeId, Role};
+use page::state::story::{Claim, Deed, Episode, SENTENCES_MAX, Sentence, Story, ToldRun};
+use raft_core::{Instant, NodeId, Role, Rule, Rules};
 use sim::{Scenario, ScenarioOptions};
 use trace::protocol::{LearnRequest, LessonFile, LogsRun, Question, Request, ToRecorder};
-use trace::{SimulatedFault, UserAction};
+use trace::{Guarantee, SimulatedFault, UserAction};
+use translation::{Catalogue, Translator};
 
 use crate::tab::{LIVE_NODES, Tab, live_run};
 
@@ -173,9 +176,15 @@ fn nothing_is_told_unless_the_page_asks() {
 }
 
 #[track_caller]
+fn assert_reader_is_not_named(told: &ToldRun) {
+    let text = text(told).to_lowercase();
+    assert!(!text.contains("you") && !text.contains("the page"), "{text}");
+}
+
+#[track_caller]
 fn assert_unattended(told: &ToldRun) {
     assert_eq!(told.shared_until, None);
-    assert!(!headings(&told.episodes).iter().any(|it| it.starts_with("You")));
+    assert_reader_is_not_named(told);
     assert!(text(told).contains("becomes leader."));
 }
 
@@ -186,6 +195,23 @@ fn the_runs_of_typed_logs_are_told() {
         let question = Question::RunLogs("1 2 4\n1 2\n1 2\n1\n1 3".to_owned(), wanted);
         tab.send(ToRecorder::Ask { number: 1, question });
         assert_unattended(&checked_story(&mut tab));
+    }
+}
+
+#[test]
+fn a_person_who_acts_in_a_prepared_run_has_not_made_its_earlier_actions() {
+    for is_at_once in [true, false] {
+        let mut tab = tab();
+        let question = Question::RunLogs("1 2\n1 2\n1".to_owned(), LogsRun::Start(None));
+        tab.send(ToRecorder::Ask { number: 1, question });
+        let until = checked_story(&mut tab).until;
+        look_at(&mut tab, if is_at_once { Instant(0) } else { until });
+        tab.send(ToRecorder::Act(UserAction::Submit("create_queue 7".parse().unwrap())));
+        let told = checked_story(&mut tab);
+        assert_eq!(
+            headings(&told.episodes),
+            ["Nodes 1, 2 and 3 start", "You asked for a new queue"]
+        );
     }
 }
 
@@ -217,12 +243,56 @@ fn faults_and_calls_begin_the_episodes_of_a_seed() {
         };
         open(&mut tab, &Scenario::drawn(seed, options));
         let told = checked_story(&mut tab);
-        assert!(!headings(&told.episodes).iter().any(|it| it.starts_with("You")));
+        assert_reader_is_not_named(&told);
         all += &text(&told);
     }
-    for expected in ["A client sends", "Clients send many requests", "crashes"] {
+    for expected in ["A client sends", "The client ", "Clients send many requests", "crashes"] {
         assert!(all.contains(expected), "{expected}");
     }
+}
+
+#[test]
+fn a_branch_of_a_seed_keeps_the_cuts_of_its_instant() {
+    let cuts = |tab: &Tab| -> Vec<Vec<NodeId>> { tab.cluster().nodes().map(|node| node.cut.clone()).collect() };
+    let mut branches = 0;
+    for seed in 0..4 {
+        let mut tab = tab();
+        let options = ScenarioOptions {
+            nodes: Some(5),
+            seconds: Some(4),
+            every_fault: true,
+            ..ScenarioOptions::default()
+        };
+        open(&mut tab, &Scenario::drawn(seed, options));
+        let recorded: ToldRun = codec::decode(&tab.story.take().unwrap()).unwrap();
+        assert!(!recorded.is_what_if);
+        let has_cut = |at: &Instant| {
+            look_at(&mut tab, *at);
+            tab.cluster().nodes().any(|node| !node.cut.is_empty())
+        };
+        let Some(at) = (1..40).map(|tenth| Instant(tenth * 100_000)).find(has_cut) else {
+            continue;
+        };
+        let before = cuts(&tab);
+        tab.send(ToRecorder::Act(UserAction::Submit("create_queue 99".parse().unwrap())));
+        let told: ToldRun = codec::decode(&tab.story.take().unwrap()).unwrap();
+        assert!(told.is_what_if && told.run != recorded.run);
+        let own = told
+            .episodes
+            .iter()
+            .filter(|it| it.began >= at && !it.heading.is_empty() && it.title != "many requests");
+        assert_eq!(
+            own.map(|it| &it.heading).collect::<Vec<_>>(),
+            ["You asked for a new queue"],
+            "seed {seed}"
+        );
+        for later in [at, told.until] {
+            look_at(&mut tab, later);
+            assert_eq!(cuts(&tab), before, "seed {seed} at {later}");
+        }
+        branches += 1;
+    }
+    assert!(branches >= 2, "{branches}");
 }
 
 fn open_released(tab: &mut Tab, name: &str) {
@@ -237,11 +307,63 @@ fn a_failure_is_told_up_to_its_violation() {
         let mut tab = tab();
         open_released(&mut tab, name);
         let told = checked_story(&mut tab);
-        let violated = tab.panel.verdict.violation.as_ref().unwrap().at;
+        let violation = tab.panel.verdict.violation.as_ref().unwrap();
+        let violated = violation.at;
         let last = told.episodes.last().unwrap();
         assert_eq!((told.until, last.began), (violated, violated));
         assert_eq!(last.heading, "A guarantee is violated");
         assert!(told.episodes.len() > 1);
+        let [Sentence { claim, .. }] = &last.sentences[..] else {
+            panic!("{last:?}")
+        };
+        assert!(matches!(claim, Claim::Violated { guarantee, .. } if *guarantee == violation.guarantee));
+    }
+}
+
+#[test]
+fn a_violation_names_its_guarantee_and_its_nodes_in_few_words_of_each_language() {
+    let german = Translator::new(Catalogue::parse(include_str!("../../../../www/texts/de/page.txt")).unwrap());
+    let mut forms = BTreeSet::new();
+    for first_seed in [0, 100, 200] {
+        let failing = (first_seed..first_seed + 100).find_map(|seed| {
+            let options = ScenarioOptions {
+                nodes: Some(3),
+                seconds: Some(3),
+                ..ScenarioOptions::default()
+            };
+            let mut scenario = Scenario::drawn(seed, options);
+            scenario.settings.rules = Rules::without(Rule::FullMajority);
+            Some((sim::run(&scenario, |_| true).violation?, scenario))
+        });
+        let ((violation, scenario), mut tab) = (failing.unwrap(), tab());
+        open(&mut tab, &scenario);
+        let told: ToldRun = codec::decode(&tab.story.take().unwrap()).unwrap();
+        let claim = &told.episodes.last().unwrap().sentences[0].claim;
+        let Claim::Violated { guarantee, node, rival } = *claim else {
+            panic!("{claim:?}")
+        };
+        assert_eq!(guarantee, violation.guarantee);
+        assert!(violation.node.is_none() || node == violation.node, "{violation}");
+        assert_eq!(rival.is_some(), guarantee == Guarantee::ElectionSafety, "{violation}");
+        forms.insert(claim.to_string());
+    }
+    let nodes = [(None, None), (Some(ONE), None), (Some(ONE), Some(NodeId(2)))];
+    let guarantees = [
+        Guarantee::NoVoteForAWorseLog,
+        Guarantee::NoVoteForAWorseLog,
+        Guarantee::ElectionSafety,
+    ];
+    for ((node, rival), guarantee) in nodes.into_iter().zip(guarantees) {
+        let claim = Claim::Violated { guarantee, node, rival };
+        assert_eq!(claim.actor(), node);
+        forms.insert(claim.to_string());
+    }
+    for english in forms {
+        let translation = german.translate(&english);
+        assert!(translation.is_complete, "{english}");
+        for text in [&english, &translation.text] {
+            assert!(text.split(' ').count() <= 16, "{text}");
+        }
     }
 }
 

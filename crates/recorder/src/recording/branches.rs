@@ -9,6 +9,7 @@ use timeline::{FlightEnd, Subject};
 use trace::UserAction;
 use trace::protocol::{FromRecorder, LIVE, RunId};
 
+use super::sides::cuts_of_scenario;
 use super::{RUNS_MAX, Recording, cut};
 use crate::run::{GOES_ON, Run};
 
@@ -103,8 +104,8 @@ impl Recording {
             branch
         };
         let Some(run) = self.runs.get_mut(&id) else { return };
+        run.hand_to_person();
         run.act(act);
-        run.is_acted_on = true;
         run.extend(at + GOES_ON);
         (self.view.run, self.view.at) = (id, Some(at));
         self.keep_playing();
@@ -146,7 +147,8 @@ impl Recording {
             rebuilt.name = std::mem::take(&mut run.name);
             rebuilt.notes = std::mem::take(&mut run.notes);
             rebuilt.branched_from = run.branched_from;
-            rebuilt.is_acted_on = true;
+            run.hand_to_person();
+            (rebuilt.is_acted_on, rebuilt.prepared_acts) = (true, run.prepared_acts);
             *run = rebuilt;
         }
         self.view.is_stale = true;
@@ -169,7 +171,8 @@ impl Recording {
         let confinements = self.confinements(parent, at, &in_progress.calls);
         let mut run = Run::branch(parent, branch, at, frames, Some(in_progress), seed);
         run.extend(at);
-        confinements.iter().for_each(|act| run.act(act));
+        let cuts = cuts_of_scenario(parent, at);
+        cuts.iter().chain(&confinements).for_each(|act| run.act(act));
         self.next_run += 1;
         self.runs.insert(branch, run);
         Some(branch)

@@ -4,6 +4,7 @@ use cluster::client::Failure;
 use ftqueue::{Answer, Operation, QueueId, Write};
 use raft_core::{LogIndex, NodeId, Standing, Term};
 use serde::{Deserialize, Serialize};
+use trace::Guarantee;
 
 use crate::diagnosis::Shortage;
 
@@ -14,6 +15,15 @@ pub enum Objection {
     HearsLeader,
     /// Its own log is more up to date.
     NewerLog,
+}
+
+/// Who has called an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Caller {
+    /// The person who reads the story.
+    Reader,
+    /// Another client, such as one of a scenario or a lesson.
+    Client,
 }
 
 /// What happened to a write that did not take the usual way.
@@ -143,12 +153,13 @@ pub enum Claim {
         count: usize,
         all: usize,
     },
-    /// The node has answered a request of the client with the name of the leader.
+    /// The node has answered a request of the reader with the name of the leader.
     Redirects { node: NodeId, leader: NodeId },
-    /// The client has sent the operation so many times.
+    /// The reader has sent the operation so many times.
     Retried { operation: Operation, tries: u32 },
     /// The write has this answer, and these nodes have applied it.
     Done {
+        caller: Caller,
         write: Write,
         answer: Answer,
         nodes: Vec<NodeId>,
@@ -159,6 +170,7 @@ pub enum Claim {
     Confirmed { leader: NodeId },
     /// The client has this result.
     Answered {
+        caller: Caller,
         operation: Operation,
         result: Result<Answer, Failure>,
         detour: Option<Detour>,
@@ -166,8 +178,8 @@ pub enum Claim {
     /// So many calls of earlier episodes have ended, and `failed` of them without success.
     AnsweredMany { count: usize, failed: usize },
     /// The client has no result for the operation.
-    Waits { operation: Operation },
-    /// The client has no result, and only `count` of `all` voters work on its side. Without `is_taken`, none of them
+    Waits { caller: Caller, operation: Operation },
+    /// The reader has no result, and only `count` of `all` voters work on its side. Without `is_taken`, none of them
     /// leads or has stored the operation.
     Stranded {
         operation: Operation,
@@ -225,6 +237,13 @@ pub enum Claim {
     Lags { node: NodeId, leader: NodeId },
     /// The cluster has voters that the page does not observe.
     Unseen,
+    /// The checkers have found the run's first violation, on this node if it was a single one. With a `rival`, that
+    /// node has won the same term before. Only the story of a recorded run has this claim.
+    Violated {
+        guarantee: Guarantee,
+        node: Option<NodeId>,
+        rival: Option<NodeId>,
+    },
 }
 
 impl Claim {
@@ -269,6 +288,7 @@ impl Claim {
             | C::Disturbed { node, .. }
             | C::Lost { leader: node, .. }
             | C::Lags { node, .. } => Some(*node),
+            C::Violated { node, .. } => *node,
             C::Links { .. }
             | C::Committed { .. }
             | C::Done { .. }
