@@ -27,7 +27,7 @@ const LEVELS: [(&str, Level); 3] = [
     ("the paper", Level::Paper),
     ("storage and time", Level::StorageAndTime),
 ];
-pub(crate) const AREAS: [(&str, Area); 7] = [
+pub(crate) const AREAS: [(&str, Area); 8] = [
     ("ring", Area::Ring),
     ("logs", Area::Logs),
     ("terms", Area::Terms),
@@ -35,6 +35,7 @@ pub(crate) const AREAS: [(&str, Area); 7] = [
     ("timeline", Area::Timeline),
     ("console", Area::Console),
     ("verdict", Area::Verdict),
+    ("load", Area::Load),
 ];
 /// All kinds of actions, with their words in files.
 const ACTION_KINDS: [(&str, ActionKind); 12] = [

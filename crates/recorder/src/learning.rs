@@ -1,6 +1,7 @@
 //! Leads a learner through the steps of a lesson, and describes lessons for the gallery.
 
 mod challenges;
+mod cues;
 mod lesson_runs;
 mod live_tasks;
 mod own_lessons;
@@ -11,10 +12,11 @@ pub(crate) use own_lessons::read_lesson_file;
 use raft_core::{Duration, Instant};
 use trace::UserAction;
 use trace::protocol::{
-    Bookmark, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonView, Lights, NO_ANSWER, PREVIEW,
-    Progress, RunId,
+    Bookmark, CueKind, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonView, Lights, NO_ANSWER,
+    PREVIEW, Progress, RunId,
 };
 
+use self::cues::Cues;
 use self::own_lessons::Finish;
 use crate::open_lesson::{self, OpenLesson};
 use crate::recording::{ActionFilter, Recording};
@@ -25,8 +27,8 @@ const SHOWN_MIN: Duration = Duration::from_millis(120);
 
 /// The open lesson, and the work for the lesson editor.
 ///
-/// It acts on the runs of a [`Recording`], as a person would. Call [`Learning::judge_challenge`], [`Learning::judge_live_task`] and
-/// [`Learning::send_lesson`] before each frame.
+/// It acts on the runs of a [`Recording`], as a person would. Call [`Learning::judge_challenge`], [`Learning::judge_live_task`],
+/// [`Learning::limit_story`] and [`Learning::send_lesson`] before each frame.
 #[derive(Default)]
 pub(crate) struct Learning {
     open: Option<OpenLesson>,
@@ -38,6 +40,7 @@ pub(crate) struct Learning {
     sent: Option<LessonView>,
     /// Long work on a lesson, such as rebuilding its recorded run.
     work: Option<Task<Finish>>,
+    cues: Cues,
 }
 
 impl Learning {
@@ -59,6 +62,9 @@ impl Learning {
             }
             LearnRequest::Close => self.close_lesson(recording),
             LearnRequest::ReduceMotion(reduces) => recording.playback.jumps = reduces,
+            LearnRequest::NumberCues(number) => self.cues.renumber(number),
+            LearnRequest::PlayCue => self.cues.play_last(recording),
+            LearnRequest::RunOn => self.run_on(recording),
         }
     }
 
@@ -108,6 +114,7 @@ impl Learning {
 
     /// Ends the lesson without showing anything else. If its run is shown, that stays as an ordinary run.
     fn leave_lesson_in_place(&mut self, recording: &mut Recording) {
+        self.cues.cancel();
         self.hide_recorded_runs_after(recording, None);
         if !self.is_lesson_run(recording.view.run) {
             self.discard_lesson_run(recording);
@@ -119,11 +126,14 @@ impl Learning {
         let Some(open) = self.open.as_mut().filter(|open| step < open.lesson.about.steps) else {
             return;
         };
+        self.cues.cancel();
         // A return to the same step keeps the reached goals.
         if open.bookmark.step == step && open.has_live_task() && open.judge.is_some() {
             return show_live(recording);
         }
         (open.bookmark.step, open.judge, open.judged_until) = (step, None, None);
+        open.runs_on = false;
+        let before = step.checked_sub(1).map(|before| open.played.steps[before as usize].at);
         let (is_live, is_challenge, from) = (open.has_live_task(), open.is_challenge(), open.step().1.from);
         if !is_live && !is_challenge && open.open_question().is_none() {
             open.finish_step(0);
@@ -133,8 +143,10 @@ impl Learning {
             show_live(recording);
         } else if is_challenge {
             self.show_challenge(recording);
+        } else if before == Some(from) {
+            self.show_step(recording, CueKind::Sequel, from);
         } else {
-            self.show_step(recording, from);
+            self.show_step(recording, CueKind::Beginning, from);
         }
     }
 
@@ -150,11 +162,11 @@ impl Learning {
             choice.into()
         };
         open.finish_step(answer);
-        self.show_step(recording, asked_at);
+        self.show_step(recording, CueKind::Sequel, asked_at);
     }
 
     /// Shows the run as far as the learner may see it, and plays it from an instant to where the step stops.
-    fn show_step(&mut self, recording: &mut Recording, from: Instant) {
+    fn show_step(&mut self, recording: &mut Recording, kind: CueKind, from: Instant) {
         let Some(open) = &self.open else { return };
         let excerpt = open.excerpt();
         let seen = open.script.partition_point(|(at, _)| *at <= excerpt.scripted_until);
@@ -165,26 +177,27 @@ impl Learning {
             return;
         }
         show_between(recording, excerpt.from, excerpt.end);
-        recording.play_between(from, excerpt.at);
+        self.cues.play(recording, kind, from, excerpt.at);
     }
 
-    /// Sends the open lesson to the page if it has changed.
+    /// Sends the open lesson to the page if it has changed, and then its cue.
     pub(crate) fn send_lesson(&mut self, recording: &mut Recording) {
-        let view = self.open.as_ref().map(|open| {
-            let mut view = open.view();
-            let is_there = recording.shown().1 == open.excerpt().at;
-            let may_move = open.is_challenge() || open.awaits_instant() || recording.playback.has_target();
+        let view = self.open.as_mut().map(|open| {
+            let (mut view, shown_at) = (open.view(), recording.shown().1);
+            let is_there = shown_at == open.excerpt().at;
+            // With a story, the way to the step's instant belongs to the step.
+            let is_told = recording.sends_stories() && shown_at < open.excerpt().at;
+            let may_move = open.is_challenge() || open.awaits_instant() || recording.playback.has_target() || is_told;
             view.is_elsewhere = if open.has_live_task() {
                 (recording.view.run, recording.view.at) != (LIVE, None)
             } else {
                 open.run != Some(recording.view.run) || !(is_there || may_move)
             };
             // The learner sees the goal reached before reading about it.
-            if let Some(task) = view
-                .task
-                .as_mut()
-                .filter(|_| open.is_challenge() && recording.playback.has_target())
-            {
+            open.unseen_goal
+                .take_if(|at| shown_at >= *at || !recording.sends_stories());
+            let is_on_its_way = recording.playback.has_target() || open.unseen_goal.is_some();
+            if let Some(task) = view.task.as_mut().filter(|_| open.is_challenge() && is_on_its_way) {
                 task.reached = task.reached.min(task.goals.len().saturating_sub(1) as u32);
                 view.captions.clear();
             }
@@ -201,6 +214,7 @@ impl Learning {
             self.sent.clone_from(&view);
             report(recording, LearnReport::Lesson(view.map(Box::new)));
         }
+        self.cues.send(recording);
     }
 
     /// Returns the progress of long work on a lesson, if there is any.

@@ -32,6 +32,10 @@ pub(crate) struct OpenLesson {
     pub(crate) judged_until: Option<Instant>,
     /// Whether the learner has added an action since the attempt was judged.
     pub(crate) has_acted: bool,
+    /// The instant at which the attempt solves the challenge, until the page has shown it.
+    pub(crate) unseen_goal: Option<Instant>,
+    /// Whether the learner has let the run go on after the step's instant.
+    pub(crate) runs_on: bool,
     /// The number of actions with which the file solves its challenge.
     pub(crate) par: u32,
 }
@@ -80,6 +84,8 @@ impl OpenLesson {
             earlier_attempts: Vec::new(),
             judged_until: None,
             has_acted: false,
+            unseen_goal: None,
+            runs_on: false,
         }
     }
 
@@ -169,6 +175,7 @@ impl OpenLesson {
             features: live_features.unwrap_or(played.features),
             is_live: live_features.is_some(),
             is_elsewhere: false,
+            run: self.run,
         }
     }
 }

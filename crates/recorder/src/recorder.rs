@@ -96,6 +96,7 @@ impl Recorder {
         recording.start_frame(wall_ms);
         learning.judge_challenge(recording);
         learning.judge_live_task(recording, wall_ms);
+        learning.limit_story(recording);
         let was_stale = recording.send_instant(wall_ms);
         learning.send_lesson(recording);
         searches.show_likelihood(recording);

@@ -27,6 +27,7 @@ mod view;
 pub(crate) use branches::ActionFilter;
 pub(crate) use empty_starts::empty_start;
 pub use rollback::FileCommand;
+pub(crate) use stories::StoryLimit;
 pub(crate) use view::LongWork;
 
 use std::collections::{BTreeMap, VecDeque};

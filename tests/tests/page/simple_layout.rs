@@ -184,36 +184,106 @@ fn nothing_is_small_cut_or_in_the_way_at_any_size() {
     }
 }
 
+/// Walks through the steps of the open lesson.
+struct Walk<'a> {
+    page: &'a Page,
+    /// The rectangles of the panels and of the button *Next* in the first step.
+    rectangles: Value,
+}
+
+impl Walk<'_> {
+    fn begin<'a>(page: &'a Page, title: &str) -> Walk<'a> {
+        says(page, ".lesson-head", title);
+        page.find("[data-needs~=lesson]");
+        let rectangles = Walk::rectangles(page);
+        Walk { page, rectangles }
+    }
+
+    fn rectangles(page: &Page) -> Value {
+        page.eval(
+            "const parts = ['.ring-stage', '.lesson', '[data-do=lesson-next]', '.side', '.timeline'];
+             return parts.map((it) => { const box = document.querySelector(it).getBoundingClientRect(); return [it, box.x, box.y + scrollY, box.width, box.height]; });",
+        )
+    }
+
+    /// Waits for a step, and checks that it has moved nothing and has large letters.
+    #[track_caller]
+    fn check(&self, step: &str) {
+        let page = self.page;
+        says(page, ".lesson-head", step);
+        assert_eq!(flaws(page), [""; 0], "{step}");
+        assert_eq!(Walk::rectangles(page), self.rectangles, "{step}");
+        let seen = "return ['.sentence', '.log-table', '.episodes', '.story', '.middle'].map((it) => document.querySelector(it).checkVisibility())";
+        assert_eq!(
+            page.eval(seen),
+            serde_json::json!([true, true, true, false, false]),
+            "{step}"
+        );
+        let sizes = format!(
+            "{VISIBLE} return texts.filter((it) => it.element.closest('.lesson-body') && parseFloat(getComputedStyle(it.element).fontSize) < 16).map((it) => it.text)"
+        );
+        assert_eq!(page.eval(&sizes), serde_json::json!([]), "{step}");
+    }
+
+    #[track_caller]
+    fn press(&self, label: &str) {
+        says(self.page, "[data-do=lesson-next]", label);
+        self.page.click("[data-do=lesson-next]");
+    }
+
+    /// Waits until the step has reached its instant.
+    #[track_caller]
+    fn stands(&self) {
+        says(self.page, "[data-do=slow-pause]", "Replay");
+    }
+}
+
 #[test]
-fn a_lesson_has_large_letters_and_the_panels_that_a_step_needs() {
-    drive("?view=simple&learn=when-the-leader-fails", |page| {
+fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
+    drive("?view=simple&learn=five-copies", |page| {
         page.resize(1440, 900);
-        let seen = |selector: &str| {
-            page.eval(&format!(
-                "return document.querySelector({selector:?}).checkVisibility()"
-            )) == true
-        };
-        let check = |step: &str, has_timeline: bool| {
+        let walk = Walk::begin(page, "Five copies");
+        // Next takes over while a step plays at the reading pace.
+        page.find("[data-do=slow-skip]:not([hidden])");
+        walk.press("Next");
+        says(page, ".lesson-body", "Which node notes it first?");
+        walk.stands();
+        walk.check("2 of 6");
+        assert!(
+            !page.text(".episode-titles").contains("42"),
+            "the timeline answers the question"
+        );
+        walk.press("Show answer");
+        says(page, ".sentence", "stores 42");
+        walk.stands();
+        page.find(".seat.lit .node.leader");
+        page.find(".log-row.leads .entries .lit");
+        says(page, ".episode-titles", "42");
+        walk.check("2 of 6");
+        page.click("[data-do=previous-sentence]");
+        says(page, "[data-do=slow-pause]", "Go on");
+        page.click("[data-do=pace] [value=off]");
+        for (step, asks) in [("3 of 6", true), ("4 of 6", false), ("5 of 6", true), ("6 of 6", false)] {
+            walk.press("Next");
             says(page, ".lesson-head", step);
-            eventually(10.0, step, || {
-                (seen(".timeline-view canvas") == has_timeline).then_some(())
-            });
-            assert!(!seen(".story") && !seen(".middle"), "{step}");
-            assert_eq!(flaws(page), [""; 0], "{step}");
-            let sizes = format!(
-                "{VISIBLE} return texts.filter((it) => it.element.closest('.lesson-body') && parseFloat(getComputedStyle(it.element).fontSize) < 16).map((it) => it.text)"
-            );
-            assert_eq!(page.eval(&sizes), serde_json::json!([]), "{step}");
-        };
-        let next = |text: &str| {
-            says(page, "[data-do=lesson-next]", text);
-            page.click("[data-do=lesson-next]");
-        };
-        check("1 of 5", false);
-        next("Next");
-        check("2 of 5", false);
-        // The picture answers the question: the shortest timer runs out first.
+            if asks {
+                walk.press("Show answer");
+                page.find(".lesson-body .reply");
+            }
+            if step != "6 of 6" {
+                walk.stands();
+            }
+            walk.check(step);
+        }
+
+        page.resize(1366, 650);
+        page.go("?view=simple&learn=when-the-leader-fails");
+        let walk = Walk::begin(page, "When the leader fails");
+        walk.press("Next");
         says(page, ".lesson-body", "Which node");
+        walk.stands();
+        walk.check("2 of 5");
+        // The picture answers the question: the shortest timer runs out first.
         let first = eventually(10.0, "four timers", || {
             page.eval(
                 "const timers = [...document.querySelectorAll('.seat')].map((seat) => [parseInt(seat.querySelector('.node-caption b').innerText.replace('timer:', '')), +seat.querySelector('.node').dataset.node]);
@@ -224,10 +294,26 @@ fn a_lesson_has_large_letters_and_the_panels_that_a_step_needs() {
         });
         page.click(&format!("[data-node=\"{first}\"]"));
         says(page, ".answers .right", &format!("Node {first}"));
-        next("Next");
-        check("3 of 5", false);
-        next("Show answer");
-        next("Next");
-        check("4 of 5", true);
+        walk.press("Next");
+        walk.press("Show answer");
+        page.find(".lesson-body .reply");
+        walk.stands();
+        walk.check("3 of 5");
+        walk.press("Next");
+        says(page, ".sentence", "Move along the timeline");
+        walk.check("4 of 5");
+        let offer = page.text(".answers button");
+        page.click(".episodes canvas");
+        eventually(10.0, "another instant", || {
+            (page.text(".answers button") != offer).then_some(())
+        });
+        walk.press("Show answer");
+        walk.press("Next");
+        page.find(".lesson .goal");
+        walk.check("5 of 5");
+        page.click("[data-do=pace] [value=on]");
+        page.click(".node.leader");
+        says(page, ".sentence", "has crashed");
+        assert_eq!(Walk::rectangles(page), walk.rectangles);
     });
 }

@@ -124,7 +124,7 @@ pub(crate) struct Signals {
     pub(crate) story: RwSignal<u64>,
     /// The layout that is shown.
     pub(crate) layout: RwSignal<Layout>,
-    /// The parts of the workbench that the simple layout shows now: see [`crate::state::needs`].
+    /// The controls and marks that the simple layout adds now: see [`crate::state::needs`].
     pub(crate) needs: RwSignal<Vec<&'static str>>,
     /// How fast the consequences of a person's actions are shown.
     pub(crate) tempo: RwSignal<Tempo>,
@@ -303,9 +303,19 @@ impl App {
         self.signals.layout.get_untracked() == Layout::Simple
     }
 
-    /// Reports whether the simple layout shows the story, and no lesson in its place.
+    /// Reports whether the page tells the shown run in sentences. The simple layout does, in lessons too.
     pub(crate) fn shows_story(&self) -> bool {
-        self.is_simple() && !self.signals.needs.read_untracked().contains(&"lesson")
+        self.is_simple()
+    }
+
+    /// Reports whether the simple layout shows a lesson in place of the list of sentences.
+    pub(crate) fn shows_lesson(&self) -> bool {
+        self.is_simple() && self.signals.needs.read_untracked().contains(&"lesson")
+    }
+
+    /// Reports whether the page shows *You*. In a lesson it does not, because calls reach all nodes there.
+    pub(crate) fn shows_you(&self) -> bool {
+        self.is_simple() && !self.shows_lesson()
     }
 
     /// Shows a layout.

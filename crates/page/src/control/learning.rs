@@ -81,6 +81,7 @@ pub(crate) fn receive(report: LearnReport) {
             lesson.set(view.map(|view| *view));
         }
         LearnReport::Playing(plays) => is_playing.set(plays),
+        LearnReport::Cue(_) => {}
     }
 }
 

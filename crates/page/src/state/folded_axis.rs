@@ -102,6 +102,21 @@ impl FoldedAxis {
         axis
     }
 
+    /// Lays out the time between two instants evenly, from the pixel `left` on. It belongs to the episode 0, which no
+    /// story has.
+    pub fn even(from: Instant, until: Instant, left: f64, width: f64) -> FoldedAxis {
+        FoldedAxis {
+            stretches: vec![Stretch {
+                episode: Some(0),
+                from,
+                until,
+                x: left,
+                width,
+            }],
+            title_end: 0.0,
+        }
+    }
+
     /// Appends idle time up to an instant.
     fn push_idle(&mut self, until: Instant, width: f64) {
         let from = self.stretches.last().map_or(until, |last| last.until);
@@ -172,6 +187,14 @@ mod tests {
             title_px: 120.0,
         });
         FoldedAxis::new(spans, ms(now), 40.0)
+    }
+
+    #[test]
+    fn an_even_axis_gives_each_instant_the_same_room() {
+        let axis = FoldedAxis::even(ms(1_000), ms(3_000), 40.0, 400.0);
+        assert_eq!([1_000, 1_500, 3_000].map(|at| axis.x(ms(at))), [40.0, 140.0, 440.0]);
+        assert_eq!(axis.at(340.0).map(|(_, at)| at), Some(ms(2_500)));
+        assert_eq!(axis.stretches()[0].folded(), None);
     }
 
     #[test]

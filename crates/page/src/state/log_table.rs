@@ -16,6 +16,21 @@ const LETTER_WIDTH: u32 = 7;
 const PADDING_WIDTH: u32 = 10;
 const TEXT_WIDTH_MIN: u32 = 28;
 
+/// The width of a number that stands alone: for each digit, and around them.
+const DIGIT_WIDTH: u32 = 6;
+const NUMBER_PADDING_WIDTH: u32 = 9;
+
+/// How much the table says of an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Detail {
+    /// What it does.
+    Plain,
+    /// Also its index, and whether it is flushed. Lessons speak of both.
+    Indexes,
+    /// Likewise, but with its term in place of what it does, as in the paper's figures.
+    Terms,
+}
+
 /// The end of all logs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogTable {
@@ -23,6 +38,8 @@ pub struct LogTable {
     pub fold_width: u32,
     /// The terms above the columns, each with its width. Where logs differ, a column has several, the earliest first.
     pub terms: Vec<(Vec<Term>, u32)>,
+    /// The index of each column with its width, unless the table is plain.
+    pub indexes: Vec<(LogIndex, u32)>,
     /// A row for each member.
     pub rows: Vec<Row>,
 }
@@ -51,6 +68,8 @@ pub struct Cell {
     pub content: Content,
     /// Whether the node knows that it is committed, or knew before a crash.
     pub is_committed: bool,
+    /// Whether the table marks it as only in the node's memory.
+    pub is_unflushed: bool,
 }
 
 /// What an entry does.
@@ -68,11 +87,15 @@ pub enum Content {
     Write(String),
     /// It repeats an earlier push or pop, because the client sent that again.
     Repeat(String),
+    /// The table shows this term in its place.
+    Term(Term),
 }
 
 impl Content {
-    fn of(node: &Node, index: LogIndex) -> Option<Content> {
-        Some(match &node.entry(index)?.payload {
+    fn of(node: &Node, index: LogIndex, detail: Detail) -> Option<Content> {
+        let entry = node.entry(index)?;
+        Some(match &entry.payload {
+            _ if detail == Detail::Terms => Content::Term(entry.term),
             Payload::NoOp => Content::NoOp,
             Payload::Configuration(_) => Content::Members,
             Payload::Command(Command::Write { write, .. }) => match write_words::sign(write) {
@@ -90,6 +113,7 @@ impl Content {
             Content::NoOp | Content::Members => MARK_WIDTH,
             Content::Write(sign) => text_width(sign.len()),
             Content::Repeat(sign) => text_width(sign.len() + 2),
+            Content::Term(term) => number_width(term.0).max(MARK_WIDTH),
         }
     }
 }
@@ -98,8 +122,12 @@ fn text_width(letters: usize) -> u32 {
     (letters as u32 * LETTER_WIDTH + PADDING_WIDTH).max(TEXT_WIDTH_MIN)
 }
 
+fn number_width(number: u64) -> u32 {
+    number.to_string().len() as u32 * DIGIT_WIDTH + NUMBER_PADDING_WIDTH
+}
+
 /// Returns the last columns of the logs that fit into a width, but at least one.
-pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
+pub fn log_table(cluster: &Cluster, room: u32, detail: Detail) -> LogTable {
     let nodes = || cluster.nodes().filter(|node| !node.is_removed());
     let last = nodes().map(Node::last_index).max().unwrap_or_default();
     let fold_width = text_width(last.to_string().len() + 1);
@@ -114,12 +142,19 @@ pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
     };
     let (mut columns, mut used) = (Vec::new(), 0);
     for index in (1..=last.0).rev().map(LogIndex) {
-        let widths = nodes().filter_map(|node| Some(Content::of(node, index)?.width()));
-        let terms = Some(terms_at(index)).filter(|terms| terms.len() > 1);
+        let widths = nodes().filter_map(|node| Some(Content::of(node, index, detail)?.width()));
+        let terms = Some(terms_at(index)).filter(|terms| terms.len() > 1 && detail != Detail::Terms);
         let letters = terms.map(|terms| terms.iter().map(|term| term.0.to_string().len() + 1).sum());
         let Some(width) = widths
             .chain(letters.map(text_width))
             .max()
+            .map(|width| {
+                if detail == Detail::Plain {
+                    width
+                } else {
+                    width.max(number_width(index.0))
+                }
+            })
             .filter(|width| used + width <= room || used == 0)
         else {
             break;
@@ -135,7 +170,7 @@ pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
 
     let fold_width = if is_folded { fold_width } else { 0 };
     let mut terms: Vec<(Vec<Term>, u32)> = Vec::new();
-    for &(index, width) in &columns {
+    for &(index, width) in columns.iter().filter(|_| detail != Detail::Terms) {
         let here = terms_at(index);
         match terms.last_mut() {
             Some((before, together)) if *before == here => *together += width,
@@ -150,17 +185,18 @@ pub fn log_table(cluster: &Cluster, room: u32) -> LogTable {
         folded: node.last_index().0.min(last.0 - columns.len() as u64),
         cells: (columns.iter())
             .filter(|(index, _)| *index <= node.last_index())
-            .map(|&(index, width)| cell(cluster, node, index, width))
+            .map(|&(index, width)| cell(cluster, node, index, width, detail))
             .collect(),
     };
     LogTable {
         fold_width,
         terms,
         rows: nodes().map(row).collect(),
+        indexes: if detail == Detail::Plain { Vec::new() } else { columns },
     }
 }
 
-fn cell(cluster: &Cluster, node: &Node, index: LogIndex, width: u32) -> Cell {
+fn cell(cluster: &Cluster, node: &Node, index: LogIndex, width: u32, detail: Detail) -> Cell {
     // A past instant does not say what a follower knew before its crash.
     let is_committed_on_disk =
         cluster.moment.is_some() && !node.runs() && cluster.mark(node, index) == Some(EntryMark::CommittedUnawares);
@@ -168,8 +204,9 @@ fn cell(cluster: &Cluster, node: &Node, index: LogIndex, width: u32) -> Cell {
         index,
         width,
         term: node.entry(index).map(|entry| entry.term),
-        content: Content::of(node, index).unwrap_or(Content::InSnapshot),
+        content: Content::of(node, index, detail).unwrap_or(Content::InSnapshot),
         is_committed: index <= node.last_committed() || is_committed_on_disk,
+        is_unflushed: detail != Detail::Plain && cluster.mark(node, index) == Some(EntryMark::Unflushed),
     }
 }
 
@@ -211,7 +248,7 @@ mod tests {
     #[test]
     fn equal_indexes_have_one_width_and_all_their_terms_stand_above_them() {
         let cluster = with_logs(&[&[no_op(1), push(1, 7)], &[no_op(1), no_op(2), push(2, 19)], &[]]);
-        let table = log_table(&cluster, 100);
+        let table = log_table(&cluster, 100, Detail::Plain);
         let widths = |row: &Row| row.cells.iter().map(|cell| cell.width).collect::<Vec<_>>();
         let rows: Vec<_> = table.rows.iter().map(widths).collect();
         assert_eq!(rows, [&[21, 38][..], &[21, 38, 28], &[]]);
@@ -225,8 +262,27 @@ mod tests {
     }
 
     #[test]
+    fn a_lesson_gets_indexes_and_unflushed_entries_and_can_get_the_term_of_each() {
+        let mut cluster = with_logs(&[&[no_op(1), push(1, 7)], &[no_op(1), no_op(2)]]);
+        cluster.set(NodeId(1), |node| {
+            let status = node.status.as_mut().unwrap();
+            (status.last_index, status.durable_index) = (LogIndex(2), LogIndex(1));
+            (status.commit_index, status.last_applied) = (LogIndex(0), LogIndex(0));
+        });
+        let [plain, numbered, terms] =
+            [Detail::Plain, Detail::Indexes, Detail::Terms].map(|it| log_table(&cluster, 100, it));
+        let unflushed = |table: &LogTable| table.rows[0].cells.iter().map(|it| it.is_unflushed).collect::<Vec<_>>();
+        assert_eq!((unflushed(&plain), plain.indexes), (vec![false, false], Vec::new()));
+        assert_eq!(unflushed(&numbered), [false, true]);
+        assert_eq!(numbered.indexes, [(LogIndex(1), 21), (LogIndex(2), 38)]);
+        assert_eq!(terms.indexes, [(LogIndex(1), 21), (LogIndex(2), 21)]);
+        let last: Vec<_> = terms.rows.iter().map(|row| row.cells[1].content.clone()).collect();
+        assert_eq!(last, [Term(1), Term(2)].map(Content::Term));
+    }
+
+    #[test]
     fn a_write_that_was_sent_again_is_marked() {
-        let table = log_table(&with_logs(&[&[push(1, 7), no_op(2), push(2, 7)]]), 100);
+        let table = log_table(&with_logs(&[&[push(1, 7), no_op(2), push(2, 7)]]), 100, Detail::Plain);
         let contents: Vec<_> = table.rows[0].cells.iter().map(|cell| &cell.content).collect();
         let seven = || "7".to_owned();
         assert_eq!(
@@ -240,13 +296,13 @@ mod tests {
         let log: Vec<_> = (1..=20).map(|item| push(1, item)).collect();
         let cluster = with_logs(&[&log, &log[..5]]);
         for room in 60..600 {
-            let LogTable { fold_width, rows, .. } = log_table(&cluster, room);
+            let LogTable { fold_width, rows, .. } = log_table(&cluster, room, Detail::Plain);
             for (row, entries) in rows.iter().zip([20, 5]) {
                 assert_eq!(row.folded + row.cells.len() as u64, entries, "{room}");
                 assert!(fold_width + row.cells.iter().map(|cell| cell.width).sum::<u32>() <= room);
             }
         }
-        assert_eq!(log_table(&cluster, 0).rows[0].cells.len(), 1);
+        assert_eq!(log_table(&cluster, 0, Detail::Plain).rows[0].cells.len(), 1);
     }
 
     #[test]
@@ -262,7 +318,7 @@ mod tests {
         }
         cluster.set(NodeId(3), |node| node.power = RunState::Off);
         let filled = |cluster: &Cluster, id: usize| -> Vec<bool> {
-            let table = log_table(cluster, 100);
+            let table = log_table(cluster, 100, Detail::Plain);
             table.rows[id - 1].cells.iter().map(|cell| cell.is_committed).collect()
         };
         assert_eq!(filled(&cluster, 3), [false, false], "the present knows better");

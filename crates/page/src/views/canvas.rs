@@ -141,12 +141,6 @@ pub(crate) fn ready(canvas: &HtmlCanvasElement) -> Option<(CanvasRenderingContex
     Some((context, width, height))
 }
 
-/// Returns how many times larger a picture of the workbench is drawn, whose smallest letters have so many pixels. The
-/// simple layout has none below 14.
-pub(crate) fn magnification(letters_px: f64) -> f64 {
-    if app().is_simple() { 14.0 / letters_px } else { 1.0 }
-}
-
 /// Asks for a new frame whenever the size of an element changes.
 pub(crate) fn watch_size(frame: &web_sys::Element) {
     let resized = Closure::<dyn FnMut()>::new(|| app().touch());

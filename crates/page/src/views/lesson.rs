@@ -1,4 +1,5 @@
-//! The panel of the open lesson. It stands above the console and the inspector, because tasks need both.
+//! The panel of the open lesson. In the workbench, it stands above the console and the inspector. In the simple layout, it
+//! takes the place of the list of sentences.
 
 mod double_click;
 mod hall;
@@ -166,7 +167,7 @@ fn is_rule_off() -> bool {
 }
 
 fn is_asking(view: &LessonView) -> bool {
-    view.question.as_ref().is_some_and(|question| question.reply.is_none())
+    view.open_question().is_some()
 }
 
 /// Shows the answer to the open question, or else the next step.

@@ -4,7 +4,6 @@ use std::cell::Cell;
 
 use leptos::prelude::*;
 
-use super::canvas;
 use super::widgets::{act, pressed, text};
 use crate::control::app::app;
 
@@ -53,10 +52,4 @@ pub(super) fn row_px() -> f64 {
 /// Returns the height of an entry.
 pub(super) fn cell_height() -> f64 {
     row_px() * 0.8
-}
-
-/// Returns the factor by which the layout enlarges the picture of the logs. There, its smallest letters have
-/// 11 px.
-pub(super) fn scale() -> f64 {
-    canvas::magnification(11.0)
 }

@@ -14,7 +14,7 @@ use self::painter::Painter;
 use super::asking;
 use super::canvas::{self, Palette};
 use super::glossary::{self, Spot};
-use super::log_terms::{TermsButton, cell_px, column_px, row_px, scale};
+use super::log_terms::{TermsButton, cell_px, column_px, row_px};
 use super::question_views;
 use super::why::WhyNot;
 use super::widgets;
@@ -67,14 +67,14 @@ pub(crate) fn Logs() -> impl IntoView {
     };
     app().on_frame(move || handle.paint());
     glossary::explain_picture(".logs-view canvas", move |area, x, y| {
-        let keys = handle.words_at((x - area.left()) / scale(), (y - area.top()) / scale())?;
+        let keys = handle.words_at(x - area.left(), y - area.top())?;
         Some(Spot {
             x,
             ..Spot::beside(&keys.join(" "), area)
         })
     });
     asking::ask_in_picture(".logs-view canvas", move |area, x, y| {
-        handle.question_at((x - area.left()) / scale(), (y - area.top()) / scale())
+        handle.question_at(x - area.left(), y - area.top())
     });
     let width = widgets::text(|app| format!("{}px", spacer_px(Span::of(&app.shown())) as u64));
     let follows = widgets::flag(move |_| handle.follows.get_value());
@@ -103,10 +103,6 @@ pub(crate) fn Logs() -> impl IntoView {
                     <canvas node_ref=handle.canvas aria-hidden="true" on:click=widgets::on(move |event: MouseEvent| handle.click(&event))></canvas>
                 </div>
             </div>
-            <p class="log-key">
-                <span data-word="no-op">"no-op: a new leader's first, empty entry"</span>
-                <span data-word="session">"new client: a client introduces itself"</span>
-            </p>
             <WhyNot />
         </section>
     }
@@ -142,10 +138,7 @@ impl Handle {
         };
         let app = app();
         let model = app.shown();
-        let (x, y) = (
-            f64::from(event.offset_x()) / scale(),
-            f64::from(event.offset_y()) / scale(),
-        );
+        let (x, y) = (f64::from(event.offset_x()), f64::from(event.offset_y()));
         let span = Span::of(&model);
         let offset = self.offset_px(&scroller, &canvas, span);
         let Some(node) = model
@@ -210,11 +203,10 @@ impl Handle {
         let span = Span::of(&model);
         let along = x - LEFT + self.offset_px(&scroller, &canvas, span);
         let is_low = (y - TOP) % row_px() >= row_px() - TRIANGLE.1;
-        let has_triangles = is_low && !app.is_simple();
         let part = match along % column_px() {
             inside if inside >= cell_px() - 1.0 => EntryPart::RightEdge,
-            inside if has_triangles && inside >= cell_px() - TRIANGLE.0 => EntryPart::BottomRight,
-            inside if has_triangles && inside <= TRIANGLE.0 => EntryPart::BottomLeft,
+            inside if is_low && inside >= cell_px() - TRIANGLE.0 => EntryPart::BottomRight,
+            inside if is_low && inside <= TRIANGLE.0 => EntryPart::BottomLeft,
             _ if is_low => EntryPart::Bottom,
             _ => EntryPart::Middle,
         };
@@ -225,7 +217,7 @@ impl Handle {
     /// Returns how far the entries are scrolled, in pixels.
     fn offset_px(self, scroller: &HtmlElement, canvas: &HtmlCanvasElement, span: Span) -> f64 {
         let view = f64::from(canvas.client_width());
-        let most = (content_px(span) - view / scale()).max(0.0);
+        let most = (content_px(span) - view).max(0.0);
         let room = spacer_px(span) - view;
         // While the page follows the newest entry, that entry is visible, even if the browser has not updated the width
         // yet.
@@ -262,15 +254,13 @@ impl Handle {
             return;
         }
         let model = app.shown();
-        let height = (TOP + model.nodes().count() as f64 * row_px() + 4.0) * scale();
+        let height = TOP + model.nodes().count() as f64 * row_px() + 4.0;
         let style = HtmlElement::style(&canvas);
         let _ = style.set_property("width", &format!("{}px", next.size.0));
         let _ = style.set_property("height", &format!("{height}px"));
         let Some((context, width, _)) = canvas::ready(&canvas) else {
             return;
         };
-        let _ = context.scale(scale(), scale());
-        let width = width / scale();
         let palette = Palette::read();
         let span = Span::of(&model);
         let painter = Painter {
@@ -280,7 +270,6 @@ impl Handle {
             offset: self.offset_px(&scroller, &canvas, span),
             span,
             selected: next.selected,
-            is_simple: app.is_simple(),
             has_repeats: Cell::new(false),
         };
         painter.paint(&model);
@@ -321,5 +310,5 @@ fn content_px(span: Span) -> f64 {
 
 /// Returns the width of the element that scrolls.
 fn spacer_px(span: Span) -> f64 {
-    (content_px(span) * scale()).min(SCROLL_PX_MAX)
+    content_px(span).min(SCROLL_PX_MAX)
 }

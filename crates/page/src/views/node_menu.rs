@@ -49,9 +49,7 @@ pub(super) const ISOLATE: NodeAct = NodeAct {
 const INSPECT: NodeAct = NodeAct {
     label: |_, _| "Inspect",
     does: |id| {
-        if !app().signals.needs.read_untracked().contains(&"inspector") {
-            app().set_layout(Layout::Workbench);
-        }
+        app().set_layout(Layout::Workbench);
         app().select(Selection::Node(id));
     },
     is_possible: |_, _| true,

@@ -66,13 +66,9 @@ pub(crate) fn mount() {
             view! { <AddButtons /><WhyButton /><RingNotes /> }.into_any()
         }),
         (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
-        (".cluster", || {
-            view! { <CutButton /><StageFoot /><LogTable in_lesson=true /> }.into_any()
-        }),
+        (".cluster", || view! { <CutButton /><StageFoot /> }.into_any()),
         (".middle", || view! { <Logs /><Queues /> }.into_any()),
-        (".side", || {
-            view! { <Side /><LogTable in_lesson=false /><StoryPanel /> }.into_any()
-        }),
+        (".side", || view! { <Side /><LogTable /><StoryPanel /> }.into_any()),
         (".bar", || view! { <Toolbar /> }.into_any()),
         (".time-panel", || view! { <Runs /> }.into_any()),
         (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),

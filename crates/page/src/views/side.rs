@@ -42,11 +42,8 @@ fn turn_to(position: usize) {
 #[component]
 pub(crate) fn Side() -> impl IntoView {
     let chosen = app().signals.side_tab;
-    let (layout, needs) = (app().signals.layout, app().signals.needs);
+    let layout = app().signals.layout;
     let shown = move || match layout.get() {
-        Layout::Simple if chosen.get() == SideTab::Inspector && needs.read().contains(&"inspector") => {
-            SideTab::Inspector
-        }
         Layout::Simple => SideTab::Console,
         Layout::Workbench => chosen.get(),
     };

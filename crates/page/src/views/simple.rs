@@ -1,7 +1,7 @@
 //! The views that only the simple layout shows, and the switch between the layouts.
 //!
 //! Both layouts have the same document. `www/later/simple.css` hides what a layout does not show, and reads from the
-//! attribute `data-needs` which parts of the workbench are needed now.
+//! attribute `data-needs` which controls and marks are needed now.
 
 mod episodes;
 mod headline;
@@ -30,7 +30,6 @@ use super::panel_tabs::{self, PanelTab};
 use super::widgets::{act, text};
 use crate::control::app::app;
 use crate::control::browser;
-use crate::control::language::translated;
 use crate::control::layout::Layout;
 use crate::control::learning::learning;
 use crate::control::teaching::editor;
@@ -76,14 +75,7 @@ pub(super) fn start() {
         let has_other_rules = app.panel.borrow().ablation.label.is_some();
         // The sign of a lesson that is on its way stands in the lesson's place.
         let awaited = learning().is_opening.get().then(LessonView::default);
-        (learning().lesson).with(|lesson| {
-            needs(
-                &app.shown(),
-                lesson.as_ref().or(awaited.as_ref()),
-                has_other_rules,
-                &translated,
-            )
-        })
+        (learning().lesson).with(|lesson| needs(&app.shown(), lesson.as_ref().or(awaited.as_ref()), has_other_rules))
     });
     Effect::new(move || {
         if let Some(page) = browser::find("#page") {
@@ -95,7 +87,6 @@ pub(super) fn start() {
     });
     Effect::new(|| {
         app().signals.layout.track();
-        app().signals.needs.track();
         untrack(|| app().follow_layout());
     });
     browser::on(&browser::window(), "resize", || {

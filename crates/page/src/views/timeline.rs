@@ -55,7 +55,7 @@ pub(crate) fn Timeline() -> impl IntoView {
         let width = canvas
             .get_untracked()
             .map_or(0.0, |canvas| f64::from(canvas.client_width()));
-        let x = panel.tip.as_ref().map_or(0.0, |tip| tip.x * magnification());
+        let x = panel.tip.as_ref().map_or(0.0, |tip| tip.x);
         if x > width * 0.6 {
             format!("calc({x}px - 12px - 100%)")
         } else {
@@ -90,7 +90,7 @@ pub(crate) fn Timeline() -> impl IntoView {
             ></canvas>
             <div class="tip" aria-hidden="true" hidden=panel_flag(|panel| panel.tip.is_none()) style:left="0"
                 style:translate=panel_text(move |panel| {
-                    let y = panel.tip.as_ref().map_or(0, |tip| (tip.y * magnification()) as i32);
+                    let y = panel.tip.as_ref().map_or(0, |tip| tip.y as i32);
                     format!("{} {}px", left(panel), y + 12)
                 })>
                 <b>{tip(|tip| tip.title.clone())}</b>
@@ -138,8 +138,6 @@ fn least_height(panel: &Panel) -> String {
         below_lanes_px,
         ..
     } = panel.timeline;
-    let [height_px, squeezed_px, below_lanes_px] =
-        [height_px, squeezed_px, below_lanes_px].map(|px| px * magnification());
     format!("clamp({squeezed_px}px, 100% + {below_lanes_px}px, {height_px}px)")
 }
 
@@ -152,14 +150,9 @@ pub(crate) fn send_gesture(gesture: Gesture) {
     app().send_to_recorder(&ToRecorder::Timeline(gesture));
 }
 
-fn magnification() -> f64 {
-    canvas::magnification(10.0)
-}
-
-/// Returns where the pointer is, in the pixels of the recorder.
+/// Returns where the pointer is, in pixels.
 fn point_of(event: &MouseEvent) -> (f64, f64) {
-    let scale = magnification();
-    (f64::from(event.offset_x()) / scale, f64::from(event.offset_y()) / scale)
+    (f64::from(event.offset_x()), f64::from(event.offset_y()))
 }
 
 fn send_wheel(event: WheelEvent) {
@@ -201,18 +194,14 @@ fn send_pointer(event: &PointerEvent, gesture: fn(i32, f64, f64) -> Gesture) {
 
 /// Sends the size and the colours to the recorder if they have changed.
 fn send_looks(canvas: &HtmlCanvasElement, (sent_theme, sent_size): &mut Looks) {
-    let scale = magnification();
-    let size = (
-        f64::from(canvas.client_width()) / scale,
-        f64::from(canvas.client_height()) / scale,
-    );
+    let size = (f64::from(canvas.client_width()), f64::from(canvas.client_height()));
     let theme = canvas::theme();
     if *sent_size != size {
         *sent_size = size;
         send_gesture(Gesture::Size {
             width: size.0,
             height: size.1,
-            ratio: browser::window().device_pixel_ratio().max(1.0) * scale,
+            ratio: browser::window().device_pixel_ratio().max(1.0),
         });
     }
     if *sent_theme != theme {

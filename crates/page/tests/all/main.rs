@@ -6,5 +6,6 @@ mod colours;
 mod situations;
 mod story;
 mod tab;
+mod told_lessons;
 mod told_runs;
 mod visits;

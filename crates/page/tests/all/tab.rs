@@ -9,7 +9,7 @@ use raft_core::{Features, Instant, NodeId};
 use recorder::Recorder;
 use sim::World;
 use trace::UserAction;
-use trace::protocol::{FromRecorder, LearnReport, LessonView, ToRecorder};
+use trace::protocol::{Cue, FromRecorder, LearnReport, LessonView, ToRecorder};
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape};
 
 pub(crate) const LIVE_NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
@@ -52,6 +52,8 @@ pub(crate) struct Tab {
     pub(crate) shown: Option<Cluster>,
     /// The last story that the recorder has sent, encoded.
     pub(crate) story: Option<Vec<u8>>,
+    /// The last cue of a lesson.
+    pub(crate) cue: Option<Cue>,
 }
 
 impl Tab {
@@ -71,6 +73,7 @@ impl Tab {
             lesson: LessonView::default(),
             shown: None,
             story: None,
+            cue: None,
         }
     }
 
@@ -97,8 +100,11 @@ impl Tab {
     fn update(&mut self) {
         while self.recorder.work(1 << 16) {}
         self.recorder.frame(1.0);
-        while self.recorder.recording.is_telling() {
-            self.recorder.work(1 << 16);
+        if self.recorder.recording.is_telling() {
+            while self.recorder.recording.is_telling() {
+                self.recorder.work(1 << 16);
+            }
+            self.recorder.frame(1.0);
         }
         for message in self.recorder.recording.take_out() {
             match self.panel.update(message) {
@@ -106,6 +112,7 @@ impl Tab {
                 Some(FromRecorder::Shown(shown)) => {
                     self.shown = shown.map(|shown| Cluster::at(*shown, &Cluster::new(LIVE_NODES)));
                 }
+                Some(FromRecorder::Learn(LearnReport::Cue(cue))) => self.cue = Some(cue),
                 Some(FromRecorder::Story(story)) => self.story = Some(story),
                 _ => {}
             }

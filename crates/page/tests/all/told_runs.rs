@@ -15,20 +15,20 @@ const ONE: NodeId = NodeId(1);
 const FORK: Instant = Instant(800_000);
 
 /// Returns a tab in the simple layout. Node 1 leads its live run, which has a queue.
-fn tab() -> Tab {
+pub(crate) fn tab() -> Tab {
     let create = UserAction::Submit("create_queue 7".parse().unwrap());
     let mut tab = Tab::watching(&live_run(12, &[(2, create)]), 0);
     tab.send(ToRecorder::Do(Request::SendStories(true)));
     tab
 }
 
-fn look_at(tab: &mut Tab, at: Instant) {
+pub(crate) fn look_at(tab: &mut Tab, at: Instant) {
     tab.send(ToRecorder::Do(Request::LookAt(Some(at))));
 }
 
 /// Returns the last story, after checking each of its sentences.
 #[track_caller]
-fn checked_story(tab: &mut Tab) -> ToldRun {
+pub(crate) fn checked_story(tab: &mut Tab) -> ToldRun {
     let told: ToldRun = codec::decode(&tab.story.take().expect("a story")).unwrap();
     println!("{}", text(&told));
     for episode in &told.episodes {
@@ -62,7 +62,7 @@ fn agrees(claim: &Claim, cluster: &Cluster) -> bool {
     }
 }
 
-fn text(told: &ToldRun) -> String {
+pub(crate) fn text(told: &ToldRun) -> String {
     let of_episode = |episode: &Episode| {
         let sentences: Vec<String> = episode.sentences.iter().map(|it| it.claim.to_string()).collect();
         format!("{} ({}): {}\n", episode.heading, episode.title, sentences.join(" "))

@@ -6,7 +6,7 @@ use lessons::{Simulation, count_actions, judge_attempt};
 use netem::LinkSettings;
 use raft_core::{Duration, Instant};
 use trace::UserAction;
-use trace::protocol::Score;
+use trace::protocol::{CueKind, Score};
 
 use super::{Learning, show_between};
 use crate::files::saved_run;
@@ -128,19 +128,22 @@ impl Learning {
             .replace(judge)
             .is_some_and(|before| before.solved_at.is_some());
         let has_acted = std::mem::take(&mut open.has_acted);
+        let from = recording.shown().1;
+        open.unseen_goal = solved_at.filter(|_| !was_solved || open.unseen_goal.is_some());
         let Some(at) = solved_at else {
             // While the learner lets time run, the consequences come by themselves.
             if has_acted && !recording.is_playing() {
-                recording.preview_changes(end);
+                self.cues.play(recording, CueKind::Preview, from, end);
             }
             return;
         };
+        let is_unseen = !was_solved || (has_acted && open.unseen_goal.is_some());
         open.finish_step(0);
         if open.bookmark.best.as_ref().is_none_or(|(best, _)| actions < *best) {
             self.keep_solution(recording, actions, at);
         }
-        if !was_solved {
-            recording.play_changes(at);
+        if is_unseen {
+            self.cues.play(recording, CueKind::Solution, from, at);
         }
     }
 

@@ -31,6 +31,17 @@ pub(super) struct Stories {
     /// What was told last, or is being told, with the identity of its run.
     subject: Option<(Subject, Weak<()>)>,
     telling: Option<Telling>,
+    limit: Option<StoryLimit>,
+}
+
+/// How much a learner may know of a lesson's run.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct StoryLimit {
+    pub(crate) run: RunId,
+    /// The last instant of the episodes.
+    pub(crate) told_until: Instant,
+    /// The last instant of the lanes.
+    pub(crate) drawn_until: Instant,
 }
 
 /// The part of a run that a story is about. The recorder makes a new story when this part changes.
@@ -41,6 +52,7 @@ struct Subject {
     shared_until: Option<Instant>,
     until: Instant,
     is_violated: bool,
+    limit: Option<StoryLimit>,
 }
 
 /// A story that is not finished.
@@ -62,6 +74,16 @@ impl Recording {
             are_wanted,
             ..Stories::default()
         };
+    }
+
+    /// Reports whether the page shows stories.
+    pub(crate) fn sends_stories(&self) -> bool {
+        self.stories.are_wanted
+    }
+
+    /// Ends the story of one run early, or of none.
+    pub(crate) fn limit_story(&mut self, limit: Option<StoryLimit>) {
+        self.stories.limit = limit;
     }
 
     /// Begins the story of the shown run, unless the page has it.
@@ -96,12 +118,14 @@ impl Recording {
         let violation = run.first_violation().map(|violation| violation.at).filter(is_last);
         let is_live = |run: &Run| (self.lineage(self.live(), Instant::NEVER)).any(|(live, _)| live.id == run.id);
         let is_shared = self.lineage(run, run.end()).any(|(run, _)| is_live(run));
+        let limit = self.stories.limit.filter(|limit| limit.run == run.id);
         Subject {
             run: run.id,
             acts: acts.len(),
             shared_until: is_shared.then(|| self.fork_point(run, run.end())),
-            until: violation.unwrap_or(run.end()),
+            until: limit.map_or(violation.unwrap_or(run.end()), |limit| limit.drawn_until.min(run.end())),
             is_violated: violation.is_some(),
+            limit,
         }
     }
 
@@ -183,12 +207,16 @@ impl Recording {
             }
         }
         let node_count = run.checked_run.tape.members().map(|id| id.0).max();
-        let (mut episodes, lanes) = narrator.finish(subject.is_violated);
+        let until = (subject.limit).map_or(subject.until, |limit| limit.told_until.min(subject.until));
+        let (mut episodes, lanes) = match subject.limit {
+            Some(_) => narrator.interrupt(until),
+            None => narrator.finish(subject.is_violated),
+        };
         episodes.drain(..episodes.len().saturating_sub(EPISODES_MAX));
         self.out.push(FromRecorder::Story(codec::encode(&ToldRun {
             run: subject.run,
             shared_until: subject.shared_until,
-            until: subject.until,
+            until,
             node_count: node_count.unwrap_or_default(),
             episodes,
             lanes,

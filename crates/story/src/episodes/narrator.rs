@@ -184,6 +184,17 @@ impl Narrator {
         (episodes, self.lanes)
     }
 
+    /// Ends in the middle of a run, and drops what the episodes tell after `at`. An open episode gets no ending.
+    pub fn interrupt(mut self, at: Instant) -> (Vec<Episode>, Lanes) {
+        self.gesture_at = None;
+        self.update();
+        if !self.is_open() {
+            self.story.advance(self.now, &self.cluster, true);
+        }
+        self.story.roll_back(at);
+        (self.story.episodes, self.lanes)
+    }
+
     /// Returns the deeds that have stopped, started, paused or resumed nodes, those of one kind together.
     fn changes(&mut self, tape: &Tape, ended: &[NodeId], deeds: &[Deed]) -> Vec<Deed> {
         let count = tape.members().map(|id| usize::from(id.0)).max().unwrap_or_default();

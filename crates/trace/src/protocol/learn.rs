@@ -3,6 +3,7 @@
 use raft_core::{Features, Instant, LogIndex, NodeId};
 use serde::{Deserialize, Serialize};
 
+use super::RunId;
 use crate::UserAction;
 
 /// The answer of a learner who only wants to see what happens.
@@ -27,6 +28,12 @@ pub enum LearnRequest {
     Close,
     /// Says whether steps jump to their instant, and do not play up to it.
     ReduceMotion(bool),
+    /// Drops a [`Cue`] that was not sent yet, and gives later ones this number. The page then knows an outdated cue.
+    NumberCues(u32),
+    /// Has the recorder play the last [`Cue`], because the page does not.
+    PlayCue,
+    /// Lets the lesson's run go on after its end, without the rest of the script.
+    RunOn,
 }
 
 /// A report for the gallery or the lesson panel.
@@ -38,6 +45,33 @@ pub enum LearnReport {
     Lesson(Option<Box<LessonView>>),
     /// Whether the shown instant moves forward by itself.
     Playing(bool),
+    /// The page has the story of the lesson's run, and can play it.
+    Cue(Cue),
+}
+
+/// A part of a lesson's run that the page plays at a reader's pace, up to the end of the story. A page that shows no
+/// story gets no cues, because the recorder then plays by itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cue {
+    /// The number from the last [`LearnRequest::NumberCues`].
+    pub number: u32,
+    /// The first instant. The page already shows it.
+    pub from: Instant,
+    /// What the part is.
+    pub kind: CueKind,
+}
+
+/// The parts of a lesson's run that are played.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum CueKind {
+    /// A part whose first instant is new to the learner.
+    Beginning,
+    /// A part whose first instant the learner has seen.
+    Sequel,
+    /// The consequence of an action in a challenge. The page then shows the instant of the action again.
+    Preview,
+    /// The consequence of the action that solves a challenge.
+    Solution,
 }
 
 /// A lesson file.
@@ -149,6 +183,15 @@ pub struct LessonView {
     pub is_live: bool,
     /// Whether the page shows another run or instant than the step is about.
     pub is_elsewhere: bool,
+    /// The run of the script, once a step has shown it.
+    pub run: Option<RunId>,
+}
+
+impl LessonView {
+    /// Returns the question of the step, unless the learner has answered it.
+    pub fn open_question(&self) -> Option<&QuestionView> {
+        self.question.as_ref().filter(|question| question.reply.is_none())
+    }
 }
 
 /// A question of a lesson.
@@ -292,4 +335,6 @@ pub enum Area {
     Console,
     /// The verdict.
     Verdict,
+    /// The load generator.
+    Load,
 }

@@ -41,7 +41,7 @@ impl App {
             self.stand_beside(self.your_node());
         }
         if self.shows_past() {
-            self.await_branch();
+            self.await_consequence(&act);
             return self.send_to_recorder(&ToRecorder::Act(act));
         }
         self.tell_action(&act);

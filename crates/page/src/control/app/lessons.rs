@@ -1,17 +1,26 @@
-//! Opens the gallery and lessons, and plays the past.
+//! Opens the gallery and lessons, plays their runs on the stage, and plays the past.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 
 use leptos::prelude::*;
-use trace::protocol::{LearnReport, LearnRequest, LessonFile, Request, ToRecorder};
+use raft_core::Instant;
+use trace::UserAction;
+use trace::protocol::{
+    Cue, CueKind, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, Request, ToRecorder,
+};
 
 use super::{App, app};
-use crate::control::browser;
 use crate::control::learning::{self, learning};
+use crate::control::{browser, stored_settings};
+use crate::state::story::Tempo;
 use crate::state::task_features::TaskFeatures;
 
 thread_local! {
     static TASK_FEATURES: RefCell<TaskFeatures> = RefCell::default();
+    /// The number of the cues that are not outdated.
+    static CUE_NUMBER: Cell<u32> = const { Cell::new(0) };
+    /// The instant of the action in a challenge whose consequence the page previews.
+    static PREVIEWED: Cell<Option<Instant>> = const { Cell::new(None) };
 }
 
 impl App {
@@ -25,12 +34,89 @@ impl App {
                 self.use_features(next);
             }
         }
-        learning::receive(report);
+        match report {
+            LearnReport::Cue(cue) if cue.number == CUE_NUMBER.get() => self.play_cue(cue),
+            report => learning::receive(report),
+        }
     }
 
-    /// Sends a request about lessons to the recorder.
+    /// Sends a request about lessons to the recorder. One that shows something else takes over from what is playing.
     pub(crate) fn learn(&self, request: LearnRequest) {
+        use LearnRequest::{Answer, Close, Go, Open, Restart, RunOn, Undo};
+        if matches!(request, Open(..) | Go(_) | Answer(_) | Undo | Restart | RunOn | Close) {
+            self.end_cue();
+        }
         self.send_to_recorder(&ToRecorder::Learn(request));
+    }
+
+    /// Ends the part of a lesson that is playing, and outdates those that are on their way.
+    fn end_cue(&self) {
+        self.end_replay();
+        self.end_preview();
+        CUE_NUMBER.set(CUE_NUMBER.get() + 1);
+        self.send_to_recorder(&ToRecorder::Learn(LearnRequest::NumberCues(CUE_NUMBER.get())));
+    }
+
+    /// Replays the episodes of a cue at the chosen pace. The recorder plays it if there are none, or at full speed.
+    fn play_cue(&self, Cue { from, kind, .. }: Cue) {
+        let story = self.shown_story();
+        let mut beginning = story.episodes().iter().filter(|episode| episode.began == from);
+        let first = match kind {
+            CueKind::Beginning => beginning.next(),
+            CueKind::Sequel => None,
+            CueKind::Preview | CueKind::Solution => beginning.next_back(),
+        };
+        let (first, goes_on) = (first.map(|episode| episode.number), story.told_until(from) > from);
+        drop(story);
+        let is_full = self.signals.tempo.get_untracked() == Tempo::Full || stored_settings::address_has("speed");
+        match first {
+            _ if is_full || !self.shows_story() => return self.learn(LearnRequest::PlayCue),
+            Some(episode) => self.replay(episode),
+            None if goes_on => self.replay_from_here(),
+            None => return self.learn(LearnRequest::PlayCue),
+        }
+        PREVIEWED.set((kind == CueKind::Preview).then_some(from));
+    }
+
+    /// Prepares the page for the consequence of an action at an earlier instant. In a challenge, an action during a
+    /// preview counts at the instant of the last one, unless it is about a message.
+    pub(super) fn await_consequence(&self, action: &UserAction) {
+        if !self.shows_run_of(|view| view.about.kind == LessonKind::Challenge) {
+            return self.await_branch();
+        }
+        let plays = self.slowed().is_some_and(|replay| !replay.is_paused);
+        let origin = (PREVIEWED.get()).filter(|_| plays && !matches!(action, UserAction::AlterMessage { .. }));
+        self.end_cue();
+        if origin.is_some() {
+            self.request(Request::LookAt(origin));
+        }
+    }
+
+    /// Shows the instant of the last action in a challenge again, if its preview has reached the end.
+    pub(super) fn return_from_preview(&self) {
+        if PREVIEWED.get().is_some() && self.shows_other_end() {
+            self.request(Request::LookAt(PREVIEWED.take()));
+        }
+    }
+
+    /// Leaves the shown instant of a challenge to the learner, who has taken over from the preview.
+    pub(crate) fn end_preview(&self) {
+        PREVIEWED.set(None);
+    }
+
+    /// Reports whether the page shows the run of the open lesson, and the shown step passes a test.
+    pub(crate) fn shows_run_of(&self, test: fn(&LessonView) -> bool) -> bool {
+        let is_shown = |view: &LessonView| view.run == Some(self.shown_run()) && test(view);
+        (learning().lesson).with_untracked(|view| view.as_ref().is_some_and(is_shown))
+    }
+
+    /// Reports whether the shown run can go on after its end: that of a situation, or of an unsolved challenge.
+    pub(crate) fn can_run_on(&self) -> bool {
+        self.shows_run_of(|view| match view.about.kind {
+            LessonKind::Situation => view.open_question().is_none(),
+            LessonKind::Challenge => (view.task.iter()).any(|task| (task.reached as usize) < task.goals.len()),
+            LessonKind::Lesson | LessonKind::Misconception => false,
+        })
     }
 
     /// Shows the gallery, and fetches its cards the first time.
@@ -96,11 +182,12 @@ impl App {
 
     /// Stops the time that is shown, or lets it run.
     pub(crate) fn toggle_time(self: &std::rc::Rc<Self>) {
+        self.end_preview();
         if self.toggle_slow_motion_pause() {
             return;
         }
-        if self.is_looking_back() {
-            return self.replay_from_here();
+        if self.is_looking_back() && !learning().is_playing.get_untracked() {
+            return self.play_on();
         }
         let runs = untrack(|| self.shown_time_runs());
         if self.shows_past() {
@@ -109,6 +196,16 @@ impl App {
             ));
         } else {
             self.set_stopped(runs);
+        }
+    }
+
+    /// Plays the story from the shown instant. At the end of a lesson's run, lets that go on or plays the step again.
+    fn play_on(&self) {
+        let step = (learning().lesson).with_untracked(|view| view.as_ref().map(|view| view.bookmark.step));
+        match step.filter(|_| self.shows_other_end() && self.shows_run_of(|_| true)) {
+            Some(_) if self.can_run_on() => self.learn(LearnRequest::RunOn),
+            Some(step) => self.learn(LearnRequest::Go(step)),
+            None => self.replay_from_here(),
         }
     }
 }

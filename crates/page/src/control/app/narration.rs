@@ -135,7 +135,7 @@ impl App {
 
     /// Announces an event to screen readers, unless they read it in the story.
     pub(super) fn announce_event(&self, text: &str) {
-        if !self.shows_story() {
+        if !self.shows_story() || self.shows_lesson() {
             announcer::announce(text);
         }
     }

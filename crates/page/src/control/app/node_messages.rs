@@ -195,7 +195,9 @@ impl App {
             if let NodeEvent::Raft(event) = fact {
                 match event {
                     Event::BecameLeader { term, .. } => self.announce_event(&format!("{id} leads {term}")),
-                    Event::CommitAdvanced { to, copies, .. } if !copies.is_empty() && !self.shows_story() => {
+                    Event::CommitAdvanced { to, copies, .. }
+                        if !copies.is_empty() && (!self.shows_story() || self.shows_lesson()) =>
+                    {
                         announcer::announce_commit(*to)
                     }
                     _ => {}

@@ -41,7 +41,7 @@ impl App {
         };
         match command_line::parse(&line) {
             Ok(operation) if self.shows_past() => {
-                self.act(if caller != Caller::Script && self.shows_story() {
+                self.act(if caller != Caller::Script && self.shows_you() {
                     UserAction::Simulate(SimulatedFault::SubmitBeside(self.your_node(), operation))
                 } else {
                     UserAction::Submit(operation)

@@ -194,6 +194,7 @@ impl App {
                     learning::learning().shows_gallery.set(false);
                 }
                 self.show(past);
+                self.return_from_preview();
             }
             FromRecorder::Story(bytes) => self.receive_story(&bytes),
             FromRecorder::Learn(report) => self.handle_learn_report(report),

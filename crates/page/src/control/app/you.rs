@@ -77,7 +77,7 @@ impl App {
 
     /// Binds the call that has just begun this episode to the person's side, if the page shows them.
     pub(super) fn errand(&self, episode: u32, operation: &Operation) -> Option<Errand> {
-        let beside = self.shows_story().then(|| self.your_node())?;
+        let beside = self.shows_you().then(|| self.your_node())?;
         (self.narration.story.borrow_mut()).confine_call(episode, beside, &self.live.borrow());
         self.send_to_recorder(&ToRecorder::Confined(self.now(), operation.clone(), beside));
         Some(Errand { episode, beside })
@@ -134,7 +134,7 @@ impl App {
     pub(crate) fn stage_suggestion(&self) -> Option<Suggestion> {
         let next = self.suggestion();
         let is_at_cut = next == Some(Suggestion::RepairAll) || (self.you.waits_at_cut.get() && !self.shows_past());
-        let beside = (is_at_cut && self.shows_story()).then(|| self.your_node());
+        let beside = (is_at_cut && self.shows_you()).then(|| self.your_node());
         let story = self.narration.story.borrow();
         (beside.and_then(|beside| story.suggestion_at_cut(&self.live.borrow(), beside))).or(next)
     }

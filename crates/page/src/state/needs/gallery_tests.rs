@@ -3,12 +3,11 @@
 use std::fs;
 use std::path::Path;
 
-use lessons::{Answers, Lesson, PlayedStep, Simulation};
-use raft_core::{Instant, NodeId};
-use trace::protocol::{ActionKind, LessonKind, LessonView, QuestionView, Score, TaskView};
-use translation::{Catalogue, Translator};
+use lessons::{Lesson, Simulation};
+use raft_core::NodeId;
+use trace::protocol::{ActionKind, LessonKind, LessonView, Score, TaskView};
 
-use super::{Cluster, needs, text_of};
+use super::{Cluster, needs};
 
 fn texts() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/texts"))
@@ -27,85 +26,53 @@ fn cards(language: &str) -> Vec<(String, Lesson)> {
     names.map(card).collect()
 }
 
-/// Returns each open question and each end of a step, with the card's name and the step's number.
-fn views(language: &str) -> Vec<(String, LessonView)> {
-    let mut views = Vec::new();
-    for (name, lesson) in cards(language) {
-        let played = lessons::play(&lesson, &mut Simulation::new(&lesson.setup)).unwrap();
-        for (number, step) in (1..).zip(played.steps) {
-            let PlayedStep {
-                asked,
-                captions,
-                lights,
-                ..
-            } = step;
-            let mut view = LessonView {
-                about: lesson.about.clone(),
-                ..LessonView::default()
-            };
-            if let Some(asked) = asked {
-                view.question = Some(QuestionView {
-                    text: asked.text,
-                    between: matches!(asked.answers, Answers::Instant).then_some((Instant(0), Instant(0))),
-                    ..QuestionView::default()
-                });
-                view.lights = asked.lights;
-                views.push((format!("{name}, question {number}"), view.clone()));
-            }
-            (view.captions, view.lights) = (captions, lights);
-            views.push((format!("{name}, step {number}"), view));
-        }
-    }
-    views
+fn parts(view: &LessonView) -> Vec<&'static str> {
+    needs(&Cluster::new([NodeId(1)]), Some(view), false)
 }
 
-fn parts(view: &LessonView, translated: &dyn Fn(&str) -> String) -> Vec<&'static str> {
-    needs(&Cluster::new([NodeId(1)]), Some(view), false, translated)
-}
-
-/// Reports whether a text names an entry by its number, or counts entries. The logs beside the nodes have no numbers.
-fn numbers_entries(text: &str) -> bool {
-    let words: Vec<&str> = text.split_whitespace().collect();
-    let is_number = |word: &str| word.starts_with(|letter: char| letter.is_ascii_digit());
-    words.windows(2).any(|pair| {
-        (["entry", "entry,", "index", "number"].contains(&pair[0]) && is_number(pair[1]))
-            || (is_number(pair[0]) && pair[1].starts_with("entries"))
-    })
+/// Returns the text of each step in the file of a card, in small letters and on one line.
+fn step_texts(language: &str, name: &str) -> Vec<String> {
+    let file = fs::read_to_string(texts().join(language).join("lessons").join(name)).unwrap();
+    let in_one_line = |step: &str| step.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
+    file.split("\nstep:").skip(1).map(in_one_line).collect()
 }
 
 #[test]
-fn a_step_shows_the_numbers_and_marks_that_it_speaks_of() {
+fn no_step_names_a_control_or_mark_that_the_stage_lacks() {
+    let languages = [
+        (
+            "en",
+            ["console", "panel", "diamond", "row of terms", "▶"],
+            ["inspector", "“inspect”"],
+            "start load",
+        ),
+        (
+            "de",
+            ["konsole", "panel", "raute", "zeile der terms", "▶"],
+            ["inspektor", "„untersuchen“"],
+            "last starten",
+        ),
+    ];
     let mut missing = Vec::new();
-    for (name, mut view) in views("en") {
-        let shown = parts(&view, &str::to_owned);
-        // After the answer, only the captions describe the picture.
-        view.question.take_if(|_| !view.captions.is_empty());
-        let text = text_of(&view);
-        let says = |words: &[&str]| words.iter().any(|word| text.contains(word));
-        let (has_logs, has_timeline) = (shown.contains(&"logs"), shown.contains(&"recording"));
-        if (numbers_entries(&text) && !has_logs && !has_timeline) || (says(&["outlined", "dotted"]) && !has_logs) {
-            missing.push(format!("{name}: the logs"));
-        }
-        if says(&["diamond", "row of terms", "timeline"]) && !has_timeline {
-            missing.push(format!("{name}: the timeline"));
+    for (language, of_workbench, [inspector, opens_inspector], load) in languages {
+        for (name, lesson) in cards(language) {
+            let played = lessons::play(&lesson, &mut Simulation::new(&lesson.setup)).unwrap();
+            let texts = step_texts(language, &name);
+            assert_eq!(texts.len(), played.steps.len(), "{name}");
+            for (step, text) in played.steps.into_iter().zip(texts) {
+                let view = LessonView {
+                    lights: step.lights,
+                    ..LessonView::default()
+                };
+                let mut lacking = of_workbench.to_vec();
+                lacking.extend((!text.contains(opens_inspector)).then_some(inspector));
+                lacking.extend((!parts(&view).contains(&"load")).then_some(load));
+                lacking.retain(|word| text.contains(word));
+                missing.extend(lacking.iter().map(|word| format!("{language}/{name}: {word}")));
+            }
         }
     }
     assert!(missing.is_empty(), "{missing:#?}");
-}
-
-#[test]
-fn a_step_has_the_same_panels_in_german() {
-    let catalogue = fs::read_to_string(texts().join("de/page.txt")).unwrap();
-    let german = Translator::new(Catalogue::parse(&catalogue).unwrap());
-    let mut differences = Vec::new();
-    for ((name, original), (_, translated)) in views("en").into_iter().zip(views("de")) {
-        let expected = parts(&original, &str::to_owned);
-        let found = parts(&translated, &|label| german.text(label));
-        if found != expected {
-            differences.push(format!("{name}: {found:?} instead of {expected:?}"));
-        }
-    }
-    assert!(differences.is_empty(), "{differences:#?}");
 }
 
 #[test]
@@ -127,15 +94,9 @@ fn a_challenge_shows_the_controls_of_the_actions_that_it_allows() {
             }),
             ..LessonView::default()
         };
-        let (shown, allows) = (parts(&view, &str::to_owned), |kind| allowed.contains(&kind));
-        let inspects = allows(ActionKind::Timers) || allows(ActionKind::Messages);
         assert_eq!(
-            ["cuts", "inspector", "console"].map(|part| shown.contains(&part)),
-            [
-                allows(ActionKind::Links),
-                inspects,
-                inspects || allows(ActionKind::Operations)
-            ],
+            ["cuts", "members"].map(|part| parts(&view).contains(&part)),
+            [ActionKind::Links, ActionKind::Members].map(|kind| allowed.contains(&kind)),
             "{name}"
         );
     }

@@ -26,6 +26,7 @@ const AREAS: &[(&str, Option<Area>)] = &[
     ("Timeline", Some(Area::Timeline)),
     ("Console", Some(Area::Console)),
     ("Verdict", Some(Area::Verdict)),
+    ("Load", Some(Area::Load)),
 ];
 const KINDS: &[(&str, Option<AnswerKind>)] = &[
     ("No question", None),

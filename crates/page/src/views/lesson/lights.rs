@@ -62,8 +62,8 @@ fn show_text(takes_focus: bool, is_new: bool) {
     // A frame must not take the focus from the page around it.
     if takes_focus && (!browser::is_framed() || browser::document().has_focus().unwrap_or(false)) {
         let _ = body.focus();
-        // On a phone, the focus scrolls the ring out of sight, although a new step plays there. Logs have priority.
-        if is_new && untrack(|| app().is_simple() && !app().signals.needs.read().contains(&"logs")) {
+        // On a phone, the focus scrolls the ring out of sight, although a new step plays there.
+        if is_new && app().is_simple() {
             browser::window().scroll_to_with_x_and_y(0.0, 0.0);
         }
     }
@@ -101,7 +101,7 @@ fn selector_and_tab(area: Area) -> (&'static str, PanelTab) {
         Area::Logs | Area::Terms => ("logs", PanelTab::Logs),
         Area::Queues => ("queues", PanelTab::Logs),
         Area::Timeline => ("timeline", PanelTab::Time),
-        Area::Console => ("console", PanelTab::Console),
+        Area::Console | Area::Load => ("console", PanelTab::Console),
         Area::Verdict => ("verdict", PanelTab::Cluster),
     }
 }

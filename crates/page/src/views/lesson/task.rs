@@ -114,7 +114,7 @@ fn score(
             <p class="how allowed" hidden=is_solved>
                 "You may:" {allowed.into_iter().map(|kind| view! { " "<span>{kind.text()}</span> }).collect_view()}
             </p>
-            <p class="how" hidden=is_solved>"You act at the shown instant. To act later, choose another on the timeline or press ▶."</p>
+            <p class="how" hidden=is_solved>"You act at the shown instant. To act later, choose another on the timeline, or let time run."</p>
         </div>
     }
 }

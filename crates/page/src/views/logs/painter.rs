@@ -19,8 +19,6 @@ const PALE: f64 = 0.15;
 const LETTERS: usize = 9;
 const FONT: &str = "11px ui-monospace, 'DejaVu Sans Mono', monospace";
 const SMALL: &str = "9px ui-monospace, 'DejaVu Sans Mono', monospace";
-/// The only font of the simple layout. Its narrow letters let whole commands fit an entry.
-const PLAIN: &str = "11px system-ui, sans-serif";
 
 /// What one picture is drawn with.
 pub(super) struct Painter<'a> {
@@ -30,15 +28,10 @@ pub(super) struct Painter<'a> {
     pub(super) offset: f64,
     pub(super) span: Span,
     pub(super) selected: Option<LogIndex>,
-    pub(super) is_simple: bool,
     pub(super) has_repeats: Cell<bool>,
 }
 
 impl Painter<'_> {
-    fn set_font(&self, in_workbench: &str) {
-        self.context.set_font(if self.is_simple { PLAIN } else { in_workbench });
-    }
-
     pub(super) fn paint(&self, model: &Cluster) {
         let first = self.span.first + (self.offset / column_px()).floor() as u64;
         let last = self.span.first + ((self.offset + self.width - LEFT) / column_px()).ceil().max(0.0) as u64;
@@ -48,7 +41,7 @@ impl Painter<'_> {
         self.context.begin_path();
         self.context.rect(LEFT, 0.0, (self.width - LEFT).max(0.0), 4_000.0);
         self.context.clip();
-        self.set_font(FONT);
+        self.context.set_font(FONT);
         self.context.set_fill_style_str(&self.palette.accent);
         if let Some(index) = self.selected {
             self.context.set_global_alpha(0.14);
@@ -72,9 +65,7 @@ impl Painter<'_> {
         }
         self.context.set_text_align("left");
         self.commits(model);
-        if !self.is_simple {
-            self.positions(model);
-        }
+        self.positions(model);
         self.context.restore();
     }
 
@@ -130,7 +121,7 @@ impl Painter<'_> {
             Some(_) => colour,
             None => &self.palette.faint,
         });
-        self.set_font("650 10px system-ui, sans-serif");
+        self.context.set_font("650 10px system-ui, sans-serif");
         context.set_text_align("center");
         let _ = context.fill_text(&id.0.to_string(), 18.0, y + 0.5);
         context.set_text_align("left");
@@ -230,7 +221,7 @@ impl Painter<'_> {
             };
             let small = is_repeat || text.chars().count() > LETTERS;
             if small {
-                self.set_font(SMALL);
+                self.context.set_font(SMALL);
             }
             let middle = x + cell_px() / 2.0 - if is_repeat { 5.0 } else { 0.0 };
             let room = cell_px() - if is_repeat { 14.0 } else { 4.0 };
@@ -238,7 +229,7 @@ impl Painter<'_> {
                 .context
                 .fill_text_with_max_width(&text, middle, y + cell_height() / 2.0, room);
             if small {
-                self.set_font(FONT);
+                self.context.set_font(FONT);
             }
             if is_repeat {
                 self.has_repeats.set(true);
@@ -255,9 +246,9 @@ impl Painter<'_> {
         context.set_fill_style_str(&self.palette.ink);
         context.fill();
         context.set_fill_style_str(&self.palette.panel);
-        self.set_font(SMALL);
+        self.context.set_font(SMALL);
         let _ = context.fill_text("↻", x, y + 0.5);
-        self.set_font(FONT);
+        self.context.set_font(FONT);
     }
 
     /// Draws the entries before the first one of a node's log as one bar.
@@ -280,10 +271,10 @@ impl Painter<'_> {
         } else {
             translated(&format!("snapshot of 1–{base}"))
         };
-        self.set_font(SMALL);
+        self.context.set_font(SMALL);
         let middle = left + width.min(self.width - left) / 2.0;
         let _ = self.context.fill_text(&text, middle, y + cell_height() / 2.0);
-        self.set_font(FONT);
+        self.context.set_font(FONT);
     }
 
     /// Draws what the leader knows of each follower: a filled triangle below the last entry that matches, an empty one

@@ -1,5 +1,5 @@
 //! The timeline of the simple layout: a title for each episode, and below it the lanes. A click replays an episode, and
-//! a drag shows any instant.
+//! a drag shows any instant. While a lesson asks for an instant, the timeline shows only the offered time, unfolded.
 //!
 //! The lanes lie on the slider of [`crate::views::timeline`], which keeps its keys and its spoken value.
 
@@ -8,6 +8,7 @@ use std::rc::Rc;
 
 use leptos::html::Canvas;
 use leptos::prelude::*;
+use raft_core::Instant;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlCanvasElement, HtmlElement, PointerEvent, WheelEvent};
 
@@ -15,8 +16,9 @@ use super::lanes::{self, GUTTER_PX};
 use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::control::language::translated;
+use crate::control::learning::learning;
 use crate::state::folded_axis::{FoldedAxis, Span};
-use crate::views::widgets::{self, Item, act, item, list};
+use crate::views::widgets::{self, Item, act, clock, flag, item, list};
 
 /// The number of episodes that a person can scroll back to.
 const EPISODES_SHOWN: usize = 60;
@@ -32,9 +34,15 @@ const DRAG_PX: f64 = 5.0;
 #[component]
 pub(crate) fn Episodes() -> impl IntoView {
     let canvas = NodeRef::<Canvas>::new();
-    let titles = list(Box::new(|| {
+    let offered_time = Memo::new(|_| {
+        learning().lesson.track();
+        app().signals.story.track();
+        offered(&app())
+    });
+    let titles = list(Box::new(move || {
         let app = app();
         app.signals.story.track();
+        offered_time.track();
         let (axis, story) = (axis(&app), app.shown_story());
         let placed = axis.starts().filter_map(|(number, x)| {
             let episode = story.episodes().iter().find(|it| it.number == number)?;
@@ -56,7 +64,9 @@ pub(crate) fn Episodes() -> impl IntoView {
     let (on_move, on_up, on_cancel) = (pressed.clone(), pressed.clone(), pressed.clone());
     view! {
         <div class="episodes">
-            <div class="episode-titles" role="group" aria-label="Episodes">{titles}</div>
+            <div class="episode-titles" role="group" aria-label="Episodes">
+                {titles}<p hidden=flag(move |_| offered_time.read().is_none())>"The instants to choose from"</p>
+            </div>
             <canvas node_ref=canvas aria-hidden="true"
                 on:pointerdown=widgets::on(move |event: PointerEvent| {
                     if event.button() == 0 {
@@ -87,7 +97,19 @@ fn body() -> Option<HtmlElement> {
     browser::find(".timeline-body")
 }
 
+/// Returns the first and the last instant that a lesson offers as answers, if it asks for one in the shown run.
+fn offered(app: &App) -> Option<(Instant, Instant)> {
+    let between = (learning().lesson).with_untracked(|view| view.as_ref()?.question.as_ref()?.between);
+    between.filter(|_| app.shows_run_of(|_| true))
+}
+
 fn axis(app: &App) -> FoldedAxis {
+    if let Some((first, last)) = offered(app) {
+        // A message that is in flight at the first instant has left before it.
+        let from = Instant(first.0.saturating_sub(last.since(first).0 / 8));
+        let seen = body().map_or(0.0, |body| f64::from(body.client_width()));
+        return FoldedAxis::even(from, last, GUTTER_PX, (seen - GUTTER_PX - NOW_PX).max(1.0));
+    }
     let (story, now) = (app.shown_story(), app.story_end());
     let all = story.episodes();
     let spans = all[all.len().saturating_sub(EPISODES_SHOWN)..]
@@ -105,7 +127,7 @@ fn axis(app: &App) -> FoldedAxis {
 fn title(number: u32, title: String, x: f64) -> Item {
     let left = format!("{}px", x as i32);
     item(format!("{number} {left} {title}"), move || {
-        view! { <button style:left=left title="Replay in slow motion" on:click=act(move || app().replay(number))>{title}</button> }
+        view! { <button style:left=left title="Replay in slow motion" on:click=act(move || replay(number))>{title}</button> }
     })
 }
 
@@ -117,16 +139,22 @@ fn pointer_x(event: &PointerEvent) -> f64 {
 fn click(x: f64) {
     let axis = axis(&app());
     match axis.at(x).and_then(|(stretch, _)| stretch.episode) {
-        Some(number) if x <= axis.end() => app().replay(number),
+        Some(number) if x <= axis.end() && offered(&app()).is_none() => replay(number),
         _ => look_at(x),
     }
+}
+
+fn replay(episode: u32) {
+    app().end_preview();
+    app().replay(episode);
 }
 
 /// Shows the instant at a pixel, or beyond the axis the end of the story.
 fn look_at(x: f64) {
     let app = app();
     let axis = axis(&app);
-    match axis.at(x).filter(|_| x < axis.end()) {
+    app.end_preview();
+    match axis.at(x).filter(|_| x < axis.end() || offered(&app).is_some()) {
         Some((_, at)) => app.look_at_run(app.shown_run(), at),
         None => app.show_end(),
     }
@@ -166,7 +194,12 @@ fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, follo
         body.set_scroll_left(wanted.ceil() as i32);
     }
     hide_cut_titles(body);
-    lanes::paint(canvas, &app, &axis, f64::from(body.scroll_left()));
+    let last = match offered(&app) {
+        Some((_, last)) => (last, clock(last)),
+        None if app.other_story().is_some() => (app.story_end(), "the end".to_owned()),
+        None => (app.story_end(), "now".to_owned()),
+    };
+    lanes::paint(canvas, &app, &axis, f64::from(body.scroll_left()), last);
 }
 
 /// Marks the titles that an edge of the timeline would cut.

@@ -28,8 +28,14 @@ struct Sheet<'a> {
     now: Instant,
 }
 
-/// Draws the part of the axis that begins at the pixel `left`.
-pub(super) fn paint(canvas: &HtmlCanvasElement, app: &App, axis: &FoldedAxis, left: f64) {
+/// Draws the part of the axis that begins at the pixel `left`. The lanes end at the instant `now`, which has the name `last`.
+pub(super) fn paint(
+    canvas: &HtmlCanvasElement,
+    app: &App,
+    axis: &FoldedAxis,
+    left: f64,
+    (now, last): (Instant, String),
+) {
     let Some((context, _, height)) = canvas::ready(canvas) else {
         return;
     };
@@ -41,7 +47,7 @@ pub(super) fn paint(canvas: &HtmlCanvasElement, app: &App, axis: &FoldedAxis, le
             axis,
             height,
             count: nodes.len(),
-            now: app.story_end(),
+            now,
         };
         let _ = context.translate(-left, 0.0);
         context.set_font(FONT);
@@ -52,8 +58,7 @@ pub(super) fn paint(canvas: &HtmlCanvasElement, app: &App, axis: &FoldedAxis, le
         sheet.messages(&lanes);
         sheet.folds();
         if !axis.stretches().is_empty() {
-            let last = if app.other_story().is_some() { "the end" } else { "now" };
-            sheet.playhead(app.shows_past().then(|| app.shown_at()), last);
+            sheet.playhead(app.shows_past().then(|| app.shown_at()), &last);
         }
         if let Some((flight, _)) = &*app.lit_message.borrow() {
             let point = |at: Instant, id: NodeId| (axis.x(at), sheet.y(id));

@@ -3,10 +3,12 @@
 use leptos::html::Span;
 use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId, Role, Term};
+use trace::protocol::Area;
 
 use crate::control::app::{App, app};
+use crate::control::learning::learning;
 use crate::state::cluster::Node;
-use crate::state::log_table::{self, Cell, Content, log_table};
+use crate::state::log_table::{self, Cell, Content, Detail, log_table};
 use crate::state::questions;
 use crate::views::canvas;
 use crate::views::queue_box::{item_views, with_queue};
@@ -23,13 +25,15 @@ const NUMBER_WIDTH_MIN: u32 = 16;
 
 type Table = Memo<log_table::LogTable>;
 
-/// The table. It stands beside the story, and a second one with `in_lesson` beside the ring of a lesson.
+/// The table.
 #[component]
-pub(crate) fn LogTable(in_lesson: bool) -> impl IntoView {
-    let is_shown = move |app: &App| {
-        app.signals.needs.track();
-        app.is_simple() && app.shows_story() != in_lesson && app.signals.shown_members.get() <= DRAWN_MAX
-    };
+pub(crate) fn LogTable() -> impl IntoView {
+    let is_shown = |app: &App| app.is_simple() && app.signals.shown_members.get() <= DRAWN_MAX;
+    let detail = Memo::new(|_| match &*learning().lesson.read() {
+        None => Detail::Plain,
+        Some(view) if view.lights.area == Some(Area::Terms) => Detail::Terms,
+        Some(_) => Detail::Indexes,
+    });
     let (terms, room) = (NodeRef::<Span>::new(), RwSignal::new(0));
     terms.on_load(|terms| canvas::watch_size(&terms));
     app().on_frame(move || {
@@ -44,7 +48,7 @@ pub(crate) fn LogTable(in_lesson: bool) -> impl IntoView {
         let app = app();
         app.signals.changes.track();
         if is_shown(&app) {
-            log_table(&app.shown(), room.get())
+            log_table(&app.shown(), room.get(), detail.get())
         } else {
             log_table::LogTable::default()
         }
@@ -52,15 +56,24 @@ pub(crate) fn LogTable(in_lesson: bool) -> impl IntoView {
     let headings = list(Box::new(move || {
         table.read().terms.iter().enumerate().map(heading).collect()
     }));
+    let indexes = list(Box::new(move || {
+        let number = |&(index, width): &(LogIndex, u32)| {
+            item(
+                format!("{index} {width}"),
+                move || view! { <span style:--w=width.to_string()>{index.to_string()}</span> },
+            )
+        };
+        table.read().indexes.iter().map(number).collect()
+    }));
     let rows = list(Box::new(move || {
         let ids: Vec<NodeId> = table.read().rows.iter().map(|row| row.id).collect();
         ids.into_iter()
             .map(|id| item(id.0.to_string(), move || row(table, id)))
             .collect()
     }));
-    let is_early = move |app: &App| !in_lesson && !app.has_person_acted() && !app.shows_past();
+    let is_early = move |app: &App| detail.get() == Detail::Plain && !app.has_person_acted() && !app.shows_past();
     view! {
-        <section class="log-table" aria-label="Each node’s log" tabindex="-1" hidden=flag(move |app| !is_shown(app))
+        <section class="log-table" data-terms=flag(move |_| detail.get() == Detail::Terms) aria-label="Each node’s log" tabindex="-1" hidden=flag(move |app| !is_shown(app))
             style:--fold=text(move |_| table.read().fold_width.to_string())>
             <div class="log-head">
                 <h3>"Each node’s log"</h3>
@@ -71,6 +84,9 @@ pub(crate) fn LogTable(in_lesson: bool) -> impl IntoView {
             <div class="log-row terms" aria-hidden="true">
                 <b></b><span class="entries" node_ref=terms>{headings}</span>
                 <span class="own-queue" hidden=flag(|app| with_queue(app, |queue| queue.is_none()))>"its queue"</span>
+            </div>
+            <div class="log-row terms indexes" aria-hidden="true" hidden=flag(move |_| detail.get() == Detail::Plain)>
+                <b>"#"</b><span class="entries">{indexes}</span>
             </div>
             <div class="log-rows">{rows}</div>
         </section>
@@ -130,7 +146,11 @@ fn row(table: Table, id: NodeId) -> impl IntoView {
     }
 }
 
-fn entries(_: &App, node: &Node, row: &log_table::Row) -> Vec<Item> {
+fn entries(app: &App, node: &Node, row: &log_table::Row) -> Vec<Item> {
+    let lit = (learning().lesson).with(|view| {
+        let (id, index) = view.as_ref()?.lights.entry?;
+        Some((index, Some(app.shown().node(id)?.entry(index)?.term)))
+    });
     let (count, question) = (row.folded, questions::of_entry(node, LogIndex(row.folded)));
     let fold = (count > 0).then(|| {
         item(format!("+{count}"), move || {
@@ -138,7 +158,11 @@ fn entries(_: &App, node: &Node, row: &log_table::Row) -> Vec<Item> {
         })
     });
     fold.into_iter()
-        .chain(row.cells.iter().map(|it| cell(node, it)))
+        .chain(
+            row.cells
+                .iter()
+                .map(|it| cell(node, it, lit == Some((it.index, it.term)))),
+        )
         .collect()
 }
 
@@ -163,8 +187,10 @@ fn describe_log(app: &App, id: NodeId) -> String {
     format!("Entries in its log: {last}")
 }
 
-fn cell(node: &Node, cell: &Cell) -> Item {
+fn cell(node: &Node, cell: &Cell, is_lit: bool) -> Item {
+    let term = cell.term.unwrap_or_default().0.to_string();
     let (kind, sign, title) = match &cell.content {
+        Content::Term(_) => ("", &*term, "The term of this entry"),
         Content::InSnapshot => ("set-up", "", "An old entry, kept only as its result"),
         Content::SetUp => ("set-up", "", "An entry that prepares a client or a queue"),
         Content::NoOp => ("no-op", "", "The first entry of a new leader"),
@@ -173,7 +199,13 @@ fn cell(node: &Node, cell: &Cell) -> Item {
         Content::Write(sign) if cell.is_committed => ("", &**sign, "A committed entry: it is final"),
         Content::Write(sign) => ("", &**sign, "An entry that this node does not know to be final"),
     };
-    let class = [if cell.is_committed { "firm" } else { "" }, kind].join(" ");
+    let marks = [
+        (cell.is_committed, "firm"),
+        (cell.is_unflushed, "unflushed"),
+        (is_lit, "lit"),
+        (true, kind),
+    ];
+    let class = marks.map(|(is_so, name)| if is_so { name } else { "" }).join(" ");
     let colour = cell
         .term
         .map_or_else(|| "var(--faint)".to_owned(), canvas::term_variable);

@@ -5,6 +5,7 @@ use trace::protocol::LIVE;
 
 use crate::control::app::{App, app};
 use crate::control::layout::TEMPOS;
+use crate::control::learning::learning;
 use crate::control::stored_settings;
 use crate::state::story::Tempo;
 use crate::views::asking::WhyButton;
@@ -17,14 +18,15 @@ const PAUSE: &str = "[data-do=slow-pause]";
 #[component]
 pub(crate) fn Player() -> impl IntoView {
     let is_paused = |app: &App| {
-        let stands = app.signals.stopped.get() || app.shows_past();
+        let plays = app.shows_past() && app.shows_story() && learning().is_playing.get();
+        let stands = (app.signals.stopped.get() || app.shows_past()) && !plays;
         app.slowed().map_or(stands, |slowed| slowed.is_paused)
     };
     let pause_name = move |app: &App| match app.slowed() {
         Some(slowed) if slowed.has_stills => "Next",
-        _ if app.shows_other_end() => "Replay",
-        _ if is_paused(app) => "Go on",
-        _ => "Pause",
+        _ if !is_paused(app) => "Pause",
+        _ if app.shows_other_end() && !app.can_run_on() => "Replay",
+        _ => "Go on",
     };
     let pause = act(|| {
         let app = app();
@@ -34,7 +36,8 @@ pub(crate) fn Player() -> impl IntoView {
             _ => app.toggle_time(),
         }
     });
-    let is_early = move |app: &App| !app.has_person_acted() && !is_paused(app) && app.slowed().is_none();
+    let is_early =
+        move |app: &App| !app.has_person_acted() && !is_paused(app) && app.slowed().is_none() && !app.shows_lesson();
     let has_no_story = move |app: &App| is_early(app) || !app.shows_story();
     let back = act(|| {
         if let Some((place, at)) = app().previous_sentence() {
@@ -70,7 +73,7 @@ pub(crate) fn Player() -> impl IntoView {
             <select data-do="pace" aria-label="Pace" hidden=stored_settings::address_has("speed") on:change=choose>{choices.collect_view()}</select>
             <span class="pace-state">{text(state)}</span>
             <button data-do="slow-skip" data-next=PAUSE hidden=flag(|app| app.slowed().is_none()) on:click=act(|| app().skip_slow_motion())>"Skip"</button>
-            <button data-do="back-to-now" data-next=PAUSE hidden=flag(|app| !app.shows_past() || (app.slowed().is_some() && !is_branch(app)))
+            <button data-do="back-to-now" data-next=PAUSE hidden=flag(|app| !offers_present(app))
                 on:click=act(|| app().show_present())>
                 {text(|app| if is_branch(app) { "Back to live" } else { "Back to now" }.to_owned())}
             </button>
@@ -83,11 +86,21 @@ fn is_branch(app: &App) -> bool {
     app.shown_run() != LIVE
 }
 
+/// Reports whether the player has a button that shows the present. A lesson has its own way back from another run.
+fn offers_present(app: &App) -> bool {
+    if is_branch(app) {
+        !app.shows_lesson()
+    } else {
+        app.shows_past() && app.slowed().is_none()
+    }
+}
+
 /// Says how time runs, unless it runs as usual.
 fn state(app: &App) -> String {
     let leaves_live = app.other_story().is_some_and(|other| other.shared_until.is_some());
     match app.slowed() {
         _ if leaves_live => "What would have happened".to_owned(),
+        _ if is_branch(app) && app.shows_lesson() => String::new(),
         _ if is_branch(app) => "A recorded run".to_owned(),
         Some(_) if app.shows_past() => "A replay".to_owned(),
         _ if app.shows_past() => "An earlier instant".to_owned(),

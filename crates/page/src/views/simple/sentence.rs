@@ -8,6 +8,7 @@ use raft_core::NodeId;
 use super::headline::is_first_screen;
 use crate::control::app::{App, app};
 use crate::control::language::translated;
+use crate::control::learning::learning;
 use crate::state::story::Place;
 use crate::views::glossary;
 
@@ -66,6 +67,9 @@ fn said(app: &App) -> Said {
             count => format!("{count} computers keep one queue. Try to break it."),
         });
     }
+    if let Some(prompt) = prompt(app) {
+        return plain(prompt.to_owned());
+    }
     let Some(place) = app.shown_place() else {
         let is_before = app.shows_past() && !app.shown_story().episodes().is_empty();
         return plain(
@@ -91,6 +95,13 @@ fn said(app: &App) -> Said {
                 .unwrap_or_default(),
         ),
     }
+}
+
+/// Returns what stands in place of a sentence while a learner looks for an instant. The story ends before those offered.
+fn prompt(app: &App) -> Option<&'static str> {
+    learning().lesson.track();
+    let seeks_instant = app.shows_run_of(|view| view.open_question().is_some_and(|it| it.between.is_some()));
+    (seeks_instant && app.shows_other_end()).then_some("Move along the timeline, and watch the nodes and their logs.")
 }
 
 /// Shows a sentence with the name of its node lit, and its new words dotted.

@@ -52,7 +52,7 @@ pub(crate) fn CutButton() -> impl IntoView {
     };
     let is_useless = flag(|app| {
         app.signals.needs.track();
-        !app.shows_story() || app.shown().configuration().voters().count() < 2
+        !app.shows_you() || app.shown().configuration().voters().count() < 2
     });
     view! {
         <button class=class data-do=either("cut", "repair") hidden=is_useless on:click=press

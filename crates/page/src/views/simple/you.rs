@@ -51,7 +51,7 @@ pub(crate) fn You() -> impl IntoView {
     let (room, dragged) = (RwSignal::new(WIDTH.0), RwSignal::new(None::<Point>));
     app().on_frame(move || {
         let width = |selector| browser::find(selector).map_or(0.0, |it| f64::from(it.client_width()));
-        if app().shows_story() {
+        if app().shows_you() {
             let free = (width(".ring-space") / 2.0 - MARGIN_PX) / width(".ring-stage").max(1.0);
             if room.get_untracked() != free {
                 room.set(free);
@@ -62,7 +62,7 @@ pub(crate) fn You() -> impl IntoView {
         let app = app();
         app.signals.version.track();
         app.signals.needs.track();
-        app.shows_story().then(|| look(&app, room.get(), dragged.get()))
+        app.shows_you().then(|| look(&app, room.get(), dragged.get()))
     });
     let part = move |part: fn(&Look) -> String| text(move |_| now.read().as_ref().map(part).unwrap_or_default());
     let message = list(Box::new(move || {
