@@ -243,11 +243,10 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
     drive("?view=simple&learn=five-copies", |page| {
         page.resize(1440, 900);
         let walk = Walk::begin(page, "Five copies");
-        // Next takes over while a step plays at the reading pace.
-        page.find("[data-do=slow-skip]:not([hidden])");
+        says(page, ".sentence", "The new queue exists");
         walk.press("Next");
         says(page, ".lesson-body", "Which node notes it first?");
-        walk.stands();
+        says(page, ".sentence", "What do you predict?");
         walk.check("2 of 6");
         assert!(
             !page.text(".episode-titles").contains("42"),
@@ -279,8 +278,15 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
         page.resize(1366, 650);
         page.go("?view=simple&learn=when-the-leader-fails");
         let walk = Walk::begin(page, "When the leader fails");
+        // Next takes over from the replay of a step.
+        says(page, ".sentence", "42 joins the queue");
+        walk.stands();
+        page.click("[data-do=pace] [value=on]");
+        page.click("[data-do=slow-pause]");
+        page.find("[data-do=slow-skip]:not([hidden])");
         walk.press("Next");
         says(page, ".lesson-body", "Which node");
+        page.click("[data-do=pace] [value=off]");
         walk.stands();
         walk.check("2 of 5");
         // The picture answers the question: the shortest timer runs out first.

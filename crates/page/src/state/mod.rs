@@ -5,6 +5,7 @@ pub mod availability;
 pub mod captions;
 pub mod client_trail;
 pub mod commands;
+pub mod cues;
 pub mod election;
 pub mod entry;
 pub mod excerpt;

@@ -89,6 +89,12 @@ pub(super) fn start() {
         app().signals.layout.track();
         untrack(|| app().follow_layout());
     });
+    // The player, the sentence and the timeline depend on the step, and on whether the recorder plays it.
+    Effect::new(|| {
+        learning().lesson.track();
+        learning().is_playing.track();
+        untrack(|| app().touch());
+    });
     browser::on(&browser::window(), "resize", || {
         app().touch();
         super::dialog::close_if_hidden();

@@ -1,5 +1,8 @@
 //! The stories and cues that the stage gets for the steps of lessons and for challenges.
 
+use page::state::cues::{Start, start};
+use page::state::lanes::Lanes;
+use page::state::story::{Place, Story};
 use raft_core::{Instant, NodeId};
 use trace::UserAction;
 use trace::protocol::{Cue, CueKind, LearnRequest, LessonFile, NO_ANSWER, Request, ToRecorder};
@@ -59,6 +62,40 @@ fn a_step_is_told_up_to_its_question_and_goes_on_after_the_answer() {
     let (before, after) = (text(&asked), text(&checked_story(&mut tab)));
     let added = after.strip_prefix(before.trim_end()).expect("told sentences stay");
     assert!(added.contains("becomes leader"));
+}
+
+#[test]
+fn the_story_draws_no_conclusion_before_a_question_and_tells_each_call() {
+    let mut tab = open("101-five-copies");
+    learn(&mut tab, LearnRequest::Go(4));
+    assert!(text(&checked_story(&mut tab)).trim_end().ends_with("have crashed."));
+    learn(&mut tab, LearnRequest::Answer(NO_ANSWER));
+    assert!(text(&checked_story(&mut tab)).contains("3 of 5 nodes are a majority."));
+
+    let mut tab = open("209-stale-leader");
+    learn(&mut tab, LearnRequest::Go(1));
+    assert!(text(&checked_story(&mut tab)).contains("stores 44"));
+}
+
+#[test]
+fn a_step_plays_its_own_episodes_and_of_many_only_the_last() {
+    let played = |tab: &mut Tab| {
+        let cue = take_cue(tab);
+        let story = checked_story(tab).after(&Story::default(), &Lanes::default()).story;
+        let place = match start(&story, cue)? {
+            Start::Episode(episode) => Place { episode, told: 0 },
+            Start::Here => story.place_at(cue.from).unwrap(),
+        };
+        let later = std::iter::successors(story.after(place), |(place, _)| story.after(*place));
+        Some(later.inspect(|(_, at)| assert!(*at >= cue.from)).count())
+    };
+    let mut tab = open("101-five-copies");
+    assert_eq!(played(&mut tab), None, "the step begins at its end");
+    learn(&mut tab, LearnRequest::Go(1));
+    learn(&mut tab, LearnRequest::Answer(NO_ANSWER));
+    assert_eq!(played(&mut tab), Some(1));
+    let count = played(&mut open("213-figure-7")).unwrap();
+    assert!((7..=12).contains(&count), "{count}");
 }
 
 #[test]

@@ -75,6 +75,8 @@ impl Learning {
                 run: open.run?,
                 told_until,
                 drawn_until,
+                is_scripted: open.recorded.is_empty(),
+                is_asked: open.open_question().is_some(),
             })
         });
         recording.limit_story(limit);

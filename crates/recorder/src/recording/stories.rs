@@ -1,5 +1,6 @@
 //! Sends the story of the shown run while the page wants it. The page tells the live run by itself.
 
+mod limit;
 mod replay;
 
 use std::collections::VecDeque;
@@ -10,6 +11,7 @@ use raft_core::{Duration, Instant};
 use story::{Narrator, ToldRun};
 use trace::protocol::{FromRecorder, LIVE, RunId};
 
+pub(crate) use self::limit::StoryLimit;
 use self::replay::Replay;
 use super::Recording;
 use crate::run::{GOES_ON, Run};
@@ -32,16 +34,6 @@ pub(super) struct Stories {
     subject: Option<(Subject, Weak<()>)>,
     telling: Option<Telling>,
     limit: Option<StoryLimit>,
-}
-
-/// How much a learner may know of a lesson's run.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) struct StoryLimit {
-    pub(crate) run: RunId,
-    /// The last instant of the episodes.
-    pub(crate) told_until: Instant,
-    /// The last instant of the lanes.
-    pub(crate) drawn_until: Instant,
 }
 
 /// The part of a run that a story is about. The recorder makes a new story when this part changes.
@@ -152,8 +144,12 @@ impl Recording {
             let continues = part.id != first.id;
             Replay::new(part, from.max(part.left()), until, continues)
         });
+        let mut narrator = self.narrator_at(first, from);
+        if subject.limit.is_some_and(|limit| limit.is_scripted) {
+            narrator.expect_script();
+        }
         Telling {
-            narrator: self.narrator_at(first, from),
+            narrator,
             replays: replays.collect(),
         }
     }
@@ -209,7 +205,7 @@ impl Recording {
         let node_count = run.checked_run.tape.members().map(|id| id.0).max();
         let until = (subject.limit).map_or(subject.until, |limit| limit.told_until.min(subject.until));
         let (mut episodes, lanes) = match subject.limit {
-            Some(_) => narrator.interrupt(until),
+            Some(limit) => limit.finish(narrator, until),
             None => narrator.finish(subject.is_violated),
         };
         episodes.drain(..episodes.len().saturating_sub(EPISODES_MAX));

@@ -35,13 +35,16 @@ impl App {
 
     /// Carries out an action at the shown instant: in the real cluster if this is the present, else in a branch.
     pub(crate) fn act(self: &Rc<Self>, act: UserAction) {
+        if self.act_in_challenge(&act) {
+            return;
+        }
         self.leave_replay();
         if let UserAction::SetLink { .. } = act {
             // The person stays with the node that they talk to.
             self.stand_beside(self.your_node());
         }
         if self.shows_past() {
-            self.await_consequence(&act);
+            self.await_branch();
             return self.send_to_recorder(&ToRecorder::Act(act));
         }
         self.tell_action(&act);

@@ -12,6 +12,7 @@ use trace::protocol::{
 use super::{App, app};
 use crate::control::learning::{self, learning};
 use crate::control::{browser, stored_settings};
+use crate::state::cues::{self, Start};
 use crate::state::story::Tempo;
 use crate::state::task_features::TaskFeatures;
 
@@ -58,38 +59,31 @@ impl App {
     }
 
     /// Replays the episodes of a cue at the chosen pace. The recorder plays it if there are none, or at full speed.
-    fn play_cue(&self, Cue { from, kind, .. }: Cue) {
-        let story = self.shown_story();
-        let mut beginning = story.episodes().iter().filter(|episode| episode.began == from);
-        let first = match kind {
-            CueKind::Beginning => beginning.next(),
-            CueKind::Sequel => None,
-            CueKind::Preview | CueKind::Solution => beginning.next_back(),
-        };
-        let (first, goes_on) = (first.map(|episode| episode.number), story.told_until(from) > from);
-        drop(story);
+    fn play_cue(&self, cue: Cue) {
         let is_full = self.signals.tempo.get_untracked() == Tempo::Full || stored_settings::address_has("speed");
-        match first {
-            _ if is_full || !self.shows_story() => return self.learn(LearnRequest::PlayCue),
-            Some(episode) => self.replay(episode),
-            None if goes_on => self.replay_from_here(),
+        let start = cues::start(&self.shown_story(), cue).filter(|_| !is_full && self.shows_story());
+        match start {
+            Some(Start::Episode(number)) => self.replay(number),
+            Some(Start::Here) => self.replay_from_here(),
             None => return self.learn(LearnRequest::PlayCue),
         }
-        PREVIEWED.set((kind == CueKind::Preview).then_some(from));
+        PREVIEWED.set((cue.kind == CueKind::Preview).then_some(cue.from));
     }
 
-    /// Prepares the page for the consequence of an action at an earlier instant. In a challenge, an action during a
-    /// preview counts at the instant of the last one, unless it is about a message.
-    pub(super) fn await_consequence(&self, action: &UserAction) {
-        if !self.shows_run_of(|view| view.about.kind == LessonKind::Challenge) {
-            return self.await_branch();
+    /// Sends an action to the shown challenge, and returns whether there is one. During a preview, the action counts at
+    /// the instant of the last one, unless it is about a message.
+    pub(super) fn act_in_challenge(&self, action: &UserAction) -> bool {
+        let is_challenge = self.shows_run_of(|view| view.about.kind == LessonKind::Challenge);
+        if is_challenge {
+            let plays = self.slowed().is_some_and(|replay| !replay.is_paused);
+            let origin = (PREVIEWED.get()).filter(|_| plays && !matches!(action, UserAction::AlterMessage { .. }));
+            self.end_cue();
+            if origin.is_some() {
+                self.request(Request::LookAt(origin));
+            }
+            self.send_to_recorder(&ToRecorder::Act(action.clone()));
         }
-        let plays = self.slowed().is_some_and(|replay| !replay.is_paused);
-        let origin = (PREVIEWED.get()).filter(|_| plays && !matches!(action, UserAction::AlterMessage { .. }));
-        self.end_cue();
-        if origin.is_some() {
-            self.request(Request::LookAt(origin));
-        }
+        is_challenge
     }
 
     /// Shows the instant of the last action in a challenge again, if its preview has reached the end.
@@ -170,6 +164,20 @@ impl App {
         self.learn(LearnRequest::ReduceMotion(browser::prefers_reduced_motion()));
     }
 
+    /// Stops a step that the recorder plays on the stage. At the end of a lesson's run, lets that go on or plays the step
+    /// again. Returns whether it did any of these.
+    fn toggle_time_of_lesson(&self) -> bool {
+        self.end_preview();
+        let step = (learning().lesson).with_untracked(|view| view.as_ref().map(|view| view.bookmark.step));
+        match step.filter(|_| self.shows_story() && self.shows_run_of(|_| true)) {
+            Some(_) if learning().is_playing.get_untracked() => self.request(Request::Play(None)),
+            Some(_) if self.shows_other_end() && self.can_run_on() => self.learn(LearnRequest::RunOn),
+            Some(step) if self.shows_other_end() => self.learn(LearnRequest::Go(step)),
+            _ => return false,
+        }
+        true
+    }
+
     /// Reports whether time passes at the shown instant: in the live cluster, or because the past is played.
     pub(crate) fn shown_time_runs(&self) -> bool {
         let (plays, is_stopped) = (learning().is_playing.get(), self.signals.stopped.get());
@@ -182,12 +190,14 @@ impl App {
 
     /// Stops the time that is shown, or lets it run.
     pub(crate) fn toggle_time(self: &std::rc::Rc<Self>) {
-        self.end_preview();
+        if self.toggle_time_of_lesson() {
+            return;
+        }
         if self.toggle_slow_motion_pause() {
             return;
         }
-        if self.is_looking_back() && !learning().is_playing.get_untracked() {
-            return self.play_on();
+        if self.is_looking_back() {
+            return self.replay_from_here();
         }
         let runs = untrack(|| self.shown_time_runs());
         if self.shows_past() {
@@ -196,16 +206,6 @@ impl App {
             ));
         } else {
             self.set_stopped(runs);
-        }
-    }
-
-    /// Plays the story from the shown instant. At the end of a lesson's run, lets that go on or plays the step again.
-    fn play_on(&self) {
-        let step = (learning().lesson).with_untracked(|view| view.as_ref().map(|view| view.bookmark.step));
-        match step.filter(|_| self.shows_other_end() && self.shows_run_of(|_| true)) {
-            Some(_) if self.can_run_on() => self.learn(LearnRequest::RunOn),
-            Some(step) => self.learn(LearnRequest::Go(step)),
-            None => self.replay_from_here(),
         }
     }
 }

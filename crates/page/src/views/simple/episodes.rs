@@ -27,6 +27,8 @@ const LETTER_PX: f64 = 8.6;
 const TITLE_GAP_PX: f64 = 20.0;
 /// The room for the word "now" after the end of the axis, in pixels.
 const NOW_PX: f64 = 64.0;
+/// The same for a time in seconds.
+const CLOCK_PX: f64 = 80.0;
 /// A pointer that moves further than this drags, in pixels.
 const DRAG_PX: f64 = 5.0;
 
@@ -65,7 +67,7 @@ pub(crate) fn Episodes() -> impl IntoView {
     view! {
         <div class="episodes">
             <div class="episode-titles" role="group" aria-label="Episodes">
-                {titles}<p hidden=flag(move |_| offered_time.read().is_none())>"The instants to choose from"</p>
+                <p hidden=flag(move |_| offered_time.read().is_none())>"The instants to choose from"</p>{titles}
             </div>
             <canvas node_ref=canvas aria-hidden="true"
                 on:pointerdown=widgets::on(move |event: PointerEvent| {
@@ -108,7 +110,7 @@ fn axis(app: &App) -> FoldedAxis {
         // A message that is in flight at the first instant has left before it.
         let from = Instant(first.0.saturating_sub(last.since(first).0 / 8));
         let seen = body().map_or(0.0, |body| f64::from(body.client_width()));
-        return FoldedAxis::even(from, last, GUTTER_PX, (seen - GUTTER_PX - NOW_PX).max(1.0));
+        return FoldedAxis::even(from, last, GUTTER_PX, (seen - GUTTER_PX - CLOCK_PX).max(1.0));
     }
     let (story, now) = (app.shown_story(), app.story_end());
     let all = story.episodes();

@@ -58,7 +58,7 @@ pub(super) fn paint(
         sheet.messages(&lanes);
         sheet.folds();
         if !axis.stretches().is_empty() {
-            sheet.playhead(app.shows_past().then(|| app.shown_at()), &last);
+            sheet.playhead(app.shows_past().then(|| app.shown_at()), &last, now <= app.story_end());
         }
         if let Some((flight, _)) = &*app.lit_message.borrow() {
             let point = |at: Instant, id: NodeId| (axis.x(at), sheet.y(id));
@@ -164,12 +164,12 @@ impl Sheet<'_> {
         }
     }
 
-    /// Marks the last instant with a word, and an earlier instant if one is shown. What follows that is pale.
-    fn playhead(&self, past: Option<Instant>, last: &str) {
+    /// Marks the last instant with a word, and an earlier instant if one is shown. With `pales`, what follows that is pale.
+    fn playhead(&self, past: Option<Instant>, last: &str, pales: bool) {
         let (context, end) = (self.context, self.axis.end());
         let x = past.map_or(end, |at| self.axis.x(at));
         context.set_fill_style_str(&self.palette.panel);
-        context.set_global_alpha(0.6);
+        context.set_global_alpha(if pales { 0.6 } else { 0.0 });
         context.fill_rect(x, 0.0, end - x, self.height);
         context.set_global_alpha(1.0);
         self.stroke(&self.palette.accent, 2.0, (x, 0.0), (x, self.height));

@@ -11,6 +11,7 @@ use crate::control::language::translated;
 use crate::control::learning::learning;
 use crate::state::story::Place;
 use crate::views::glossary;
+use crate::views::widgets::flag;
 
 /// The keys in the glossary of the words that a first visitor does not know.
 const NEW_WORDS: [&str; 11] = [
@@ -48,7 +49,7 @@ pub(crate) fn StageSentence() -> impl IntoView {
         app.signals.version.track();
         said(&app)
     });
-    view! { <div class="sentence">{move || marked(now.get())}</div> }
+    view! { <div class="sentence" data-prompt=flag(|app| prompt(app).is_some())>{move || marked(now.get())}</div> }
 }
 
 fn said(app: &App) -> Said {
@@ -97,11 +98,16 @@ fn said(app: &App) -> Said {
     }
 }
 
-/// Returns what stands in place of a sentence while a learner looks for an instant. The story ends before those offered.
+/// Returns what stands in place of a sentence while the story of a lesson waits for an answer.
 fn prompt(app: &App) -> Option<&'static str> {
-    learning().lesson.track();
-    let seeks_instant = app.shows_run_of(|view| view.open_question().is_some_and(|it| it.between.is_some()));
-    (seeks_instant && app.shows_other_end()).then_some("Move along the timeline, and watch the nodes and their logs.")
+    let seeks_instant =
+        (learning().lesson).with_untracked(|view| Some(view.as_ref()?.open_question()?.between.is_some()));
+    let seeks_instant = seeks_instant.filter(|_| app.shows_other_end() && app.shows_run_of(|_| true))?;
+    Some(if seeks_instant {
+        "Move along the timeline, and watch the nodes and their logs."
+    } else {
+        "Time stands still. What do you predict?"
+    })
 }
 
 /// Shows a sentence with the name of its node lit, and its new words dotted.

@@ -27,6 +27,8 @@ pub(super) struct Callers {
     /// The client whose read has an episode and no result, and when the read began.
     read: Option<(u16, Instant)>,
     sum: Option<Sum>,
+    /// Whether only calls at one instant are a crowd.
+    is_scripted: bool,
 }
 
 /// The results of the calls without an episode, since the first of them ended.
@@ -69,6 +71,11 @@ impl Narrator {
         }
     }
 
+    /// Tells calls that follow each other closely, too. In the script of a lesson, they are no load.
+    pub fn expect_script(&mut self) {
+        self.callers.is_scripted = true;
+    }
+
     /// Follows a call that began before the story, unless the story has it.
     pub(super) fn continue_call(&mut self, client: u16, operation: Operation, beside: NodeId) {
         if !self.callers.open.contains_key(&client) {
@@ -86,7 +93,8 @@ impl Narrator {
         let (now, latest) = (self.now, &mut self.callers.latest);
         latest.push_back(now);
         let oldest = (latest.len() > CROWD).then(|| latest.pop_front()).flatten();
-        let is_told = is_by_reader || oldest.is_none_or(|oldest| now.since(oldest) > SHORTLY);
+        let shortly = if self.callers.is_scripted { Duration(0) } else { SHORTLY };
+        let is_told = is_by_reader || oldest.is_none_or(|oldest| now.since(oldest) > shortly);
         if is_told && matches!(operation, Operation::Read(_)) {
             self.callers.read = Some((client, now));
         }
