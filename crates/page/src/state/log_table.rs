@@ -18,7 +18,9 @@ const TEXT_WIDTH_MIN: u32 = 28;
 
 /// The width of a number that stands alone: for each digit, and around them.
 const DIGIT_WIDTH: u32 = 6;
-const NUMBER_PADDING_WIDTH: u32 = 9;
+const NUMBER_PADDING_WIDTH: u32 = 8;
+/// The least width of a cell with a term. The twelve columns of the paper's figure 7 then fit a narrow table.
+const TERM_WIDTH_MIN: u32 = 17;
 
 /// How much the table says of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,7 +115,7 @@ impl Content {
             Content::NoOp | Content::Members => MARK_WIDTH,
             Content::Write(sign) => text_width(sign.len()),
             Content::Repeat(sign) => text_width(sign.len() + 2),
-            Content::Term(term) => number_width(term.0).max(MARK_WIDTH),
+            Content::Term(term) => number_width(term.0).max(TERM_WIDTH_MIN),
         }
     }
 }
@@ -275,7 +277,7 @@ mod tests {
         assert_eq!((unflushed(&plain), plain.indexes), (vec![false, false], Vec::new()));
         assert_eq!(unflushed(&numbered), [false, true]);
         assert_eq!(numbered.indexes, [(LogIndex(1), 21), (LogIndex(2), 38)]);
-        assert_eq!(terms.indexes, [(LogIndex(1), 21), (LogIndex(2), 21)]);
+        assert_eq!(terms.indexes, [(LogIndex(1), 17), (LogIndex(2), 17)]);
         let last: Vec<_> = terms.rows.iter().map(|row| row.cells[1].content.clone()).collect();
         assert_eq!(last, [Term(1), Term(2)].map(Content::Term));
     }
