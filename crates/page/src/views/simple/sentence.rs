@@ -72,7 +72,9 @@ fn said(app: &App) -> Said {
         return plain(prompt.to_owned());
     }
     let Some(place) = app.shown_place() else {
-        let is_before = app.shows_past() && !app.shown_story().episodes().is_empty();
+        // The run of a lesson can be calm up to its step.
+        let has_arrived = app.other_story().is_some_and(|other| other.run == app.shown_run());
+        let is_before = app.shows_past() && (has_arrived || !app.shown_story().episodes().is_empty());
         return plain(
             if is_before {
                 "Nothing has happened yet in this run."
