@@ -6,7 +6,7 @@ use cluster::codec;
 use cluster::protocol::{LogPatch, Recovery, Report, Storage};
 use page::state::captions::{CaptionClaim, caption_claim};
 use page::state::cluster::{Cluster, Node};
-use page::state::log_table::log_table;
+use page::state::log_table::{Detail, log_table};
 use page::state::questions::{self, completed, in_story_order, without_instant};
 use page::state::queue_items::{self, Shown};
 use page::state::story::{Claim, Headline, Sentence, ToldRun, headline};
@@ -175,7 +175,7 @@ fn on_node(cluster: &Cluster, node: &Node) -> Click {
 
 fn on_entries(cluster: &Cluster) -> Vec<Click> {
     let mut clicks = Vec::new();
-    for row in log_table(cluster, ROOM).rows {
+    for row in log_table(cluster, ROOM, Detail::Plain).rows {
         let (id, node) = (row.id, cluster.node(row.id).unwrap());
         for cell in row.cells {
             let index = cell.index;
@@ -394,7 +394,7 @@ fn a_crashed_or_restarted_node_has_the_same_entries_filled_in_the_present_and_in
     tape.start_known_members(&mut Vec::new());
     while tape.replay_next(&mut Vec::new()).is_some() || tape.skip_awaited_node() {}
     let filled = |cluster: &Cluster| -> Vec<Vec<LogIndex>> {
-        let rows = log_table(cluster, 1_000).rows.into_iter();
+        let rows = log_table(cluster, 1_000, Detail::Plain).rows.into_iter();
         rows.map(|row| {
             row.cells
                 .iter()

@@ -1,5 +1,6 @@
 //! Sends the story of the shown run while the page wants it. The page tells the live run by itself.
 
+mod limit;
 mod replay;
 
 use std::collections::VecDeque;
@@ -11,6 +12,7 @@ use story::{Claim, Narrator, ToldRun};
 use trace::Guarantee;
 use trace::protocol::{FromRecorder, LIVE, RunId};
 
+pub(crate) use self::limit::StoryLimit;
 use self::replay::Replay;
 use super::Recording;
 use crate::run::{GOES_ON, Run};
@@ -32,6 +34,7 @@ pub(super) struct Stories {
     /// What was told last, or is being told, with the identity of its run.
     subject: Option<(Subject, Weak<()>)>,
     telling: Option<Telling>,
+    limit: Option<StoryLimit>,
 }
 
 /// The part of a run that a story is about. The recorder makes a new story when this part changes.
@@ -42,6 +45,7 @@ struct Subject {
     shared_until: Option<Instant>,
     until: Instant,
     is_violated: bool,
+    limit: Option<StoryLimit>,
 }
 
 /// A story that is not finished.
@@ -63,6 +67,16 @@ impl Recording {
             are_wanted,
             ..Stories::default()
         };
+    }
+
+    /// Reports whether the page shows stories.
+    pub(crate) fn sends_stories(&self) -> bool {
+        self.stories.are_wanted
+    }
+
+    /// Ends the story of one run early, or of none.
+    pub(crate) fn limit_story(&mut self, limit: Option<StoryLimit>) {
+        self.stories.limit = limit;
     }
 
     /// Begins the story of the shown run, unless the page has it.
@@ -97,12 +111,14 @@ impl Recording {
         let violation = run.first_violation().map(|violation| violation.at).filter(is_last);
         let is_live = |run: &Run| (self.lineage(self.live(), Instant::NEVER)).any(|(live, _)| live.id == run.id);
         let is_shared = self.lineage(run, run.end()).any(|(run, _)| is_live(run));
+        let limit = self.stories.limit.filter(|limit| limit.run == run.id);
         Subject {
             run: run.id,
             acts: acts.len(),
             shared_until: is_shared.then(|| self.fork_point(run, run.end())),
-            until: violation.unwrap_or(run.end()),
+            until: limit.map_or(violation.unwrap_or(run.end()), |limit| limit.drawn_until.min(run.end())),
             is_violated: violation.is_some(),
+            limit,
         }
     }
 
@@ -129,8 +145,12 @@ impl Recording {
             let continues = part.id != first.id;
             Replay::new(part, from.max(part.left()), until, continues)
         });
+        let mut narrator = self.narrator_at(first, from);
+        if subject.limit.is_some_and(|limit| limit.is_scripted) {
+            narrator.expect_script();
+        }
         Telling {
-            narrator: self.narrator_at(first, from),
+            narrator,
             replays: replays.collect(),
         }
     }
@@ -185,13 +205,17 @@ impl Recording {
         }
         let is_changed_by_person = subject.acts.checked_sub(1).is_some_and(|last| run.is_by_person(last));
         let node_count = run.checked_run.tape.members().map(|id| id.0).max();
-        let (mut episodes, lanes) = narrator.finish(violation_of(run).filter(|_| subject.is_violated));
+        let until = (subject.limit).map_or(subject.until, |limit| limit.told_until.min(subject.until));
+        let (mut episodes, lanes) = match subject.limit {
+            Some(limit) => limit.finish(narrator, until),
+            None => narrator.finish(violation_of(run).filter(|_| subject.is_violated)),
+        };
         episodes.drain(..episodes.len().saturating_sub(EPISODES_MAX));
         self.out.push(FromRecorder::Story(codec::encode(&ToldRun {
             run: subject.run,
             shared_until: subject.shared_until,
             is_what_if: subject.shared_until.is_some() || is_changed_by_person,
-            until: subject.until,
+            until,
             node_count: node_count.unwrap_or_default(),
             episodes,
             lanes,

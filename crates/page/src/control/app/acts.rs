@@ -36,6 +36,9 @@ impl App {
 
     /// Carries out an action at the shown instant: in the real cluster if this is the present, else in a branch.
     pub(crate) fn act(self: &Rc<Self>, act: UserAction) {
+        if self.act_in_challenge(&act) {
+            return;
+        }
         let is_in_branch = self.begin_action();
         if let UserAction::SetLink { .. } = act {
             // The person stays with the node that they talk to.

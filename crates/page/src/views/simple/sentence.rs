@@ -8,9 +8,11 @@ use raft_core::NodeId;
 use super::headline::is_first_screen;
 use crate::control::app::{App, app};
 use crate::control::language::translated;
+use crate::control::learning::learning;
 use crate::state::questions;
 use crate::state::story::Place;
 use crate::views::glossary;
+use crate::views::widgets::flag;
 
 /// The keys in the glossary of the words that a first visitor does not know.
 const NEW_WORDS: [&str; 11] = [
@@ -49,7 +51,7 @@ pub(crate) fn StageSentence() -> impl IntoView {
         app.signals.version.track();
         said(&app)
     });
-    view! { <div class="sentence">{move || marked(now.get())}</div> }
+    view! { <div class="sentence" data-prompt=flag(|app| prompt(app).is_some())>{move || marked(now.get())}</div> }
 }
 
 fn said(app: &App) -> Said {
@@ -68,8 +70,13 @@ fn said(app: &App) -> Said {
             count => format!("{count} computers keep one queue. Try to break it."),
         });
     }
+    if let Some(prompt) = prompt(app) {
+        return plain(prompt.to_owned());
+    }
     let Some(place) = app.shown_place() else {
-        let is_before = app.shows_past() && !app.shown_story().episodes().is_empty();
+        // The run of a lesson can be calm up to its step.
+        let has_arrived = app.other_story().is_some_and(|other| other.run == app.shown_run());
+        let is_before = app.shows_past() && (has_arrived || !app.shown_story().episodes().is_empty());
         return plain(
             if is_before {
                 "Nothing has happened yet in this run."
@@ -94,6 +101,18 @@ fn said(app: &App) -> Said {
                 .unwrap_or_default(),
         ),
     }
+}
+
+/// Returns what stands in place of a sentence while the story of a lesson waits for an answer.
+fn prompt(app: &App) -> Option<&'static str> {
+    let seeks_instant =
+        (learning().lesson).with_untracked(|view| Some(view.as_ref()?.open_question()?.between.is_some()));
+    let seeks_instant = seeks_instant.filter(|_| app.shows_other_end() && app.shows_run_of(|_| true))?;
+    Some(if seeks_instant {
+        "Move along the timeline, and watch the nodes and their logs."
+    } else {
+        "Time stands still. What do you predict?"
+    })
 }
 
 /// Shows a sentence with the name of its node lit, and its new words dotted.

@@ -60,7 +60,7 @@ pub(crate) fn You() -> impl IntoView {
         }
     };
     app().on_frame(move || {
-        if app().shows_story() {
+        if app().shows_you() {
             // The labels of a frame are in the document only after it.
             browser::next_frame(find_place);
         }
@@ -70,7 +70,7 @@ pub(crate) fn You() -> impl IntoView {
         app.signals.version.track();
         app.signals.needs.track();
         let place = dragged.get().or(place.get());
-        place.filter(|_| app.shows_story()).map(|place| look(&app, place))
+        place.filter(|_| app.shows_you()).map(|place| look(&app, place))
     });
     let part = move |part: fn(&Look) -> String| text(move |_| now.read().as_ref().map(part).unwrap_or_default());
     let message = list(Box::new(move || {
