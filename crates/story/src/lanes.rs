@@ -62,7 +62,7 @@ impl Lanes {
     }
 
     /// Reports whether a message belongs to an election. Each election becomes an episode, even if nobody caused it.
-    pub(crate) fn elects(summary: &MessageSummary) -> bool {
+    pub fn elects(summary: &MessageSummary) -> bool {
         matches!(
             summary,
             MessageSummary::PreVote { .. }

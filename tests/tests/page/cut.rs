@@ -48,6 +48,10 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
         has_items(page, other, "");
         page.click("[data-do=repair]");
         assert!(story_of(page, "You repaired the network").contains("You sent it again."));
+        // Time stands after a cut in a branch, too.
+        page.click("[data-do=cut]");
+        says(page, ".sentence", "The network is cut.");
+        says(page, "[data-do=slow-pause]", "Go on");
         page.click("[data-do=back-to-now]");
 
         page.find("[data-do=suggestion]:not([hidden])");

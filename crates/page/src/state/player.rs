@@ -54,6 +54,8 @@ pub struct Motion {
     chosen: Cell<Option<Chosen>>,
     replay: Cell<Option<Replay>>,
     awaited: Cell<Option<Awaited>>,
+    /// Whether the awaited branch stands at its first sentence, and does not play.
+    is_awaited_held: Cell<bool>,
     /// The first instant of what server processes do at full speed. The page replays it when it has ended.
     unseen_from: Cell<Option<Instant>>,
     /// Whether the next step of a replay is scheduled.

@@ -11,6 +11,7 @@ use super::App;
 use crate::control::browser;
 use crate::control::clients::Errand;
 use crate::state::client_trail::{ClientTrail, Exchange, Talk};
+use crate::state::player::Player;
 use crate::state::story::Suggestion;
 
 /// The state of *You*.
@@ -118,9 +119,11 @@ impl App {
         self.serve_clients_soon();
     }
 
-    /// Stops the time of the present until the person calls or goes on. Else the old leader would step down before they can push.
+    /// Stops the shown time until the person calls or goes on. Else the old leader would step down before they can push.
     pub(crate) fn wait_at_cut(&self) {
-        if !self.shows_past() && browser::processes().is_none() && !self.do_others_wait() {
+        if self.shows_past() {
+            Player::of(self).hold_branch();
+        } else if browser::processes().is_none() && !self.do_others_wait() {
             self.you.waits_at_cut.set(true);
             self.set_stopped(true);
         }

@@ -35,6 +35,11 @@ impl<S: Surroundings> Player<'_, S> {
         self.motion().awaited.set(self.page.shows_story().then_some(awaited));
     }
 
+    /// Lets the branch of the last action stand at its first sentence, until the person acts again or goes on.
+    pub fn hold_branch(self) {
+        self.motion().is_awaited_held.set(true);
+    }
+
     /// Plays the next run that the recorder shows, if the page shows its story.
     pub fn await_run(self) {
         self.end_replay();
@@ -65,11 +70,19 @@ impl<S: Surroundings> Player<'_, S> {
                 of_action.or_else(|| own().find(|episode| episode.began > acted))
             }
         };
-        let Some((episode, began)) = episode.map(|episode| (episode.number, episode.began)) else {
+        let Some((episode, began, count)) = episode.map(|it| (it.number, it.began, it.sentences.len())) else {
             return;
         };
         drop(told);
-        if self.page.tempo() == Tempo::Full || self.page.has_fixed_speed() {
+        if self.motion().is_awaited_held.get() {
+            self.go_to_sentence(
+                Place {
+                    episode,
+                    told: count.min(1),
+                },
+                began.max(at),
+            );
+        } else if self.page.tempo() == Tempo::Full || self.page.has_fixed_speed() {
             self.show_end();
         } else {
             self.replay_rest(Place { episode, told: 0 }, began.max(at));

@@ -227,6 +227,7 @@ impl<S: Surroundings> Player<'_, S> {
     /// Ends a replay at the shown instant.
     pub fn end_replay(self) {
         self.motion().awaited.set(None);
+        self.motion().is_awaited_held.set(false);
         self.motion().chosen.set(None);
         self.motion().replay.set(None);
         self.page.touch();

@@ -257,8 +257,10 @@ impl Monkey<'_> {
             Move::Repair => self.act(&repair)?,
             Move::Cut => {
                 let goal = self.act(&|cluster| isolation(cluster, leader_or_any(cluster)))?;
-                // After *Cut*, the present stands.
-                if !page.shows_past() {
+                // After *Cut*, time stands.
+                if page.shows_past() {
+                    player.hold_branch();
+                } else {
                     page.set_stopped(true);
                 }
                 goal
