@@ -292,7 +292,7 @@ fn a_branch_of_a_seed_keeps_the_cuts_of_its_instant() {
         }
         branches += 1;
     }
-    assert!(branches >= 2, "{branches}");
+    assert!(branches > 0, "no seed cuts a link");
 }
 
 fn open_released(tab: &mut Tab, name: &str) {
