@@ -136,7 +136,7 @@ impl Host {
         let message = match codec::decode::<ToRecorder>(&bytes) {
             Ok(message) => message,
             Err(why) => {
-                return self.send(FromRecorder::Notice(format!(
+                return self.send(FromRecorder::OtherVersion(format!(
                     "The page and its recorder have different versions ({why}). Reload the page."
                 )));
             }

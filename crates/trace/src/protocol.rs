@@ -287,6 +287,8 @@ pub enum FromRecorder {
     Teach(TeachReport),
     /// The story of the shown run, as an encoded `story::ToldRun`: see [`Request::SendStories`].
     Story(Vec<u8>),
+    /// A notice that the recorder cannot read a message of the page. A reload helps.
+    OtherVersion(String),
 }
 
 /// How a member continues after a rollback.

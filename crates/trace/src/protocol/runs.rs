@@ -49,7 +49,7 @@ pub struct ShownNode {
     pub runs: bool,
     /// Its state. For a crashed member, the state from which it would start; `None` if the tape knows nothing of the member.
     pub status: Option<Status>,
-    /// The last entry that it committed as a recent leader and still has. A node that restarts no longer knows this.
+    /// The last entry that it committed as a recent leader, or knew to be committed before a crash, and still has. A node that restarts no longer knows this.
     pub committed: LogIndex,
     /// The end of its log: at most [`ENTRIES_SHOWN_MAX`] entries.
     pub log: LogPatch,

@@ -232,6 +232,10 @@ impl App {
                 learning::learning().is_opening.set(false);
                 self.notify(text);
             }
+            FromRecorder::OtherVersion(text) => {
+                learning::learning().is_opening.set(false);
+                self.show_notice(Notice::with_reload(text));
+            }
             FromRecorder::Tell(node, message) => self.fleet.borrow().send(node, message),
             FromRecorder::Stop { to } => self.stop_for_rollback(to),
             FromRecorder::Resume {
