@@ -11,6 +11,8 @@
 //! - `control` acts: on the Workers, the recorder and the browser's storage.
 //! - [`state`] is plain Rust. It is the only part that does not need a browser, so native tests cover it.
 //!
+//! In each layer, the folders `stage` and `learn` hold the files of these features.
+//!
 //! Every visitor downloads this crate, so it is written for size. `cargo xtask dist` prints its weight.
 
 // The component macro declares everything that it writes `pub`, whatever the component itself declares.

@@ -6,7 +6,7 @@ use wasm_bindgen::prelude::*;
 
 use crate::control::app::{App, app, link};
 use crate::control::cluster_slot::ClusterSlot;
-use crate::control::learning::Topic;
+use crate::control::learn::learning::Topic;
 use crate::control::{browser, previous_page, stored_settings};
 use crate::views::{lazy_views, ring_canvas};
 

@@ -19,20 +19,16 @@
 
 mod acts;
 mod frames;
-mod lessons;
+mod learn;
 mod members;
-mod narration;
 mod node_messages;
 mod operations;
-mod own_lessons;
 mod recording;
 mod recovery;
 mod rollback;
-mod shown_story;
-mod slow_motion;
+mod stage;
 mod storage;
 mod time;
-mod you;
 
 use std::cell::{Cell, OnceCell, Ref, RefCell};
 use std::rc::Rc;
@@ -41,6 +37,9 @@ use std::sync::Arc;
 use cluster::clock::{Clock, ClockSetting};
 use leptos::prelude::*;
 use raft_core::{EmptyDisk, Instant, NodeId, Options};
+use story::Tempo;
+use story::cluster::Cluster;
+use story::flights::Flight;
 use trace::protocol::{Request, ViewRequest};
 use web_sys::OffscreenCanvas;
 
@@ -51,21 +50,18 @@ use super::fleet::{Fleet, FromWorker};
 use super::layout::Layout;
 use super::recorder::RecorderLink;
 use super::{builds, previous_page};
-use crate::state::cluster::Cluster;
-use crate::state::flights::Flight;
 use crate::state::lateness::Lateness;
 use crate::state::notices::Notice;
 use crate::state::panel::Panel;
-use crate::state::player::Motion;
 use crate::state::results::{ResultLine, Results};
 use crate::state::selection::{Selection, SideTab};
 use crate::state::settings::Settings;
-use crate::state::story::Tempo;
+use crate::state::stage::player::Motion;
 use frames::Frames;
-use narration::Narration;
 pub(crate) use operations::Caller;
 pub(crate) use recording::{copy_link, link, run_in};
 use rollback::RollbackState;
+use stage::narration::Narration;
 use storage::StorageWatch;
 pub(crate) use storage::{ask_a_person, delete_doomed};
 pub(crate) use time::STEP;
@@ -103,9 +99,9 @@ pub(crate) struct App {
     file_taker: OnceCell<recording::FileTaker>,
     /// The story of the live run.
     pub(crate) narration: Narration,
-    other_stories: shown_story::OtherStories,
+    other_stories: stage::shown_story::OtherStories,
     motion: Motion,
-    you: you::You,
+    you: stage::you::You,
     rollback: RollbackState,
     changes: members::Changes,
     timers: Timers,
@@ -125,7 +121,7 @@ pub(crate) struct Signals {
     pub(crate) story: RwSignal<u64>,
     /// The layout that is shown.
     pub(crate) layout: RwSignal<Layout>,
-    /// The controls and marks that the simple layout adds now: see [`crate::state::needs`].
+    /// The controls and marks that the simple layout adds now: see [`crate::state::stage::needs`].
     pub(crate) needs: RwSignal<Vec<&'static str>>,
     /// How fast the consequences of a person's actions are shown.
     pub(crate) tempo: RwSignal<Tempo>,
@@ -223,9 +219,9 @@ impl App {
             lit_message: RefCell::default(),
             file_taker: OnceCell::new(),
             narration: Narration::default(),
-            other_stories: shown_story::OtherStories::default(),
+            other_stories: stage::shown_story::OtherStories::default(),
             motion: Motion::default(),
-            you: you::You::default(),
+            you: stage::you::You::default(),
             rollback: RollbackState::default(),
             changes: members::Changes::default(),
             timers: Timers::default(),

@@ -9,11 +9,11 @@ use cluster::client::{Client, Failure, OperationResult};
 use cluster::protocol::{Reply, Request, RequestId};
 use ftqueue::Operation;
 use raft_core::{Duration, Instant, NodeId, Term};
+use story::call_name;
 use trace::ClientEvent;
 
 use super::browser;
-use crate::state::client_trail::Exchange;
-use crate::state::story::call_name;
+use crate::state::stage::client_trail::Exchange;
 
 /// The most operations in progress at once. Further ones wait.
 pub(crate) const CLIENTS_MAX: u16 = 256;

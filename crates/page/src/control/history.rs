@@ -5,13 +5,13 @@ use std::cell::{Cell, RefCell};
 
 use leptos::prelude::*;
 use raft_core::Instant;
+use story::cluster::RunInstant;
 use trace::protocol::{LIVE, Request, RunId};
 use wasm_bindgen::JsValue;
 
 use super::app::app;
 use super::browser::{self, Alarm};
-use super::learning::{self, Topic, learning};
-use crate::state::cluster::RunInstant;
+use super::learn::learning::{self, Topic, learning};
 
 /// How long an instant must be shown before the history stores it, in wall milliseconds. Browsers limit the number of
 /// changes.

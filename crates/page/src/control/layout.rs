@@ -2,12 +2,12 @@
 //!
 //! `start.js` chooses the layout before the first frame, and writes it to the attribute `data-view` of the root.
 
+use story::Tempo;
 use wasm_bindgen::JsValue;
 use web_sys::Url;
 
 use super::browser;
 use super::site_storage::Store;
-use crate::state::story::Tempo;
 
 /// The key under which the browser stores a person's choice, and its name in the address.
 const KEY: &str = "view";

@@ -4,12 +4,12 @@ use cluster::codec;
 use js_sys::Uint8Array;
 use leptos::prelude::*;
 use raft_core::{Duration, Instant};
+use story::flights::Flight;
 use trace::protocol::{Explanation, LIVE, Question, Request, RunId, ViewRequest};
 use wasm_bindgen_futures::JsFuture;
 
 use super::app::app;
 use super::{announcer, browser};
-use crate::state::flights::Flight;
 use crate::state::questions::{in_story_order, without_instant};
 
 /// The state of *Why?*. Call [`Questions::ask`], and draw `answer` or `refusal` while `is_open`.

@@ -11,6 +11,7 @@ use cluster::protocol::{AdminRequest, Arriving, QueueSummary, RequestId, Status,
 use js_sys::{Array, Object, Promise, Reflect};
 use leptos::prelude::GetUntracked;
 use raft_core::{Change, Configuration, Duration, Feature, Instant, LogIndex, NodeId, Standing};
+use story::cluster::{Cluster, Node, RunState};
 use trace::protocol::{LIVE, Question};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, future_to_promise};
@@ -18,7 +19,6 @@ use wasm_bindgen_futures::{JsFuture, future_to_promise};
 use super::app::{App, Caller, app};
 use super::browser::{self, wall_ms};
 use super::deferred::{Deferred, rejected};
-use crate::state::cluster::{Cluster, Node, RunState};
 use crate::state::results::ResultOutcome;
 
 /// How far in the future a requested instant may lie. The page waits for an instant that comes so soon.

@@ -1,9 +1,8 @@
 //! What a person can alter at an instant, and what each alteration can lead to.
 
 use raft_core::{LogIndex, NodeId};
+use story::cluster::{Cluster, Node};
 use trace::Alteration;
-
-use super::cluster::{Cluster, Node};
 
 /// The alterations that are possible at an instant.
 #[derive(Clone, Debug, PartialEq, Eq)]

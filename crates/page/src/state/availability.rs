@@ -3,10 +3,9 @@
 use std::fmt::{self, Display, Formatter};
 
 use raft_core::{NodeId, Role, Term};
+use story::cluster::{Cluster, Node};
 use story::diagnosis::{lacks_data, may_follow, shortage, takes_part};
-
-use super::cluster::{Cluster, Node};
-use super::quorum::{Majorities, Tally};
+use story::quorum::{Majorities, Tally};
 
 /// Whether writes can be committed, with the reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -194,8 +193,9 @@ impl Display for SecondLeader {
 
 #[cfg(test)]
 mod tests {
+    use story::cluster::example;
+
     use super::*;
-    use crate::state::cluster::example;
 
     fn five() -> Cluster {
         example(&[

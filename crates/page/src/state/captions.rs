@@ -1,10 +1,9 @@
 //! The timer of a node as the ring shows it, and the few words at a node in the simple layout.
 
 use raft_core::{Duration, Instant, Role};
+use story::cluster::{Cluster, Node};
 use story::diagnosis::outdated_by;
-
-use super::cluster::{Cluster, Node};
-use super::quorum::Tally;
+use story::quorum::Tally;
 
 /// What the words at a node claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

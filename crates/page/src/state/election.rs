@@ -3,9 +3,8 @@
 use std::fmt::{self, Display, Formatter};
 
 use raft_core::{LogIndex, NodeId, Standing, Term};
-
-use super::cluster::{Cluster, Node};
-use super::quorum::Tally;
+use story::cluster::{Cluster, Node};
+use story::quorum::Tally;
 
 /// The vote of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -138,9 +137,9 @@ fn log_end(node: &Node) -> (Option<Term>, LogIndex) {
 #[cfg(test)]
 mod tests {
     use raft_core::Role;
+    use story::cluster::{RunState, example};
 
     use super::*;
-    use crate::state::cluster::{RunState, example};
 
     #[test]
     fn each_node_says_why_it_did_or_did_not_vote() {

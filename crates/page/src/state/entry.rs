@@ -4,8 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use ftqueue::{Command, Sequence, SessionId, Write, shortened};
 use raft_core::{Configuration, Entry, LogIndex, NodeId, Payload};
-
-use super::cluster::{Cluster, EntryMark, Node};
+use story::cluster::{Cluster, EntryMark, Node};
 
 /// The most characters of an entry in the picture.
 const LETTERS_MAX: usize = 11;
@@ -211,9 +210,9 @@ fn purpose(configuration: &Configuration) -> &'static str {
 #[cfg(test)]
 mod tests {
     use raft_core::{Role, Term};
+    use story::cluster::example;
 
     use super::*;
-    use crate::state::cluster::example;
 
     #[test]
     fn a_write_that_was_asked_for_again_is_marked_where_it_stands_again() {

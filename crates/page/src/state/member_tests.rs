@@ -1,10 +1,10 @@
 //! Tests of what the page says and counts while the members change.
 
 use raft_core::{Change, Configuration, Instant, LogIndex, Member, NodeId, Role, Standing};
+use story::cluster::{Cluster, example};
+use story::members::*;
 
 use crate::state::availability::availability;
-use crate::state::cluster::{Cluster, example};
-use crate::state::members::*;
 use crate::state::why::why;
 
 /// Returns five nodes that follow Node 1, with a committed configuration of these voters and future voters.

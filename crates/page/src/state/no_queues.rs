@@ -2,8 +2,7 @@
 
 use ftqueue::{Command, Write};
 use raft_core::{Entry, Payload};
-
-use super::cluster::{Cluster, Node};
+use story::cluster::{Cluster, Node};
 
 /// The claim about a node without queues.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,12 +5,11 @@ mod flight_tests;
 
 use cluster::protocol::Arriving;
 use raft_core::Instant;
+use story::flights::Flights;
 use trace::protocol::{
     Ablation, Clusters, Comparison, Confirmation, ElectionAccount, FromRecorder, LIVE, OnTheWay, PaperView, Progress,
     Retained, RunSummary, TimelineView, Tip, Verdict,
 };
-
-use super::flights::Flights;
 
 /// Everything that the page shows beside the cluster itself.
 #[derive(Debug, Default)]

@@ -2,12 +2,12 @@
 
 use ftqueue::QueueId;
 use raft_core::{Instant, LogIndex, NodeId};
+use story::cluster::{Cluster, Node};
+use story::{Claim, Headline, Sentence};
 use trace::protocol::Explanation;
 
-use super::cluster::{Cluster, Node};
-use super::queue_items;
 use super::results::ResultLine;
-use super::story::{Claim, Headline, Sentence};
+use super::stage::queue_items;
 
 /// Stands for the number of the leader. An element can then keep its question while the leader changes.
 pub const LEADER: &str = "LEADER";

@@ -5,10 +5,10 @@ mod claims;
 pub use claims::CommitClaim;
 use cluster::protocol::Status;
 use raft_core::{Instant, LogIndex, NodeId, Progress, Standing, Term};
+use story::cluster::{Cluster, EntryMark, Node};
 use story::diagnosis::{lacks_data, shortage};
 
 use super::availability::availability;
-use super::cluster::{Cluster, EntryMark, Node};
 
 /// How old a refusal may be to explain a held entry, in virtual microseconds.
 const REFUSAL_US_MAX: u64 = 2_000_000;
@@ -292,9 +292,9 @@ fn lacking(node: &Node, leader: &Status, index: LogIndex, now: Instant) -> Optio
 #[cfg(test)]
 mod tests {
     use raft_core::{Entry, Payload, Role};
+    use story::cluster::example;
 
     use super::*;
-    use crate::state::cluster::example;
 
     const TWO: NodeId = NodeId(2);
 

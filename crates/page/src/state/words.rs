@@ -2,9 +2,9 @@
 
 use ftqueue::{Command, Write};
 use raft_core::{LogIndex, Payload, Role, Standing};
+use story::cluster::{Cluster, EntryMark, Node};
 use trace::protocol::LIVE;
 
-use super::cluster::{Cluster, EntryMark, Node};
 use super::entry::repeated;
 use super::why::Copy;
 

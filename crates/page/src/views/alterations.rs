@@ -7,8 +7,9 @@ use trace::protocol::{LIVE, Request};
 use trace::{Alteration, SimulatedFault, UserAction};
 use web_sys::Event;
 
+use super::dialog;
+use super::learn::gallery;
 use super::widgets::{self, act, item, text};
-use super::{dialog, gallery};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::state::alterations::{Choice, Offer, consequence};

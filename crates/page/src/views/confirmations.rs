@@ -1,12 +1,12 @@
 //! Questions before an action, offers to undo one, and the progress of long work.
 
 use leptos::prelude::*;
+use story::recovery::{data_loss, recovers_by_itself};
 use trace::protocol::{ConfirmableAction, Progress, Request};
 
 use super::widgets::{RequestButton, act, flag, item, panel_list, panel_text, text};
 use crate::control::app::{App, app};
 use crate::state::panel::Panel;
-use crate::state::recovery::{data_loss, recovers_by_itself};
 
 /// All of these.
 #[component]

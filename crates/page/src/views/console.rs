@@ -19,7 +19,7 @@ use super::widgets::{self, act, flag, text};
 use crate::control::app::{App, Caller, app};
 use crate::control::browser::{self, wall_ms};
 use crate::control::layout::Layout;
-use crate::control::learning::learning;
+use crate::control::learn::learning::learning;
 use crate::control::site_storage::Store;
 use crate::state::results::{ResultLine, sort_by_duration};
 use crate::state::{commands, questions, words};
@@ -352,7 +352,7 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
 /// entries. The queue of the load generator is not for people.
 fn queues(app: &App) -> Vec<(Label, QueueId)> {
     let live = app.live.borrow();
-    let applied = |node: &&crate::state::cluster::Node| node.status.as_ref().map(|status| status.last_applied);
+    let applied = |node: &&story::cluster::Node| node.status.as_ref().map(|status| status.last_applied);
     let knows_most = live.leader().or_else(|| live.nodes().max_by_key(applied));
     knows_most
         .map(|node| {

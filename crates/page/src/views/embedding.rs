@@ -8,7 +8,7 @@ use super::dialog;
 use super::panel_tabs::{self, PanelTab};
 use super::widgets::{self, act, text};
 use crate::control::app::{app, copy_link};
-use crate::control::learning::{self, learning};
+use crate::control::learn::learning::{self, learning};
 use crate::control::{browser, stored_settings};
 
 /// The id of the dialog.

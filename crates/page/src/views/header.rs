@@ -4,11 +4,11 @@
 use cluster::protocol::Storage;
 use leptos::prelude::*;
 
-use super::gallery::{LearnButton, LearnOffer};
+use super::learn::gallery::{LearnButton, LearnOffer};
 use super::mode::ModePill;
 use super::rules::AblatedPill;
 use super::share::Share;
-use super::simple::Headline;
+use super::stage::Headline;
 use super::theme::ThemeButton;
 use super::verdict::VerdictPills;
 use super::widgets::{act, flag, text};

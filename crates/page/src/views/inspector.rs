@@ -3,16 +3,17 @@
 use cluster::protocol::{Recovery, Status, Storage};
 use leptos::prelude::*;
 use raft_core::{Instant, LogIndex, NodeId, Progress, Role};
+use story::cluster::{Node, RunState};
+use story::members;
+use story::quorum::Tally;
 use trace::protocol::Request;
 
 use super::instant::InstantPanel;
 use super::widgets::{act, text};
 use crate::control::app::{App, app};
-use crate::state::cluster::{Node, RunState};
 use crate::state::election::{Vote, tally, votes};
-use crate::state::quorum::Tally;
 use crate::state::selection::{Selection, SideTab};
-use crate::state::{entry, members, questions};
+use crate::state::{entry, questions};
 
 /// Names and their values.
 /// The name and the value of each row, and how a question of *Why?* names that value, if one does.

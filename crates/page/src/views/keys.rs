@@ -3,6 +3,7 @@
 use std::cell::Cell;
 
 use raft_core::NodeId;
+use story::cluster::Node;
 use trace::protocol::{Gesture, Request};
 use wasm_bindgen::prelude::*;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
@@ -11,7 +12,6 @@ use super::panel_tabs::{self, PanelTab};
 use super::{asking, dialog, menu, timeline};
 use crate::control::app::app;
 use crate::control::browser;
-use crate::state::cluster::Node;
 use crate::state::keys::{Action, Focus, Press, action};
 use crate::state::selection::SideTab;
 

@@ -10,7 +10,7 @@ use super::widgets::{self, Flag, Text, act};
 use super::{dialog, log_terms};
 use crate::control::app::app;
 use crate::control::browser;
-use crate::control::learning::learning;
+use crate::control::learn::learning::learning;
 use crate::control::log_setup::{LogSetup, linked_in_address};
 
 const DIALOG: &str = "logs-dialog";

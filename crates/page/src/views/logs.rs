@@ -7,6 +7,7 @@ use std::cell::Cell;
 use leptos::html::{Canvas, Div};
 use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId};
+use story::cluster::Cluster;
 use trace::protocol::{Request, ViewRequest};
 use web_sys::{Event, HtmlCanvasElement, HtmlElement, MouseEvent};
 
@@ -19,7 +20,6 @@ use super::question_views;
 use super::why::WhyNot;
 use super::widgets;
 use crate::control::app::app;
-use crate::state::cluster::Cluster;
 use crate::state::entry::summary;
 use crate::state::questions;
 use crate::state::selection::Selection;

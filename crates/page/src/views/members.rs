@@ -14,7 +14,7 @@ use super::ring_geometry::{ASPECT, centre_of, node_radius};
 use super::widgets::{act, flag, text};
 use crate::control::app::app;
 use crate::control::browser;
-use crate::control::learning::learning;
+use crate::control::learn::learning::learning;
 
 const DIALOG: &str = "fixed-dialog";
 

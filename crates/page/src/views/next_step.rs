@@ -3,13 +3,14 @@
 use cluster::protocol::AdminRequest;
 use leptos::prelude::*;
 use raft_core::{Feature, NodeId, Standing};
+use story::Suggestion;
 use trace::UserAction;
 use web_sys::MouseEvent;
 
+use super::learn::gallery;
 use super::widgets::{self, flag, text};
-use super::{delete_dialogs, gallery, links, members, queue_box};
+use super::{delete_dialogs, links, members, queue_box};
 use crate::control::app::app;
-use crate::state::story::Suggestion;
 
 /// The question, and the button that answers it. In the simple layout, *Push* and *Repair* have their own buttons.
 #[component]

@@ -3,13 +3,13 @@
 use cluster::protocol::AdminRequest;
 use leptos::prelude::*;
 use raft_core::{NodeId, Role, Standing};
+use story::cluster::Node;
 use trace::UserAction;
 
 use super::widgets::{self, act, flag, text};
 use super::{delete_dialogs, members, menu, question_views, rules};
 use crate::control::app::{App, app};
 use crate::control::layout::Layout;
-use crate::state::cluster::Node;
 use crate::state::selection::Selection;
 
 /// An action on a node.

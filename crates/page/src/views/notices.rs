@@ -10,7 +10,7 @@ use super::rules::MissingRule;
 use super::verdict::ViolationNotice;
 use super::widgets::{act, flag, text};
 use crate::control::app::{App, app, ask_a_person};
-use crate::control::learning::learning;
+use crate::control::learn::learning::learning;
 use crate::control::{browser, builds};
 use crate::state::notices::Notice;
 

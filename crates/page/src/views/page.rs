@@ -5,14 +5,14 @@ use leptos::prelude::*;
 
 use super::asking::{self, AskingHint, WhyButton};
 use super::delete_dialogs::DeleteDialogs;
-use super::editor::LessonEditor;
 use super::embedding::{self, EmbedDialog, WholePage};
-use super::gallery::{self, Gallery, LearnButton};
 use super::guarantees::Guarantees;
 use super::header::Header;
 use super::key_help::KeyHelp;
 use super::lasso::Lasso;
-use super::lesson::LessonPanel;
+use super::learn::editor::LessonEditor;
+use super::learn::gallery::{self, Gallery, LearnButton};
+use super::learn::lesson::LessonPanel;
 use super::links::Partitions;
 use super::logs::Logs;
 use super::members::{AddButtons, CancelChange, FixedMembersDialog, Memberships};
@@ -27,8 +27,8 @@ use super::settings::Settings;
 use super::share::FileToOpen;
 use super::sheet::Sheet;
 use super::side::Side;
-use super::simple::{self, CutButton, Episodes, LayoutButton, LogTable, StageFoot, StoryPanel, Walls, You};
 use super::splitter::Splitters;
+use super::stage::{self, CutButton, Episodes, LayoutButton, LogTable, StageFoot, StoryPanel, Walls, You};
 use super::timeline::Timeline;
 use super::toolbar::Toolbar;
 use super::{canvas, focus, keys};
@@ -83,7 +83,7 @@ pub(crate) fn mount() {
         }),
     ];
     mount_each(&mounts);
-    simple::start();
+    stage::start();
     app().start_story(|sentence| translated(&sentence.claim.to_string()));
     asking::start();
     keys::install();

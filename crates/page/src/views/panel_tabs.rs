@@ -5,7 +5,7 @@ use leptos::prelude::*;
 use super::widgets::{act, text};
 use crate::control::app::app;
 use crate::control::browser;
-use crate::control::learning::learning;
+use crate::control::learn::learning::learning;
 
 /// A panel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

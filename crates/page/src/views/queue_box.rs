@@ -6,14 +6,14 @@ use cluster::protocol::QueueSummary;
 use ftqueue::{Answer, Label, Operation, QueueId, Write};
 use leptos::prelude::*;
 use raft_core::{Duration, Instant, NodeId};
+use story::{Headline, Suggestion, headline};
 
 use super::widgets::{self, Item, act, flag, item, list, text};
 use crate::control::app::{App, Caller, app};
-use crate::control::learning::learning;
+use crate::control::learn::learning::learning;
 use crate::control::{browser, load};
 use crate::state::questions;
-use crate::state::queue_items::{self, ShortCommand, Shown, short_command};
-use crate::state::story::{Headline, Suggestion, headline};
+use crate::state::stage::queue_items::{self, ShortCommand, Shown, short_command};
 
 /// The items that *Push* offers, one after the other.
 const ITEMS: [i64; 12] = [42, 7, 19, 5, 23, 88, 3, 61, 14, 36, 9, 70];

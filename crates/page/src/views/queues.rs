@@ -5,13 +5,13 @@ use cluster::protocol::{QUEUES_SHOWN_MAX, QueueSummary};
 use ftqueue::{Command, QueueId};
 use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId, Payload};
+use story::cluster::{Cluster, Node};
 use web_sys::Event;
 
 use super::ring_geometry::DRAWN_MAX;
 use super::widgets::{self, text};
 use crate::control::app::{App, app};
 use crate::control::load;
-use crate::state::cluster::{Cluster, Node};
 use crate::state::entry::repeated;
 use crate::state::no_queues::no_queues;
 use crate::state::{questions, words};

@@ -8,6 +8,9 @@ use std::cell::{Cell, RefCell};
 use js_sys::Math;
 use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId, Role, Term};
+use story::behind::{SnapshotWatch, behind};
+use story::cluster::{Cluster, Node, RunState};
+use story::members;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event};
 
@@ -20,12 +23,10 @@ use super::widgets::{self, act, flag, text};
 use super::{asking, canvas, menu};
 use crate::control::app::{App, app};
 use crate::control::browser;
-use crate::control::learning::learning;
+use crate::control::learn::learning::learning;
 use crate::state::availability::deposed_leader;
-use crate::state::behind::{SnapshotWatch, behind};
 use crate::state::captions::{Caption, caption};
-use crate::state::cluster::{Cluster, Node, RunState};
-use crate::state::{members, questions, words};
+use crate::state::{questions, words};
 
 /// How far from a timer or a message the pointer is still on it, as a part of the stage's width.
 const REACH: f64 = 0.028;

@@ -7,6 +7,7 @@ use std::f64::consts::{PI, TAU};
 
 use leptos::prelude::*;
 use raft_core::{Duration, Instant, NodeId, Role};
+use story::cluster::{Cluster, Node};
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
@@ -16,7 +17,6 @@ use super::ring_messages;
 use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::state::captions::{time_left, timer_scale};
-use crate::state::cluster::{Cluster, Node};
 
 /// Starts to draw the ring in each frame.
 pub(crate) fn show() {

@@ -5,6 +5,9 @@ use std::f64::consts::TAU;
 
 use js_sys::Math;
 use raft_core::{Duration, Instant, NodeId};
+use story::cluster::Cluster;
+use story::flights::Flight;
+use story::message_words::{Meaning, meaning};
 use web_sys::CanvasRenderingContext2d;
 
 use super::canvas::{self, Palette};
@@ -13,9 +16,6 @@ use super::ring_geometry::{ASPECT, centre_of, node_radius};
 use super::wall_geometry::{Group, walled_groups};
 use crate::control::app::{App, app};
 use crate::control::language::translated;
-use crate::state::cluster::Cluster;
-use crate::state::flights::Flight;
-use crate::state::message_words::{Meaning, meaning};
 
 /// The most messages that are drawn at once.
 const FLIGHTS_SHOWN_MAX: usize = 300;

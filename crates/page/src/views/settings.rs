@@ -2,6 +2,7 @@
 
 use cluster::protocol::WORKERS_MAX;
 use leptos::prelude::*;
+use story::Tempo;
 
 use super::dialog::{SETTINGS, close};
 use super::extensions::ExtensionSettings;
@@ -11,7 +12,6 @@ use super::widgets::{self, act, flag, text};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::state::settings::{NUMBERS, Settings as Chosen};
-use crate::state::story::Tempo;
 
 /// The dialog, closed.
 #[component]

@@ -9,7 +9,8 @@ use web_sys::{DragEvent, Element, Event, FileList, HtmlInputElement};
 use super::widgets::{self, RequestButton, act};
 use super::{embedding, menu, question_views};
 use crate::control::app::{app, run_in};
-use crate::control::{browser, learning};
+use crate::control::browser;
+use crate::control::learn::learning;
 
 /// The exports: the kind, the name by which tests find the button, and the label.
 const PRODUCTS: [(ExportKind, &str, &str); 9] = [

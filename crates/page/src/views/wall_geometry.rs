@@ -4,9 +4,9 @@ use std::f64::consts::PI;
 
 use js_sys::Math;
 use raft_core::NodeId;
+use story::cluster::Side;
 
 use super::ring_geometry::{RADIUS, angle_of, around, node_radius};
-use crate::state::cluster::Side;
 
 /// Neighbours in the ring that are on one side.
 #[derive(Clone, Copy)]

@@ -1,7 +1,7 @@
 //! Situations of the gallery, step by step: a recorder plays them, and the page's state describes what it reports.
 
 use page::state::availability::availability;
-use page::state::variant::Variant;
+use page::state::learn::variant::Variant;
 use raft_core::Rules;
 use trace::protocol::{Bookmark, LearnRequest, LessonFile, ToRecorder};
 

@@ -14,14 +14,14 @@ use std::collections::BTreeSet;
 
 use cluster::protocol::AdminRequest;
 use ftqueue::{Label, Operation, QueueId, Read, Write};
-use page::state::cluster::{Cluster, Node};
-use page::state::members::longest_timeout;
-use page::state::recovery::reported_loss;
-use page::state::story::{Claim, Deed, Episode, Headline, SENTENCES_MAX, Sentence, Suggestion, headline};
 use raft_core::{Change, Duration, Feature, Features, NodeId, Rule, Standing};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
+use story::cluster::{Cluster, Node};
+use story::members::longest_timeout;
+use story::recovery::reported_loss;
+use story::{Claim, Deed, Episode, Headline, SENTENCES_MAX, Sentence, Suggestion, headline};
 use translation::{Catalogue, Translator};
 
 use golden::{calm, follow};

@@ -2,12 +2,12 @@
 
 use cluster::clock::{Clock, ClockSetting};
 use lessons::Setup;
-use page::state::cluster::Cluster;
 use page::state::panel::Panel;
 use page::state::verdict::{VerdictBadge, pills};
 use raft_core::{Features, Instant, NodeId};
 use recorder::Recorder;
 use sim::World;
+use story::cluster::Cluster;
 use trace::UserAction;
 use trace::protocol::{Cue, FromRecorder, LearnReport, LessonView, ToRecorder};
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape};

@@ -1,9 +1,9 @@
 //! The stories and cues that the stage gets for the steps of lessons and for challenges.
 
-use page::state::cues::{Start, start};
-use page::state::lanes::Lanes;
-use page::state::story::{Place, Story};
+use page::state::learn::cues::{Start, start};
 use raft_core::{Instant, NodeId};
+use story::lanes::Lanes;
+use story::{Place, Story};
 use trace::UserAction;
 use trace::protocol::{Cue, CueKind, LearnRequest, LessonFile, NO_ANSWER, Request, ToRecorder};
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use cluster::codec;
-use page::state::cluster::Cluster;
-use page::state::lanes::Lanes;
-use page::state::story::{Claim, Deed, Episode, SENTENCES_MAX, Sentence, Story, ToldRun};
 use raft_core::{Instant, NodeId, Role, Rule, Rules};
 use sim::{Scenario, ScenarioOptions};
+use story::cluster::Cluster;
+use story::lanes::Lanes;
+use story::{Claim, Deed, Episode, SENTENCES_MAX, Sentence, Story, ToldRun};
 use trace::protocol::{LearnRequest, LessonFile, LogsRun, Question, Request, ToRecorder};
 use trace::{Guarantee, SimulatedFault, UserAction};
 use translation::{Catalogue, Translator};

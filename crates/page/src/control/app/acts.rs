@@ -7,6 +7,7 @@ use js_sys::Promise;
 use leptos::prelude::*;
 use netem::LinkSettings;
 use raft_core::{EmptyDisk, Features, Instant, NodeId, Options};
+use story::cluster::Node;
 use trace::UserAction;
 use trace::protocol::{ConfirmableAction, Request, ToRecorder};
 
@@ -14,7 +15,6 @@ use super::App;
 use crate::control::cluster_slot::{self, ClusterSlot};
 use crate::control::fleet::no_such_node;
 use crate::control::{announcer, browser, stored_settings};
-use crate::state::cluster::Node;
 use crate::state::notices::Notice;
 use crate::state::settings::Settings;
 

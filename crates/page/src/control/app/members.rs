@@ -10,6 +10,8 @@ use cluster::protocol::{AdminRequest, Reply, RequestId, ToNode, WORKERS_MAX};
 use js_sys::Promise;
 use leptos::prelude::*;
 use raft_core::{Change, EmptyDisk, NodeId, Standing};
+use story::cluster::Node;
+use story::members::{free_number, goals, is_fulfilled, is_safely_out, progress, withdrawal};
 use trace::UserAction;
 use trace::protocol::ToRecorder;
 
@@ -17,8 +19,6 @@ use super::acts::crash_key;
 use super::{App, app};
 use crate::control::deferred::Deferred;
 use crate::control::{announcer, browser};
-use crate::state::cluster::Node;
-use crate::state::members::{free_number, goals, is_fulfilled, is_safely_out, progress, withdrawal};
 
 /// How long a script waits for the end of a change, in wall milliseconds.
 const PATIENCE_MS: i32 = 30_000;

@@ -5,13 +5,13 @@ use cluster::client::number_of;
 use cluster::protocol::{Boot, FromNode, NodeEvent, Recovery, Remedy, Report, Storage};
 use leptos::prelude::*;
 use raft_core::{Event, Instant, NodeId, Options, Rules};
+use story::cluster::Cluster;
 use trace::protocol::Question;
 
 use super::App;
 use crate::control::announcer;
 use crate::control::browser::{self, wall_ms};
 use crate::control::fleet::{self, FromWorker};
-use crate::state::cluster::Cluster;
 use crate::state::lateness::TooBusy;
 
 impl App {

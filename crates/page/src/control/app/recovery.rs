@@ -1,10 +1,10 @@
 //! Recovers the live cluster without a question, if a person has nothing to decide.
 
+use story::recovery::has_nothing_to_decide;
 use trace::protocol::Request;
 
 use super::App;
 use crate::control::browser::wall_ms;
-use crate::state::recovery::has_nothing_to_decide;
 
 /// The pause between two requests, in wall milliseconds. The recorder may not know the latest starts at the first.
 const ASKS_EVERY_MS: f64 = 500.0;

@@ -11,13 +11,13 @@ use cluster::protocol::{Remedy, Storage};
 use js_sys::{Array, Function, Promise};
 use leptos::prelude::*;
 use raft_core::NodeId;
+use story::cluster::Node;
 use trace::protocol::{Question, Request, ToRecorder};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 
 use super::{App, app};
 use crate::control::{announcer, browser, cluster_slot};
-use crate::state::cluster::Node;
 use crate::state::notices::Notice;
 
 /// The time between two checks of files and free space, in wall milliseconds.

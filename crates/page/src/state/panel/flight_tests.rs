@@ -3,10 +3,10 @@
 use cluster::protocol::{Arriving, DropReason, MessageAction, MessageId, MessageSummary, NodeEvent};
 use netem::Fate;
 use raft_core::{Instant, LogIndex, NodeId, Term};
+use story::flights::Flights;
 use trace::protocol::OnTheWay;
 
 use super::Panel;
-use crate::state::flights::Flights;
 
 const ONE: NodeId = NodeId(1);
 const TWO: NodeId = NodeId(2);

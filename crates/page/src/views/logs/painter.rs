@@ -4,11 +4,11 @@ use std::cell::Cell;
 
 use cluster::protocol::Status;
 use raft_core::{LogIndex, NodeId, Role};
+use story::cluster::{Cluster, EntryMark, Node};
 use web_sys::CanvasRenderingContext2d;
 
 use super::{LEFT, Span, TOP};
 use crate::control::language::translated;
-use crate::state::cluster::{Cluster, EntryMark, Node};
 use crate::state::entry::{is_in_snapshot, short, write_of};
 use crate::views::canvas::{Palette, dashes};
 use crate::views::log_terms::{self, cell_height, cell_px, column_px, row_px};

@@ -6,15 +6,15 @@ use std::cell::OnceCell;
 
 use cluster::protocol::{MessageSummary, Status};
 use page::state::availability::{Condition, Outlook, availability, second_leader};
-use page::state::behind::behind;
-use page::state::cluster::{Cluster, EntryMark};
 use page::state::election::{self, VoteClaim};
 use page::state::entry::{self, EntryClaim};
 use page::state::no_queues::{NoQueues, no_queues};
-use page::state::quorum::Tally;
-use page::state::story::Shortage;
 use page::state::why::{CommitClaim, Copy, why};
 use raft_core::{Configuration, Instant, LogIndex, NodeId, Role, Term};
+use story::Shortage;
+use story::behind::behind;
+use story::cluster::{Cluster, EntryMark};
+use story::quorum::Tally;
 
 use super::findings::Findings;
 use super::truth::{Circumstances, State, Truth, voter_sets};

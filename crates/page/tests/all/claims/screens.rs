@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::node::Node;
 use cluster::protocol::{LogPatch, Report, Storage};
-use page::state::cluster::Cluster;
 use raft_core::{Instant, NodeId, Options};
 use recorder::ScenarioCuts;
+use story::cluster::Cluster;
 use timeline::EventIndex;
 use trace::protocol::{RunId, Shown, ShownNode};
 use trace::{RunEvent, RunEventKind};

@@ -1,7 +1,7 @@
 //! Calls on the two sides of a cut.
 
-use page::state::story::{Claim, Suggestion};
 use raft_core::{Duration, NodeId};
+use story::{Claim, Suggestion};
 
 use super::reading::{last_action, push, with_an_item};
 use super::slow_motion::REST;

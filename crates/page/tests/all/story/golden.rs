@@ -9,9 +9,9 @@ use std::fmt::Write as _;
 use cluster::protocol::AdminRequest;
 use ftqueue::{Label, Operation, QueueId, Write};
 use goldenscript::{Argument, Block, Command, Context, Runner};
-use page::state::story::{Deed, Suggestion, headline};
 use raft_core::{Change, Duration, Feature, Features, NodeId, Standing, Timing};
 use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
+use story::{Deed, Suggestion, headline};
 
 use super::stage::{Sight, Stage, isolation, repair, start_all};
 

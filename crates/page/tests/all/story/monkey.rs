@@ -5,13 +5,13 @@ mod simulated_page;
 
 use std::collections::BTreeSet;
 
-use page::state::cluster::Cluster;
-use page::state::pace::Pacer;
-use page::state::player::Surroundings;
-use page::state::story::{Deed, Episode, Place, Sentence, Suggestion, Tempo};
+use page::state::stage::pace::Pacer;
+use page::state::stage::player::Surroundings;
 use raft_core::{Features, Instant, NodeId};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
+use story::cluster::Cluster;
+use story::{Deed, Episode, Place, Sentence, Suggestion, Tempo};
 use trace::protocol::{LIVE, RunId};
 
 use self::simulated_page::Page;

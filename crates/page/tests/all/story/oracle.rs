@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use cluster::protocol::{AdminRequest, MessageSummary, NodeEvent, Status};
 use ftqueue::{Command, Operation, Write};
-use page::state::story::{Claim, Detour, Headline, Objection, Shortage};
 use raft_core::{
     Configuration, Duration, Entry, Event, FollowReason, Instant, LogIndex, NodeId, Payload, Role, Standing, Term,
 };
+use story::{Claim, Detour, Headline, Objection, Shortage};
 
 use super::truth::{State, Truth};
 

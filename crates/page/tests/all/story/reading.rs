@@ -1,8 +1,8 @@
 //! Checks that a person can read the story: how many words it has, and how long each sentence stays.
 
 use ftqueue::{Operation, QueueId, Write};
-use page::state::story::{Claim, Deed, Detour, Episode, Place, Reader, Sentence, Story, Suggestion, Tempo};
 use raft_core::{Duration, Features, Instant, NodeId};
+use story::{Claim, Deed, Detour, Episode, Place, Reader, Sentence, Story, Suggestion, Tempo};
 
 use super::golden::{calm, follow};
 use super::slow_motion::REST;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use ftqueue::{Label, Operation, QueueId, Write};
-use page::state::message_words::{Meaning, meaning};
-use page::state::pace::Pacer;
 use page::state::settings::Settings;
-use page::state::story::{Deed, Suggestion};
+use page::state::stage::pace::Pacer;
 use raft_core::{Duration, Features, Instant};
+use story::message_words::{Meaning, meaning};
+use story::{Deed, Suggestion};
 
 use super::golden::{calm, follow};
 use super::stage::{Sight, Stage};

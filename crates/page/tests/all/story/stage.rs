@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use cluster::client::Failure;
 use cluster::protocol::{LogPatch, NodeEvent, Recovery, Report, Storage};
 use netem::LinkSettings;
-use page::state::cluster::Cluster;
-use page::state::story::{Deed, Story};
 use raft_core::{Duration, Features, Instant, NodeId, Options};
 use sim::{FaultSpec, Scenario, World};
+use story::cluster::Cluster;
+use story::{Deed, Story};
 use trace::{CallNumber, RunEventKind, SimulatedFault, UserAction};
 
 use super::oracle::Oracle;
@@ -55,7 +55,7 @@ pub(super) struct Stage<'a> {
     next_update: Instant,
     violations: u32,
     /// The sentences that were checked, by the number of their episode.
-    checked: BTreeMap<u32, Vec<page::state::story::Sentence>>,
+    checked: BTreeMap<u32, Vec<story::Sentence>>,
     /// All texts so far, and the kinds of their claims.
     pub(super) texts: BTreeSet<String>,
     pub(super) kinds: BTreeSet<String>,
@@ -410,7 +410,7 @@ impl<'a> Stage<'a> {
         if self.story.update(now, &self.cluster, &self.scenario.settings.timing) {
             self.check_sentences();
         }
-        let headline = page::state::story::headline(&self.cluster);
+        let headline = story::headline(&self.cluster);
         let is_current = self.reports.values().all(VecDeque::is_empty);
         if is_current && !self.oracle(now, now).confirms_headline(headline) {
             self.errors.push(format!("at {now}: {headline:?}"));

@@ -2,10 +2,10 @@
 
 use page::state::availability::{Condition, availability};
 use page::state::captions::{CaptionClaim, caption_claim};
-use page::state::cluster::Cluster;
-use page::state::story::{Claim, Headline, headline};
 use page::state::why::why;
 use raft_core::{Instant, NodeId};
+use story::cluster::Cluster;
+use story::{Claim, Headline, headline};
 
 /// Returns the headline, the status line, the word at a node and the explanation of the logs, if one of them contradicts
 /// a new sentence about the present state.

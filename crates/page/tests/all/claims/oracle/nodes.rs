@@ -2,8 +2,8 @@
 
 use cluster::protocol::AdminRequest;
 use page::state::captions::{CaptionClaim, caption_claim};
-use page::state::members::{ChangeClaim, change_claim};
 use raft_core::{NodeId, Role, Standing};
+use story::members::{ChangeClaim, change_claim};
 
 use super::{Oracle, is_count, knows_of, voter_sets};
 

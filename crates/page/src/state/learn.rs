@@ -1,0 +1,8 @@
+//! *Learn*: the path of lessons, a learner's progress, and the step that a teacher writes.
+
+pub mod cues;
+pub mod learning_path;
+pub mod progress;
+pub mod step_form;
+pub mod task_features;
+pub mod variant;

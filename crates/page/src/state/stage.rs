@@ -1,0 +1,9 @@
+//! The stage: its player, its table of logs, its timeline and its client.
+
+pub mod client_trail;
+pub mod folded_axis;
+pub mod log_table;
+pub mod needs;
+pub mod pace;
+pub mod player;
+pub mod queue_items;

@@ -1,0 +1,340 @@
+//! The logs as one table: a row for each node, and equal indexes below each other.
+//!
+//! Widths are in tenths of the height of a letter, and include the gap after a cell.
+
+use ftqueue::Command;
+use raft_core::{LogIndex, NodeId, Payload, Term};
+use story::cluster::{Cluster, EntryMark, Node};
+use story::write_words;
+
+use crate::state::entry::repeated;
+
+const SLIVER_WIDTH: u32 = 8;
+const MARK_WIDTH: u32 = 21;
+/// The width of a cell with a text: for each letter, around them, and at least.
+const LETTER_WIDTH: u32 = 7;
+const PADDING_WIDTH: u32 = 10;
+const TEXT_WIDTH_MIN: u32 = 28;
+
+/// The width of a number that stands alone: for each digit, and around them.
+const DIGIT_WIDTH: u32 = 6;
+const NUMBER_PADDING_WIDTH: u32 = 8;
+/// The least width of a cell with a term. The twelve columns of the paper's figure 7 then fit a narrow table.
+const TERM_WIDTH_MIN: u32 = 17;
+
+/// How much the table says of an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Detail {
+    /// What it does.
+    Plain,
+    /// Also its index, and whether it is flushed. Lessons speak of both.
+    Indexes,
+    /// Likewise, but with its term in place of what it does, as in the paper's figures.
+    Terms,
+}
+
+/// The end of all logs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LogTable {
+    /// The width of the counts of earlier entries. It is 0 if the table shows the whole logs.
+    pub fold_width: u32,
+    /// The terms above the columns, each with its width. Where logs differ, a column has several, the earliest first.
+    pub terms: Vec<(Vec<Term>, u32)>,
+    /// The index of each column with its width, unless the table is plain.
+    pub indexes: Vec<(LogIndex, u32)>,
+    /// A row for each member.
+    pub rows: Vec<Row>,
+}
+
+/// The log of one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    /// The node.
+    pub id: NodeId,
+    /// The number of its entries before the first column.
+    pub folded: u64,
+    /// Its other entries. What it lacks has no cell.
+    pub cells: Vec<Cell>,
+}
+
+/// An entry of a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Cell {
+    /// Its index.
+    pub index: LogIndex,
+    /// The width of its column.
+    pub width: u32,
+    /// Its term, unless a snapshot replaces it.
+    pub term: Option<Term>,
+    /// What it does.
+    pub content: Content,
+    /// Whether the node knows that it is committed, or knew before a crash.
+    pub is_committed: bool,
+    /// Whether the table marks it as only in the node's memory.
+    pub is_unflushed: bool,
+}
+
+/// What an entry does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Content {
+    /// A snapshot replaces it.
+    InSnapshot,
+    /// It prepares a client or a queue.
+    SetUp,
+    /// It is the first entry of a leader.
+    NoOp,
+    /// It has no command, and follows another entry of its term. Typed logs consist of such entries.
+    Blank,
+    /// It changes the members.
+    Members,
+    /// It is a push or a pop, with this sign.
+    Write(String),
+    /// It repeats an earlier push or pop, because the client sent that again.
+    Repeat(String),
+    /// The table shows this term in its place.
+    Term(Term),
+}
+
+impl Content {
+    fn of(node: &Node, index: LogIndex, detail: Detail) -> Option<Content> {
+        let entry = node.entry(index)?;
+        let continues_term = || node.entry(index.prev()).is_some_and(|before| before.term == entry.term);
+        Some(match &entry.payload {
+            _ if detail == Detail::Terms => Content::Term(entry.term),
+            Payload::NoOp if continues_term() => Content::Blank,
+            Payload::NoOp => Content::NoOp,
+            Payload::Configuration(_) => Content::Members,
+            Payload::Command(Command::Write { write, .. }) => match write_words::sign(write) {
+                sign if sign.is_empty() => Content::SetUp,
+                sign if repeated(node, index).is_some() => Content::Repeat(sign),
+                sign => Content::Write(sign),
+            },
+            Payload::Command(_) => Content::SetUp,
+        })
+    }
+
+    fn width(&self) -> u32 {
+        match self {
+            Content::InSnapshot | Content::SetUp => SLIVER_WIDTH,
+            Content::NoOp | Content::Blank | Content::Members => MARK_WIDTH,
+            Content::Write(sign) => text_width(sign.len()),
+            Content::Repeat(sign) => text_width(sign.len() + 2),
+            Content::Term(term) => number_width(term.0).max(TERM_WIDTH_MIN),
+        }
+    }
+}
+
+fn text_width(letters: usize) -> u32 {
+    (letters as u32 * LETTER_WIDTH + PADDING_WIDTH).max(TEXT_WIDTH_MIN)
+}
+
+fn number_width(number: u64) -> u32 {
+    number.to_string().len() as u32 * DIGIT_WIDTH + NUMBER_PADDING_WIDTH
+}
+
+/// The entries of all rows at one index.
+struct Column {
+    index: LogIndex,
+    width: u32,
+    /// The terms of its entries, the earliest first.
+    terms: Vec<Term>,
+    /// For each row, the entry of its log.
+    contents: Vec<Option<Content>>,
+}
+
+impl Column {
+    /// Returns the column at an index, unless no log has an entry there.
+    fn of(nodes: &[&Node], index: LogIndex, detail: Detail) -> Option<Column> {
+        let mut terms: Vec<Term> = Vec::new();
+        for term in nodes.iter().filter_map(|node| Some(node.entry(index)?.term)) {
+            if let Err(position) = terms.binary_search(&term) {
+                terms.insert(position, term);
+            }
+        }
+        let contents: Vec<_> = nodes.iter().map(|node| Content::of(node, index, detail)).collect();
+        let letters = (terms.len() > 1 && detail != Detail::Terms)
+            .then(|| terms.iter().map(|term| term.0.to_string().len() + 1).sum());
+        let widths = contents.iter().flatten().map(Content::width);
+        let index_width = if detail == Detail::Plain {
+            0
+        } else {
+            number_width(index.0)
+        };
+        Some(Column {
+            index,
+            width: widths.chain(letters.map(text_width)).max()?.max(index_width),
+            terms,
+            contents,
+        })
+    }
+}
+
+/// Returns the last columns of the logs that fit into a width, but at least one.
+pub fn log_table(cluster: &Cluster, room: u32, detail: Detail) -> LogTable {
+    let nodes: Vec<&Node> = cluster.nodes().filter(|node| !node.is_removed()).collect();
+    let last = nodes.iter().map(|node| node.last_index()).max().unwrap_or_default();
+    let fold_width = text_width(last.to_string().len() + 1);
+    let (mut columns, mut used) = (Vec::new(), 0);
+    for column in (1..=last.0)
+        .rev()
+        .map_while(|index| Column::of(&nodes, LogIndex(index), detail))
+    {
+        if used + column.width > room && used > 0 {
+            break;
+        }
+        used += column.width;
+        columns.push(column);
+    }
+    let is_folded = (columns.len() as u64) < last.0;
+    while is_folded && used + fold_width > room && columns.len() > 1 {
+        used -= columns.pop().map_or(0, |column| column.width);
+    }
+
+    let fold_width = if is_folded { fold_width } else { 0 };
+    let row = |node: &&Node| Row {
+        id: node.id,
+        folded: node.last_index().0.min(last.0 - columns.len() as u64),
+        cells: Vec::new(),
+    };
+    let mut rows: Vec<Row> = nodes.iter().map(row).collect();
+    let mut terms: Vec<(Vec<Term>, u32)> = Vec::new();
+    let numbered = columns.iter().rev().filter(|_| detail != Detail::Plain);
+    let indexes = numbered.map(|column| (column.index, column.width)).collect();
+    for column in columns.into_iter().rev() {
+        let Column { index, width, .. } = column;
+        match terms.last_mut() {
+            Some((before, together)) if *before == column.terms => *together += width,
+            _ => terms.push((column.terms, width)),
+        }
+        for ((row, node), content) in rows.iter_mut().zip(&nodes).zip(column.contents) {
+            if index <= node.last_index() {
+                let is_unflushed = detail != Detail::Plain && cluster.mark(node, index) == Some(EntryMark::Unflushed);
+                row.cells.push(cell(node, index, width, content, is_unflushed));
+            }
+        }
+    }
+    if let Some((_, width)) = terms.last_mut() {
+        *width += room.saturating_sub(used + fold_width);
+    }
+    LogTable {
+        fold_width,
+        terms: if detail == Detail::Terms { Vec::new() } else { terms },
+        rows,
+        indexes,
+    }
+}
+
+fn cell(node: &Node, index: LogIndex, width: u32, content: Option<Content>, is_unflushed: bool) -> Cell {
+    Cell {
+        index,
+        width,
+        term: node.entry(index).map(|entry| entry.term),
+        content: content.unwrap_or(Content::InSnapshot),
+        is_committed: index <= node.last_committed(),
+        is_unflushed,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ftqueue::{QueueId, Sequence, SessionId, Write};
+    use raft_core::{Entry, Role};
+    use story::cluster::example;
+
+    use super::*;
+
+    fn no_op(term: u64) -> Entry<Command> {
+        Entry {
+            term: Term(term),
+            payload: Payload::NoOp,
+        }
+    }
+
+    fn push(term: u64, item: i64) -> Entry<Command> {
+        let (qid, session, sequence) = (QueueId(1), SessionId { index: 1, nonce: 2 }, Sequence(item as u64));
+        Entry {
+            term: Term(term),
+            payload: Payload::Command(Command::Write {
+                session,
+                sequence,
+                write: Write::Push { qid, item },
+            }),
+        }
+    }
+
+    fn with_logs(logs: &[&[Entry<Command>]]) -> Cluster {
+        let mut cluster = example(&vec![(Role::Follower, 2); logs.len()]);
+        for (id, log) in (1..).zip(logs) {
+            cluster.set(NodeId(id), |node| node.log = log.to_vec());
+        }
+        cluster
+    }
+
+    #[test]
+    fn equal_indexes_have_one_width_and_all_their_terms_stand_above_them() {
+        let cluster = with_logs(&[&[no_op(1), push(1, 7)], &[no_op(1), no_op(2), push(2, 19)], &[]]);
+        let table = log_table(&cluster, 100, Detail::Plain);
+        let widths = |row: &Row| row.cells.iter().map(|cell| cell.width).collect::<Vec<_>>();
+        let rows: Vec<_> = table.rows.iter().map(widths).collect();
+        assert_eq!(rows, [&[21, 38][..], &[21, 38, 28], &[]]);
+        assert_eq!(
+            (table.fold_width, table.terms),
+            (
+                0,
+                vec![(vec![Term(1)], 21), (vec![Term(1), Term(2)], 38), (vec![Term(2)], 41)]
+            )
+        );
+    }
+
+    #[test]
+    fn a_lesson_gets_indexes_and_unflushed_entries_and_can_get_the_term_of_each() {
+        let mut cluster = with_logs(&[&[no_op(1), push(1, 7)], &[no_op(1), no_op(2)]]);
+        cluster.set(NodeId(1), |node| {
+            let status = node.status.as_mut().unwrap();
+            (status.last_index, status.durable_index) = (LogIndex(2), LogIndex(1));
+            (status.commit_index, status.last_applied) = (LogIndex(0), LogIndex(0));
+        });
+        let [plain, numbered, terms] =
+            [Detail::Plain, Detail::Indexes, Detail::Terms].map(|it| log_table(&cluster, 100, it));
+        let unflushed = |table: &LogTable| table.rows[0].cells.iter().map(|it| it.is_unflushed).collect::<Vec<_>>();
+        assert_eq!((unflushed(&plain), plain.indexes), (vec![false, false], Vec::new()));
+        assert_eq!(unflushed(&numbered), [false, true]);
+        assert_eq!(numbered.indexes, [(LogIndex(1), 21), (LogIndex(2), 38)]);
+        assert_eq!(terms.indexes, [(LogIndex(1), 17), (LogIndex(2), 17)]);
+        let last: Vec<_> = terms.rows.iter().map(|row| row.cells[1].content.clone()).collect();
+        assert_eq!(last, [Term(1), Term(2)].map(Content::Term));
+    }
+
+    #[test]
+    fn a_write_that_was_sent_again_is_marked() {
+        let table = log_table(&with_logs(&[&[push(1, 7), no_op(2), push(2, 7)]]), 100, Detail::Plain);
+        let contents: Vec<_> = table.rows[0].cells.iter().map(|cell| &cell.content).collect();
+        let seven = || "7".to_owned();
+        assert_eq!(
+            contents,
+            [&Content::Write(seven()), &Content::NoOp, &Content::Repeat(seven())]
+        );
+    }
+
+    #[test]
+    fn only_the_first_entry_of_a_term_is_drawn_as_that_of_a_new_leader() {
+        let table = log_table(&with_logs(&[&[1, 1, 1, 4, 4].map(no_op)]), 200, Detail::Plain);
+        let contents: Vec<_> = table.rows[0].cells.iter().map(|cell| cell.content.clone()).collect();
+        let (first, other) = (|| Content::NoOp, || Content::Blank);
+        assert_eq!(contents, [first(), other(), other(), first(), other()]);
+    }
+
+    #[test]
+    fn earlier_entries_are_counted_for_each_node_and_the_rest_fits() {
+        let log: Vec<_> = (1..=20).map(|item| push(1, item)).collect();
+        let cluster = with_logs(&[&log, &log[..5]]);
+        for room in 60..600 {
+            let LogTable { fold_width, rows, .. } = log_table(&cluster, room, Detail::Plain);
+            for (row, entries) in rows.iter().zip([20, 5]) {
+                assert_eq!(row.folded + row.cells.len() as u64, entries, "{room}");
+                assert!(fold_width + row.cells.iter().map(|cell| cell.width).sum::<u32>() <= room);
+            }
+        }
+        assert_eq!(log_table(&cluster, 0, Detail::Plain).rows[0].cells.len(), 1);
+    }
+}

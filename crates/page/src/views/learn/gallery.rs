@@ -1,0 +1,165 @@
+//! The gallery *Learn*: a search, the path of lessons, and the tools. It covers the large panels.
+
+mod path;
+
+use leptos::prelude::*;
+use raft_core::NodeId;
+use web_sys::KeyboardEvent;
+
+use self::path::Shown;
+use crate::control::app::app;
+use crate::control::browser;
+use crate::control::language::translated;
+use crate::control::learn::learning::{self, learning};
+use crate::control::learn::learning_path;
+use crate::control::site_storage::Store;
+use crate::state::learn::learning_path::has_words;
+use crate::views::widgets::{self, act, pressed};
+use crate::views::{question_views, share};
+
+/// What the dialog *Alter* offers.
+const ALTERATIONS: &str = "Change a nextIndex, cut a log, or let a removed leader step down early";
+
+/// The key under which the browser stores that the gallery was offered.
+const OFFERED: &str = "learn-offered";
+
+/// The button that shows or hides the gallery: in the top line, and among the tabs of a narrow window.
+#[component]
+pub(crate) fn LearnButton() -> impl IntoView {
+    let toggle = act(|| {
+        if learning().shows_gallery.get_untracked() {
+            close()
+        } else {
+            open()
+        }
+    });
+    view! {
+        <button class="learn" aria-controls="gallery" aria-expanded=|| pressed(learning().shows_gallery.get())
+            title="Lessons, situations and challenges" on:click=toggle>"Learn"</button>
+    }
+}
+
+/// Offers the gallery during the first visit, where the top line has room.
+#[component]
+pub(crate) fn LearnOffer() -> impl IntoView {
+    view! { <button class="learn-offer" on:click=act(open)>"New to Raft?"</button> }
+}
+
+/// Opens what the address names, or offers the gallery to a first visitor.
+pub(crate) fn start() {
+    browser::on(&browser::window(), "storage", learning::reload_bookmarks);
+    match learning::named_in_address() {
+        Some(name) if name.is_empty() => open(),
+        Some(name) => app().open_named_lesson(name),
+        None if learning::linked_in_address().is_some() => app().open_lesson_link(),
+        None => set_offered(Store::Local.get(OFFERED).is_none()),
+    }
+    Store::Local.set(OFFERED, "yes");
+}
+
+pub(crate) fn open() {
+    set_offered(false);
+    app().open_gallery();
+    browser::focus("#gallery");
+}
+
+/// Lets a person choose a file. The gallery closes, so that it cannot cover a notice about that file.
+fn choose_lesson() {
+    close();
+    share::choose_file();
+}
+
+pub(crate) fn close() {
+    learning().shows_gallery.set(false);
+    focus_button();
+}
+
+/// Moves the focus to the button *Learn* that is visible.
+pub(crate) fn focus_button() {
+    browser::focus(".places .learn");
+    browser::focus(".top .learn");
+}
+
+fn set_offered(is_offered: bool) {
+    if let Some(page) = browser::find("#page") {
+        let _ = page.class_list().toggle_with_force("first-visit", is_offered);
+    }
+}
+
+/// The whole gallery.
+#[component]
+pub(crate) fn Gallery() -> impl IntoView {
+    let query = RwSignal::new(String::new());
+    let shown = Shown::new(query);
+    Effect::new(move |_| {
+        if learning().shows_gallery.get() {
+            learning_path::fetch();
+            // An old search would hide the next lesson.
+            query.set(String::new());
+        }
+    });
+    // The last step of a lesson leads on along the path, also if an address has opened the lesson.
+    Effect::new(move |was_open: Option<bool>| {
+        let is_open = learning().lesson.read().is_some();
+        if is_open && was_open != Some(true) {
+            learning_path::fetch();
+        }
+        is_open
+    });
+    let escape = widgets::on(|event: KeyboardEvent| {
+        if event.key() == "Escape" {
+            event.prevent_default();
+            close();
+        }
+    });
+    view! {
+        <section id="gallery" class="gallery" aria-label="Learn" tabindex="-1" hidden=|| !learning().shows_gallery.get() on:keydown=escape>
+            <div class="gallery-head">
+                <h2>"Learn Raft by breaking it"</h2>
+                <button aria-label="Close the gallery" on:click=act(close)>"×"</button>
+                <p>"Each lesson is a real run. Predict what happens, watch it, and change it."</p>
+            </div>
+            <div class="gallery-search">
+                <input type="search" aria-label="Search the gallery" placeholder="Search: partition, votedFor, §5.4.2" prop:value=move || query.get()
+                    on:input=widgets::on(move |event: web_sys::Event| query.set(event_target_value(&event))) />
+                <p role="status">{move || status(shown, &query.get())}</p>
+            </div>
+            {path::lessons(shown)}
+            {tools(shown)}
+        </section>
+    }
+}
+
+/// Returns the result of the search, or else the progress on the path.
+fn status(shown: Shown, query: &str) -> String {
+    let lessons = shown.done.get();
+    let done = lessons.iter().filter(|is_done| **is_done).count();
+    match shown.found.get() {
+        _ if shown.is_empty() => "The lessons are being fetched…".to_owned(),
+        Some(found) if !found.is_empty() => format!("Found: {}", found.len()),
+        Some(_) if has_words(&translated(ALTERATIONS), query) => {
+            "No card has these words, but “Alter the run” does.".to_owned()
+        }
+        Some(_) => "No card has these words.".to_owned(),
+        None if done == 0 => "The first lesson assumes nothing.".to_owned(),
+        None => format!("{done} of {} lessons done", lessons.len()),
+    }
+}
+
+/// Shows the tools. They wait for the path, which would push them away from under the pointer.
+fn tools(shown: Shown) -> AnyView {
+    view! {
+        <div class="gallery-part" hidden=move || shown.is_empty()>
+            <h3>"Tools"</h3>
+            <div class="gallery-own">
+                <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up logs"</button>
+                <button data-do="alter-run" aria-haspopup="dialog" title=ALTERATIONS
+                    on:click=act(|| question_views::call(|views| (views.open_alterations)(NodeId::NOBODY)))>"Alter the run"</button>
+                <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
+                <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
+                <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>
+            </div>
+        </div>
+    }
+    .into_any()
+}

@@ -1,0 +1,216 @@
+//! The timeline of the simple layout: a title for each episode, and below it the lanes. A click replays an episode, and
+//! a drag shows any instant. While a lesson asks for an instant, the timeline shows only the offered time, unfolded.
+//!
+//! The lanes lie on the slider of [`crate::views::timeline`], which keeps its keys and its spoken value.
+
+use std::cell::Cell;
+use std::rc::Rc;
+
+use leptos::html::Canvas;
+use leptos::prelude::*;
+use raft_core::Instant;
+use wasm_bindgen::JsCast;
+use web_sys::{HtmlCanvasElement, HtmlElement, PointerEvent, WheelEvent};
+
+use super::lanes::{self, GUTTER_PX};
+use crate::control::app::{App, app};
+use crate::control::browser;
+use crate::control::language::translated;
+use crate::control::learn::learning::learning;
+use crate::state::stage::folded_axis::{FoldedAxis, Span};
+use crate::views::widgets::{self, Item, act, clock, flag, item, list};
+
+/// The number of episodes that a person can scroll back to.
+const EPISODES_SHOWN: usize = 60;
+/// The room for a title, in pixels: for each letter, and between two titles.
+const LETTER_PX: f64 = 8.6;
+const TITLE_GAP_PX: f64 = 20.0;
+/// The room for the word "now" after the end of the axis, in pixels.
+const NOW_PX: f64 = 64.0;
+/// The same for a time in seconds.
+const CLOCK_PX: f64 = 80.0;
+/// A pointer that moves further than this drags, in pixels.
+const DRAG_PX: f64 = 5.0;
+
+/// The titles and the lanes.
+#[component]
+pub(crate) fn Episodes() -> impl IntoView {
+    let canvas = NodeRef::<Canvas>::new();
+    let offered_time = Memo::new(|_| {
+        learning().lesson.track();
+        app().signals.story.track();
+        offered(&app())
+    });
+    let titles = list(Box::new(move || {
+        let app = app();
+        app.signals.story.track();
+        offered_time.track();
+        let (axis, story) = (axis(&app), app.shown_story());
+        let placed = axis.starts().filter_map(|(number, x)| {
+            let episode = story.episodes().iter().find(|it| it.number == number)?;
+            Some(title(number, episode.title.clone(), x))
+        });
+        placed.collect()
+    }));
+    let (width, followed) = (Cell::new(0), Cell::new((0.0, 0)));
+    app().on_frame(move || {
+        if let Some((canvas, body)) = canvas.get_untracked().zip(body()).filter(|_| app().is_simple()) {
+            draw(&canvas, &body, &width, &followed);
+        }
+    });
+    if let Some(body) = body() {
+        browser::on(&body, "scroll", || app().touch());
+    }
+    // Where the pointer went down, and whether it has dragged since.
+    let pressed = Rc::new(Cell::new(None::<(f64, bool)>));
+    let (on_move, on_up, on_cancel) = (pressed.clone(), pressed.clone(), pressed.clone());
+    view! {
+        <div class="episodes">
+            <div class="episode-titles" role="group" aria-label="Episodes">
+                <p hidden=flag(move |_| offered_time.read().is_none())>"The instants to choose from"</p>{titles}
+            </div>
+            <canvas node_ref=canvas aria-hidden="true"
+                on:pointerdown=widgets::on(move |event: PointerEvent| {
+                    if event.button() == 0 {
+                        let _ = canvas.get_untracked().map(|canvas| canvas.set_pointer_capture(event.pointer_id()));
+                        pressed.set(Some((pointer_x(&event), false)));
+                    }
+                })
+                on:pointermove=widgets::on(move |event: PointerEvent| {
+                    let x = pointer_x(&event);
+                    if let Some((from, drags)) = on_move.get() && (drags || (x - from).abs() > DRAG_PX) {
+                        on_move.set(Some((from, true)));
+                        look_at(x);
+                    }
+                })
+                on:pointerup=widgets::on(move |event: PointerEvent| {
+                    if let Some((_, false)) = on_up.take() {
+                        click(pointer_x(&event));
+                    }
+                })
+                on:pointercancel=widgets::on(move |_: PointerEvent| on_cancel.set(None))
+                on:wheel=widgets::on(scroll_sideways)></canvas>
+        </div>
+    }
+}
+
+/// Returns the element that scrolls.
+fn body() -> Option<HtmlElement> {
+    browser::find(".timeline-body")
+}
+
+/// Returns the first and the last instant that a lesson offers as answers, if it asks for one in the shown run.
+fn offered(app: &App) -> Option<(Instant, Instant)> {
+    let between = (learning().lesson).with_untracked(|view| view.as_ref()?.question.as_ref()?.between);
+    between.filter(|_| app.shows_run_of(|_| true))
+}
+
+fn axis(app: &App) -> FoldedAxis {
+    if let Some((first, last)) = offered(app) {
+        // A message that is in flight at the first instant has left before it.
+        let from = Instant(first.0.saturating_sub(last.since(first).0 / 8));
+        let seen = body().map_or(0.0, |body| f64::from(body.client_width()));
+        return FoldedAxis::even(from, last, GUTTER_PX, (seen - GUTTER_PX - CLOCK_PX).max(1.0));
+    }
+    let (story, now) = (app.shown_story(), app.story_end());
+    let all = story.episodes();
+    let spans = all[all.len().saturating_sub(EPISODES_SHOWN)..]
+        .iter()
+        .map(|episode| Span {
+            number: episode.number,
+            from: episode.began,
+            busy_from: app.shown_lanes().first_message(episode.began).unwrap_or(now),
+            until: episode.ended.unwrap_or(now),
+            title_px: translated(&episode.title).chars().count() as f64 * LETTER_PX + TITLE_GAP_PX,
+        });
+    FoldedAxis::new(spans, now, GUTTER_PX + TITLE_GAP_PX)
+}
+
+fn title(number: u32, title: String, x: f64) -> Item {
+    let left = format!("{}px", x as i32);
+    item(format!("{number} {left} {title}"), move || {
+        view! { <button style:left=left title="Replay in slow motion" on:click=act(move || replay(number))>{title}</button> }
+    })
+}
+
+/// Returns the place of the pointer on the axis, in pixels.
+fn pointer_x(event: &PointerEvent) -> f64 {
+    f64::from(event.offset_x() + body().map_or(0, |body| body.scroll_left()))
+}
+
+fn click(x: f64) {
+    let axis = axis(&app());
+    match axis.at(x).and_then(|(stretch, _)| stretch.episode) {
+        Some(number) if x <= axis.end() && offered(&app()).is_none() => replay(number),
+        _ => look_at(x),
+    }
+}
+
+fn replay(episode: u32) {
+    app().end_preview();
+    app().replay(episode);
+}
+
+/// Shows the instant at a pixel, or beyond the axis the end of the story.
+fn look_at(x: f64) {
+    let app = app();
+    let axis = axis(&app);
+    app.end_preview();
+    match axis.at(x).filter(|_| x < axis.end() || offered(&app).is_some()) {
+        Some((_, at)) => app.look_at_run(app.shown_run(), at),
+        None => app.show_end(),
+    }
+}
+
+fn scroll_sideways(event: WheelEvent) {
+    let can_scroll = |body: &HtmlElement| body.scroll_width() > body.client_width() && !event.ctrl_key();
+    if let Some(body) = body()
+        .filter(can_scroll)
+        .filter(|_| event.delta_y().abs() > event.delta_x().abs())
+    {
+        event.prevent_default();
+        // Some browsers count lines, most count pixels.
+        let unit = if event.delta_mode() == WheelEvent::DOM_DELTA_LINE {
+            20.0
+        } else {
+            1.0
+        };
+        body.set_scroll_left(body.scroll_left() + (event.delta_y() * unit) as i32);
+    }
+}
+
+/// Draws the lanes. Scrolls when the shown instant moves out of sight, but not while a person looks at earlier episodes.
+fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, followed: &Cell<(f64, i32)>) {
+    let app = app();
+    let axis = axis(&app);
+    let end = axis.end().max(axis.title_end() - NOW_PX);
+    let needed = (end + NOW_PX) as i32;
+    if width.replace(needed) != needed {
+        let _ = body.style().set_property("--axis-px", &format!("{needed}px"));
+    }
+    let x = if app.shows_past() { axis.x(app.shown_at()) } else { end };
+    let state = (x, body.client_width());
+    if followed.replace(state) != state {
+        let (left, seen) = (f64::from(body.scroll_left()), f64::from(body.client_width()));
+        let wanted = left.max(x + NOW_PX - seen).min(x - GUTTER_PX - TITLE_GAP_PX);
+        body.set_scroll_left(wanted.ceil() as i32);
+    }
+    hide_cut_titles(body);
+    let last = match offered(&app) {
+        Some((_, last)) => (last, clock(last)),
+        None if app.other_story().is_some() => (app.story_end(), "the end".to_owned()),
+        None => (app.story_end(), "now".to_owned()),
+    };
+    lanes::paint(canvas, &app, &axis, f64::from(body.scroll_left()), last);
+}
+
+/// Marks the titles that an edge of the timeline would cut.
+fn hide_cut_titles(body: &HtmlElement) {
+    let (left, right) = (body.scroll_left(), body.scroll_left() + body.client_width());
+    let mut next = browser::find(".episode-titles button");
+    while let Some(title) = next {
+        let is_cut = title.offset_left() < left || title.offset_left() + title.offset_width() > right;
+        let _ = title.class_list().toggle_with_force("cut", is_cut);
+        next = title.next_element_sibling().map(JsCast::unchecked_into);
+    }
+}

@@ -1,0 +1,77 @@
+//! The state of the cluster in words, in the top line.
+
+use leptos::prelude::*;
+use story::headline;
+use story::recovery::data_loss;
+
+use crate::control::app::{App, app};
+use crate::state::questions::of_headline;
+use crate::views::widgets::text;
+
+/// From this delay on, the page says that the network is slow. In milliseconds.
+const SLOW_DELAY_MS: f64 = 50.0;
+
+/// What the top line says.
+#[derive(Default, PartialEq)]
+struct Said {
+    state: String,
+    detail: String,
+    /// Whether the detail describes the network. Such a detail stays where space is short.
+    is_about_network: bool,
+    question: String,
+}
+
+/// The headline and its detail.
+#[component]
+pub(crate) fn Headline() -> impl IntoView {
+    let now = Memo::new(|_| {
+        let app = app();
+        app.signals.version.track();
+        said(&app)
+    });
+    let part = move |part: fn(&Said) -> &str| text(move |_| part(&now.read()).to_owned());
+    view! {
+        <p class="headline" data-why=part(|it| &it.question)>
+            <b>{part(|it| &it.state)}</b>" "<span class=part(|it| if it.is_about_network { "network" } else { "" })>{part(|it| &it.detail)}</span>
+        </p>
+    }
+}
+
+/// Reports whether the page says what it is, because a person has done nothing and the cluster needs no help.
+pub(super) fn is_first_screen(app: &App) -> bool {
+    let cluster = app.shown();
+    let is_whole = || cluster.members_only().all(|node| node.runs()) && data_loss(&cluster).is_none();
+    !app.has_person_acted() && !app.shows_past() && is_whole()
+}
+
+fn said(app: &App) -> Said {
+    if !app.is_simple() {
+        return Said::default();
+    }
+    let (cluster, network) = (app.shown(), bad_network(app));
+    let headline = headline(&cluster);
+    let (state, detail) = match (is_first_screen(app), cluster.are_processes()) {
+        (true, true) => ("A Raft cluster of real servers".to_owned(), String::new()),
+        (true, false) => ("A real Raft cluster in this tab".to_owned(), String::new()),
+        (false, _) => (headline.to_string(), headline.detail()),
+    };
+    Said {
+        state,
+        is_about_network: network.is_some(),
+        detail: network.unwrap_or(detail),
+        question: of_headline(&headline),
+    }
+}
+
+/// Describes the network of the present, if the settings make it slow or lossy.
+fn bad_network(app: &App) -> Option<String> {
+    let settings = app.signals.settings.get();
+    let (delay, loss) = (settings.delay_ms.round() as u64, settings.loss_percent.ceil() as u64);
+    match (settings.delay_ms >= SLOW_DELAY_MS, loss > 0) {
+        _ if app.shows_past() => None,
+        (true, true) => Some(format!("Messages take {delay} ms, and {loss} % get lost.")),
+        (true, false) => Some(format!("Messages take {delay} ms.")),
+        (false, true) => Some(format!("{loss} % of all messages get lost.")),
+        (false, false) => None,
+    }
+}

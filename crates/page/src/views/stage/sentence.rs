@@ -1,0 +1,146 @@
+//! The one sentence below the ring.
+
+use std::cell::RefCell;
+
+use leptos::prelude::*;
+use raft_core::NodeId;
+use story::Place;
+
+use super::headline::is_first_screen;
+use crate::control::app::{App, app};
+use crate::control::language::translated;
+use crate::control::learn::learning::learning;
+use crate::state::questions;
+use crate::views::glossary;
+use crate::views::widgets::flag;
+
+/// The keys in the glossary of the words that a first visitor does not know.
+const NEW_WORDS: [&str; 11] = [
+    "heartbeat",
+    "timer",
+    "pre-vote",
+    "term",
+    "majority",
+    "log",
+    "entry",
+    "committed",
+    "snapshot",
+    "learner",
+    "repeat",
+];
+
+thread_local! {
+    /// For each of these words, the first place at which it was shown.
+    static FIRST_SHOWN: RefCell<[Option<Place>; NEW_WORDS.len()]> = RefCell::default();
+}
+
+/// What the sentence says.
+#[derive(Clone, Default, PartialEq)]
+struct Said {
+    text: String,
+    lit: Option<NodeId>,
+    place: Option<Place>,
+    question: Option<String>,
+}
+
+/// The sentence. Screen readers get it from the list *What happens*.
+#[component]
+pub(crate) fn StageSentence() -> impl IntoView {
+    let now = Memo::new(|_| {
+        let app = app();
+        app.signals.version.track();
+        said(&app)
+    });
+    view! { <div class="sentence" data-prompt=flag(|app| prompt(app).is_some())>{move || marked(now.get())}</div> }
+}
+
+fn said(app: &App) -> Said {
+    let plain = |text: String| Said {
+        text,
+        ..Said::default()
+    };
+    if !app.shows_story() {
+        return Said::default();
+    }
+    if is_first_screen(app) {
+        return plain(match app.shown().members_only().count() {
+            1 => "One computer keeps a queue. Try to break it.".to_owned(),
+            3 => "Three computers keep one queue. Try to break it.".to_owned(),
+            5 => "Five computers keep one queue. Try to break it.".to_owned(),
+            count => format!("{count} computers keep one queue. Try to break it."),
+        });
+    }
+    if let Some(prompt) = prompt(app) {
+        return plain(prompt.to_owned());
+    }
+    let Some(place) = app.shown_place() else {
+        // The run of a lesson can be calm up to its step.
+        let has_arrived = app.other_story().is_some_and(|other| other.run == app.shown_run());
+        let is_before = app.shows_past() && (has_arrived || !app.shown_story().episodes().is_empty());
+        return plain(
+            if is_before {
+                "Nothing has happened yet in this run."
+            } else {
+                ""
+            }
+            .to_owned(),
+        );
+    };
+    let story = app.shown_story();
+    match story.sentence(place) {
+        Some(sentence) => Said {
+            text: sentence.claim.to_string(),
+            lit: app.lit_node(),
+            place: Some(place),
+            question: questions::of_sentence(sentence),
+        },
+        None => plain(
+            story
+                .episode(place.episode)
+                .map(|it| it.heading.clone())
+                .unwrap_or_default(),
+        ),
+    }
+}
+
+/// Returns what stands in place of a sentence while the story of a lesson waits for an answer.
+fn prompt(app: &App) -> Option<&'static str> {
+    let seeks_instant =
+        (learning().lesson).with_untracked(|view| Some(view.as_ref()?.open_question()?.between.is_some()));
+    let seeks_instant = seeks_instant.filter(|_| app.shows_other_end() && app.shows_run_of(|_| true))?;
+    Some(if seeks_instant {
+        "Move along the timeline, and watch the nodes and their logs."
+    } else {
+        "Time stands still. What do you predict?"
+    })
+}
+
+/// Shows a sentence with the name of its node lit, and its new words dotted.
+fn marked(
+    Said {
+        text,
+        lit,
+        place,
+        question,
+    }: Said,
+) -> AnyView {
+    let text = translated(&text);
+    let name = lit.map(|id| translated(&id.to_string())).unwrap_or_default();
+    // "Node 1" is also the beginning of "Node 12".
+    let is_whole = |start: &usize| !text[start + name.len()..].starts_with(|sign: char| sign.is_ascii_digit());
+    let start = text.match_indices(&name).map(|(start, _)| start).find(is_whole);
+    let (start, end) = start.map_or((0, 0), |start| (start, start + name.len()));
+    let words = |part: &str| glossary::explained_if(part, Box::new(move |key| is_new(key, place)));
+    let is_unnamed = start == end;
+    view! {
+        <p data-own-text="" data-why=question>{words(&text[..start])}<mark hidden=is_unnamed>{text[start..end].to_owned()}</mark>{words(&text[end..])}</p>
+    }
+    .into_any()
+}
+
+fn is_new(key: &str, place: Option<Place>) -> bool {
+    let (Some(position), Some(place)) = (NEW_WORDS.iter().position(|word| *word == key), place) else {
+        return false;
+    };
+    FIRST_SHOWN.with_borrow_mut(|first| *first[position].get_or_insert(place) >= place)
+}

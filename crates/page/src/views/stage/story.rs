@@ -1,0 +1,130 @@
+//! The list *What happens*: the sentences of the shown run, under the headings of their episodes.
+
+use std::cell::Cell;
+
+use leptos::html::Div;
+use leptos::prelude::*;
+use raft_core::Instant;
+use story::{Episode, Place, Sentence};
+
+use super::last_visit::LastVisit;
+use crate::control::app::{App, app};
+use crate::control::browser;
+use crate::views::canvas;
+use crate::views::widgets::{Item, act, flag, item, list, text};
+
+/// The number of episodes of the live run that a person can scroll back to.
+const EPISODES_SHOWN: usize = 20;
+
+thread_local! {
+    /// Where the page has scrolled the list last, in pixels.
+    static SCROLLED_TO: Cell<i32> = const { Cell::new(0) };
+}
+
+/// The whole panel.
+#[component]
+pub(crate) fn StoryPanel() -> impl IntoView {
+    let log = NodeRef::<Div>::new();
+    log.on_load(|log| canvas::watch_size(&log));
+    follow_newest(log);
+    let episodes = list(Box::new(|| {
+        let app = app();
+        app.signals.story.track();
+        let story = app.shown_story();
+        let all = story.episodes();
+        let first_own = app.other_story().map_or(u32::MAX, |other| other.first_own);
+        let live_count = all.partition_point(|episode| episode.number < first_own);
+        all[live_count.saturating_sub(EPISODES_SHOWN)..]
+            .iter()
+            .map(episode)
+            .collect()
+    }));
+    view! {
+        <section class="story" aria-label="Story" tabindex="-1">
+            <LastVisit />
+            <h3>"What happens"</h3>
+            <div class="story-log" role="log" aria-label="What happens" node_ref=log>{episodes}</div>
+        </section>
+    }
+}
+
+/// Scrolls to the shown sentence whenever that is another one, unless a person has scrolled away from the last one.
+fn follow_newest(log: NodeRef<Div>) {
+    let seen = Cell::new((None::<Place>, 0));
+    app().on_frame(move || {
+        let app = app();
+        let Some(log) = log.get_untracked().filter(|_| app.is_simple()) else {
+            return;
+        };
+        let state = (app.shown_place(), log.client_height());
+        let before = seen.replace(state);
+        if before == state {
+            return;
+        }
+        let is_same_episode = before.0.map(|it| it.episode) == state.0.map(|it| it.episode);
+        let is_away = log.scroll_top() < SCROLLED_TO.get().min(log.scroll_height() - log.client_height()) - 1;
+        if !(is_away && is_same_episode) || app.shows_past() {
+            // By then, the new elements exist.
+            browser::next_frame(move || {
+                if let Some(last) = browser::find(".episode li.shown").or_else(|| browser::find(".episode.current")) {
+                    log.set_scroll_top(last.offset_top() + last.offset_height() - log.client_height());
+                    SCROLLED_TO.set(log.scroll_top());
+                }
+            });
+        }
+    });
+}
+
+fn is_current(app: &App, episode: u32) -> bool {
+    app.shown_place().is_some_and(|place| place.episode == episode)
+}
+
+fn episode(episode: &Episode) -> Item {
+    let (number, began, heading) = (episode.number, episode.began, episode.heading.clone());
+    item(format!("{number} {} {heading}", began.0), move || {
+        let sentences = list(Box::new(move || {
+            let app = app();
+            app.signals.story.track();
+            let story = app.shown_story();
+            let all = story.episode(number).into_iter().flat_map(|episode| &episode.sentences);
+            let place = |told| Place { episode: number, told };
+            (1..)
+                .zip(all)
+                .map(|(told, it)| sentence(place(told), began, it))
+                .collect()
+        }));
+        let class = text(move |app| {
+            if is_current(app, number) {
+                "episode current"
+            } else {
+                "episode"
+            }
+            .to_owned()
+        });
+        view! { <div class=class><h4>{heading}</h4><ol>{sentences}</ol></div> }
+    })
+}
+
+fn sentence(place: Place, began: Instant, told: &Sentence) -> Item {
+    let (at, words) = (told.at.max(began), told.claim.to_string());
+    item(format!("{} {} {words}", place.told, at.0), move || {
+        let class = text(move |app| {
+            match app.shown_place() {
+                Some(shown) if shown == place => "shown",
+                Some(shown) if shown < place => "coming",
+                _ => "",
+            }
+            .to_owned()
+        });
+        // In the present, a sentence appears when the one before it has been read.
+        let is_unread = flag(move |app| !app.is_looking_back() && app.shown_place().is_some_and(|shown| shown < place));
+        view! {
+            <li class=class hidden=is_unread>
+                <button title="Show this instant" on:click=act(move || app().go_to_sentence(place, at))
+                    tabindex=text(move |app| if is_current(app, place.episode) { "0" } else { "-1" }.to_owned())>
+                    <span>{words}</span>
+                </button>
+            </li>
+        }
+    })
+}

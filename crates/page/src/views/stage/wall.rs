@@ -1,0 +1,159 @@
+//! The button *Cut*, and the wall between the sides of a cut.
+
+use std::cell::Cell;
+use std::f64::consts::PI;
+
+use js_sys::Math;
+use leptos::prelude::*;
+use story::Suggestion;
+use story::cluster::Side;
+use story::diagnosis::strength;
+use web_sys::MouseEvent;
+
+use crate::control::app::{App, app};
+use crate::views::ring_geometry::{ASPECT, RADIUS, around};
+use crate::views::wall_geometry::{Group, groups, open_side, walled_groups};
+use crate::views::widgets::{self, Item, flag, item, list, text};
+use crate::views::{links, queue_box};
+
+/// How far from the middle a wall ends, as a part of the stage's width.
+const OUTSIDE: f64 = 0.58;
+/// How far the size of a side stands from the wall, likewise.
+const LABEL_GAP: f64 = 0.1;
+
+thread_local! {
+    /// Whether a cut waits for the queue and the session.
+    static IS_PREPARING: Cell<bool> = const { Cell::new(false) };
+}
+
+/// The button that cuts the network, or repairs it.
+#[component]
+pub(crate) fn CutButton() -> impl IntoView {
+    let has_cuts = |app: &App| app.shown().nodes().any(|node| !node.cut.is_empty());
+    let press = widgets::on(move |event: MouseEvent| {
+        // The second half of a double click would undo the first.
+        if event.detail() > 1 {
+            return;
+        }
+        let showed_cuts = has_cuts(&app());
+        app().leave_replay();
+        match (showed_cuts, has_cuts(&app())) {
+            (true, true) => links::repair_all(),
+            (false, false) if !IS_PREPARING.replace(true) => queue_box::prepare_push(cut),
+            _ => {}
+        }
+    });
+    let class = text(|app| {
+        let is_next = app.is_simple() && app.stage_suggestion() == Some(Suggestion::RepairAll);
+        if is_next { "cut-button next" } else { "cut-button" }.to_owned()
+    });
+    let either = move |to_cut: &'static str, to_repair: &'static str| {
+        text(move |app| if has_cuts(app) { to_repair } else { to_cut }.to_owned())
+    };
+    let is_useless = flag(|app| {
+        app.signals.needs.track();
+        !app.shows_you() || app.shown().configuration().voters().count() < 2
+    });
+    view! {
+        <button class=class data-do=either("cut", "repair") hidden=is_useless on:click=press
+            title=either("Cut the leader and a minority off from the other nodes", "Repair all links")>{either("Cut", "Repair")}</button>
+    }
+}
+
+fn cut() {
+    IS_PREPARING.set(false);
+    links::cut_in_halves();
+    app().wait_at_cut();
+}
+
+/// The walls, and the size of each side.
+#[component]
+pub(crate) fn Walls() -> impl IntoView {
+    let shown = Memo::new(|_| {
+        let app = app();
+        app.signals.changes.track();
+        app.signals.needs.track();
+        let cluster = app.shown();
+        let mut sides = if app.shows_story() { cluster.sides() } else { Vec::new() };
+        // A node that has crashed makes no majority.
+        sides
+            .iter_mut()
+            .for_each(|side| side.voters = strength(&cluster, &side.nodes));
+        (sides, cluster.nodes().count())
+    });
+    let outlines = move |is_closed: bool| {
+        text(move |_| {
+            let (sides, count) = &*shown.read();
+            let walled = walled_groups(sides, *count).into_iter();
+            walled.map(|group| outline(group, is_closed)).collect()
+        })
+    };
+    let labels = list(Box::new(move || {
+        let (sides, count) = &*shown.read();
+        (0..sides.len())
+            .filter_map(|position| label(sides, position, *count))
+            .collect()
+    }));
+    view! {
+        <div class="walls" hidden=flag(move |_| shown.read().0.is_empty())>
+            <svg viewBox=format!("-0.1 -0.1 1.2 {}", ASPECT + 0.2) aria-hidden="true">
+                <path class="ground" d=outlines(true) /><path class="wall" d=outlines(false) />
+            </svg>
+            {labels}
+        </div>
+    }
+}
+
+/// Returns the wall around a group as a path of SVG; with `is_closed`, the ground behind the wall.
+fn outline(group: Group, is_closed: bool) -> String {
+    let (middle, half) = group.angles();
+    let at = |angle: f64, radius: f64| {
+        let (x, y) = around(angle, radius, group.count);
+        format!("{x:.3} {y:.3}")
+    };
+    let bend = (group.depth() / Math::cos(half)).clamp(0.1, RADIUS);
+    let (from, to) = (middle - half, middle + half);
+    let inside = [at(from, bend), at(middle, group.depth()), at(to, bend)];
+    let wall = format!(
+        "M{}Q{} {}Q{} {}",
+        at(from, OUTSIDE),
+        inside[0],
+        inside[1],
+        inside[2],
+        at(to, OUTSIDE)
+    );
+    if is_closed {
+        format!(
+            "{wall}A{OUTSIDE} {OUTSIDE} 0 {} 0 {}Z",
+            u8::from(half > PI / 2.0),
+            at(from, OUTSIDE)
+        )
+    } else {
+        wall
+    }
+}
+
+fn label(sides: &[Side], position: usize, count: usize) -> Option<Item> {
+    let voters = sides[position].voters;
+    let longest = |side: &Side| groups(side, count).max_by_key(|group| group.length);
+    let own = longest(&sides[position])?;
+    let (x, y) = match sides.len() {
+        2 if open_side(sides) == Some(position) => {
+            let other = longest(&sides[1 - position])?;
+            around(other.angles().0, other.depth() - LABEL_GAP, count)
+        }
+        _ if own.length == 1 => around(own.angles().0, own.depth(), count),
+        _ => around(own.angles().0, own.depth() + LABEL_GAP, count),
+    };
+    let (left, top) = (format!("{:.1}%", x * 100.0), format!("{:.1}%", y * 100.0 / ASPECT));
+    let size = format!("{} of {}", voters.count, voters.all);
+    let (class, verdict) = if voters.is_enough() {
+        ("side-size", "a majority")
+    } else {
+        ("side-size few", "too few")
+    };
+    let verdict = if own.length == 1 { "" } else { verdict };
+    Some(item(format!("{left} {top} {size} {class}"), move || {
+        view! { <p class=class style:left=left style:top=top><b>{size}</b>" "<span>{verdict}</span></p> }
+    }))
+}

@@ -1,0 +1,259 @@
+//! *You*: the client of a person, outside the ring, with its messages. At a cut, a tap, a key or a drag changes its side.
+
+use std::cell::Cell;
+use std::f64::consts::TAU;
+
+use js_sys::Math;
+use leptos::prelude::*;
+use raft_core::NodeId;
+use web_sys::{KeyboardEvent, PointerEvent};
+
+use crate::control::app::{App, app};
+use crate::control::browser;
+use crate::state::stage::client_trail::Talk;
+use crate::views::free_room::Room;
+use crate::views::ring_geometry::{ASPECT, LARGE_MAX, angle_of, around, centre_of, node_radius};
+use crate::views::wall_geometry::walled_groups;
+use crate::views::widgets::{self, act, flag, item, list, text};
+
+/// How far *You* stand to the side of their node, in radians: usually, and at the top of a ring with few nodes.
+const ASIDE: (f64, f64) = (0.45, 0.62);
+/// How far *You* stand from the middle of the ring, as parts of the stage's width: upwards, and to the side at least and at most.
+const HEIGHT: f64 = 0.44;
+const WIDTH: (f64, f64) = (0.43, 0.62);
+/// The room that *You* need beside their centre, in pixels.
+const MARGIN_PX: f64 = 44.0;
+/// The least width and height of the button, in pixels.
+const BUTTON_PX_MIN: i32 = 38;
+/// A press that moves less than this is a click, in pixels.
+const CLICK_PX: f64 = 10.0;
+
+/// A place, as parts of the stage's width.
+type Point = (f64, f64);
+
+/// What the ring shows of the client.
+#[derive(Clone, Default, PartialEq)]
+struct Look {
+    name: String,
+    is_at_cut: bool,
+    place: Point,
+    /// Where its line meets the node.
+    end: Point,
+    talk: Talk,
+}
+
+thread_local! {
+    /// Where the pointer went down on *You*, in pixels, and whether it has dragged since.
+    static PRESS: Cell<Option<(Point, bool)>> = const { Cell::new(None) };
+    /// Whether the last press was a drag. The click that follows must then be ignored.
+    static HAS_DRAGGED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// The button, its line and its messages.
+#[component]
+pub(crate) fn You() -> impl IntoView {
+    let (place, dragged) = (RwSignal::new(None::<Point>), RwSignal::new(None::<Point>));
+    let find_place = move || {
+        let free = free_place(&app());
+        if free != place.get_untracked() {
+            place.set(free);
+        }
+    };
+    app().on_frame(move || {
+        if app().shows_you() {
+            // The labels of a frame are in the document only after it.
+            browser::next_frame(find_place);
+        }
+    });
+    let now = Memo::new(move |_| {
+        let app = app();
+        app.signals.version.track();
+        app.signals.needs.track();
+        let place = dragged.get().or(place.get());
+        place.filter(|_| app.shows_you()).map(|place| look(&app, place))
+    });
+    let part = move |part: fn(&Look) -> String| text(move |_| now.read().as_ref().map(part).unwrap_or_default());
+    let message = list(Box::new(move || {
+        let now = now.read();
+        let said = now
+            .iter()
+            .filter_map(|look| Some((look.talk.message.clone()?, look.talk.tries)));
+        said.map(|((words, is_request), tries)| {
+            let class = if is_request { "you-says request" } else { "you-says" };
+            item(
+                format!("{tries} {words}"),
+                move || view! { <span class=class>{words}</span> },
+            )
+        })
+        .collect()
+    }));
+    let click = act(|| {
+        if !HAS_DRAGGED.take() && !app().change_sides() {
+            browser::focus("[data-do=push]");
+        }
+    });
+    let key = widgets::on(|event: KeyboardEvent| {
+        if event.key().starts_with("Arrow") && app().change_sides() {
+            event.prevent_default();
+            event.stop_propagation();
+        }
+    });
+    let release = move |is_dropped: bool| {
+        widgets::on(move |_: PointerEvent| {
+            HAS_DRAGGED.set(is_dropped && PRESS.get().is_some_and(|(_, drags)| drags));
+            PRESS.set(None);
+            if let Some(place) = dragged.get_untracked() {
+                dragged.set(None);
+                if is_dropped {
+                    drop_at(place);
+                }
+            }
+        })
+    };
+    view! {
+        <div class=text(move |_| if dragged.read().is_some() { "client dragged" } else { "client" }.to_owned())
+            hidden=flag(move |_| now.read().is_none())
+            style:--x=part(|it| format!("{:.3}", it.place.0)) style:--y=part(|it| format!("{:.3}", it.place.1))
+            style:--end-x=part(|it| format!("{:.3}", it.end.0)) style:--end-y=part(|it| format!("{:.3}", it.end.1))>
+            <svg viewBox=format!("0 0 1 {ASPECT}") aria-hidden="true">
+                <path d=part(|it| format!("M{:.3} {:.3}L{:.3} {:.3}", it.place.0, it.place.1, it.end.0, it.end.1)) />
+            </svg>
+            <div aria-hidden="true">{message}</div>
+            <button class=part(|it| if it.is_at_cut { "you at-cut" } else { "you" }.to_owned()) data-do="you" data-word="client"
+                aria-label=part(|it| it.name.clone()) title=part(|it| it.name.clone())
+                on:click=click on:keydown=key on:pointerdown=widgets::on(press)
+                on:pointermove=widgets::on(move |event: PointerEvent| drag(&event, dragged))
+                on:pointerup=release(true) on:pointercancel=release(false)>"You"</button>
+            <span class="you-state">{part(|it| match it.talk.tries {
+                0 => String::new(),
+                1 => "waiting".to_owned(),
+                tries => format!("{tries} tries"),
+            })}</span>
+        </div>
+    }
+}
+
+fn look(app: &App, place: Point) -> Look {
+    let (beside, talk) = (app.your_node(), app.your_talk());
+    let cluster = app.shown();
+    let (count, is_at_cut) = (cluster.nodes().count(), !cluster.sides().is_empty());
+    let (x, y) = centre_of(talk.node.unwrap_or(beside), count);
+    let edge = 1.3 * node_radius(count) / Math::hypot(place.0 - x, place.1 - y).max(0.01);
+    Look {
+        name: if is_at_cut {
+            format!("You, on the side of {beside}. Press to change sides.")
+        } else {
+            format!("You, the client. You talk to {beside}.")
+        },
+        is_at_cut,
+        place,
+        end: (x + (place.0 - x) * edge, y + (place.1 - y) * edge),
+        talk,
+    }
+}
+
+/// Returns the place of *You*, if the ring is shown: beside their node, on its side of each wall, and clear of nodes and labels.
+fn free_place(app: &App) -> Option<Point> {
+    let width = |selector| Some(f64::from(browser::find(selector)?.client_width())).filter(|width| *width > 0.0);
+    let stage_px = width(".ring-stage")?;
+    let (beside, cluster, space_px) = (app.your_node(), app.shown(), width(".ring-space")?);
+    let count = cluster.nodes().count();
+    let wanted = place_beside(
+        beside,
+        &cluster.side_of(beside),
+        count,
+        (space_px / 2.0 - MARGIN_PX) / stage_px,
+    );
+    // The button has no size while it is hidden.
+    let you = browser::find("[data-do=you]")?;
+    let half = |px: i32| f64::from(px.max(BUTTON_PX_MIN)) / 2.0;
+    let half = (half(you.offset_width()), half(you.offset_height()));
+    let (walls, in_parts) = (walled_groups(&cluster.sides(), count), |(x, y): Point| {
+        (x / stage_px, y / stage_px)
+    });
+    let is_allowed = |(x, y): Point| {
+        let is_in_sight = (x - stage_px / 2.0).abs() + half.0 < space_px / 2.0 && y > 0.0 && y < stage_px * ASPECT;
+        is_in_sight && (walls.iter()).all(|wall| wall.has_outside(in_parts((x, y))) == wall.has_outside(wanted))
+    };
+    let mut room = Room::around(".node, .node-term, .node-caption, .side-size");
+    let free = room.take(
+        (wanted.0 * stage_px, wanted.1 * stage_px),
+        half,
+        stage_px / 3.0,
+        &is_allowed,
+    );
+    Some(free.map_or(wanted, in_parts))
+}
+
+/// Returns the place outside the ring beside a node. `room` is the distance from the middle up to which *You* are in sight. The words at a node are above or below it, so the place is towards the left or right.
+fn place_beside(id: NodeId, side: &[NodeId], count: usize, room: f64) -> Point {
+    let angle = angle_of(f64::from(id.0), count);
+    let is_open = |turn: f64| {
+        let steps = if turn > 0.0 { 1 } else { count - 1 };
+        side.contains(&NodeId(((usize::from(id.0) - 1 + steps) % count + 1) as u8))
+    };
+    let turn = if Math::sin(2.0 * angle) < -0.01 { 1.0 } else { -1.0 };
+    let is_upright = Math::cos(angle).abs() < 0.01;
+    let turn = if is_upright && !is_open(turn) && room >= WIDTH.1 {
+        -turn
+    } else {
+        turn
+    };
+    let (width, height) = (
+        room.clamp(WIDTH.0, WIDTH.1),
+        if count > LARGE_MAX { HEIGHT + 0.02 } else { HEIGHT },
+    );
+    if is_open(turn) {
+        let angle = angle
+            + turn
+                * if is_upright && count < LARGE_MAX {
+                    ASIDE.1
+                } else {
+                    ASIDE.0
+                };
+        return (around(angle, width, count).0, around(angle, height, count).1);
+    }
+    // The wall leaves the ring halfway to the next node.
+    let angle = angle + turn * ASIDE.1.min(TAU / count as f64 / if is_upright { 3.0 } else { 4.0 });
+    let radius = (width / Math::cos(angle).abs()).min(height / Math::sin(angle).abs());
+    around(angle, radius.min(WIDTH.1), count)
+}
+
+fn press(event: PointerEvent) {
+    HAS_DRAGGED.set(false);
+    if event.button() == 0 && !app().shown().sides().is_empty() {
+        PRESS.set(Some((
+            (f64::from(event.client_x()), f64::from(event.client_y())),
+            false,
+        )));
+        let _ = browser::find(".you").map(|you| you.set_pointer_capture(event.pointer_id()));
+    }
+}
+
+fn drag(event: &PointerEvent, dragged: RwSignal<Option<Point>>) {
+    let (x, y) = (f64::from(event.client_x()), f64::from(event.client_y()));
+    if let Some((from, drags)) = PRESS.get()
+        && (drags || Math::hypot(x - from.0, y - from.1) > CLICK_PX)
+        && let Some(stage) = browser::find(".ring-stage").map(|stage| stage.get_bounding_client_rect())
+    {
+        PRESS.set(Some((from, true)));
+        dragged.set(Some((
+            (x - stage.left()) / stage.width(),
+            (y - stage.top()) / stage.width(),
+        )));
+    }
+}
+
+/// Puts the person on the side of the node that is nearest to a place.
+fn drop_at((x, y): Point) {
+    let app = app();
+    app.leave_replay();
+    let nodes = app.shown().members();
+    let away = |id: &NodeId| {
+        let centre = centre_of(*id, nodes.len());
+        Math::hypot(centre.0 - x, centre.1 - y)
+    };
+    if let Some(nearest) = nodes.iter().min_by(|one, other| away(one).total_cmp(&away(other))) {
+        app.stand_beside(*nearest);
+    }
+}
