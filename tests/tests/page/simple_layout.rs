@@ -322,8 +322,16 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
         page.find(".lesson .goal");
         walk.check("5 of 5");
         page.click("[data-do=pace] [value=on]");
+        // A sentence can come and go between two looks.
+        page.eval(
+            "const sentence = document.querySelector('.sentence');
+             window.told = '';
+             new MutationObserver(() => { told += sentence.textContent; }).observe(sentence, { childList: true, subtree: true, characterData: true });",
+        );
         page.click(".node.leader");
-        says(page, ".sentence", "has crashed");
+        eventually(20.0, "the sentence about the crash", || {
+            page.eval("return told").as_str()?.contains("has crashed").then_some(())
+        });
         assert_eq!(Walk::rectangles(page), walk.rectangles);
     });
 }
