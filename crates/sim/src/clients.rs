@@ -33,6 +33,8 @@ pub(crate) struct SimClient {
     call: Option<(CallId, Operation)>,
     /// The session and number of the present call's write, once it was sent.
     key: Option<(SessionId, Sequence)>,
+    /// The session of its last write.
+    pub(crate) session: Option<SessionId>,
     recent: VecDeque<(RequestId, Request)>,
 }
 
@@ -46,6 +48,7 @@ impl SimClient {
             waiting: VecDeque::new(),
             call: None,
             key: None,
+            session: None,
             recent: VecDeque::new(),
         }
     }
@@ -117,7 +120,7 @@ impl SimClient {
             }
             for (node, request, body) in self.client.take_requests() {
                 if let (Request::Write { session, sequence, .. }, Some((call, _))) = (&body, &self.call) {
-                    self.key = Some((*session, *sequence));
+                    (self.key, self.session) = (Some((*session, *sequence)), Some(*session));
                     history.sent(*call, (*session, *sequence));
                 }
                 if self.recent.len() == RECENT_MAX {
@@ -138,7 +141,7 @@ impl SimClient {
     /// Restarts the client after a rollback, with a new seed. It no longer waits for its operation.
     pub(crate) fn restart(&mut self, seed: u64) {
         self.client = Client::new(self.number, seed, self.members.clone());
-        (self.call, self.key) = (None, None);
+        (self.call, self.key, self.session) = (None, None, None);
         self.recent.clear();
     }
 
@@ -163,6 +166,7 @@ impl SimClient {
     pub(crate) fn take_over(&mut self, now: Instant, call: CallId, of: &OpenCall, open: Option<(NodeId, RequestId)>) {
         if self.client.take_over(now, of.operation.clone(), of.key, open).is_ok() {
             (self.call, self.key) = (Some((call, of.operation.clone())), of.key);
+            self.session = of.key.map(|(session, _)| session);
         }
     }
 

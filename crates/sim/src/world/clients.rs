@@ -2,7 +2,7 @@
 
 use cluster::client::number_of;
 use cluster::protocol::RequestId;
-use ftqueue::{Operation, QueueId};
+use ftqueue::{Operation, QueueId, Sequence, SessionId};
 use raft_core::{Duration, Instant, NodeId, Role};
 use rand::Rng;
 
@@ -37,11 +37,35 @@ impl World<'_> {
         let there = callers.position(|caller| caller.beside.is_some_and(|other| side.contains(&other)));
         let client = there.map(|position| position as u16).or(self.idlest_client());
         if let Some(client) = client.filter(|_| !side.is_empty()) {
+            let free = self.free_session(&side).filter(|_| side.len() < self.slots.len());
             let caller = &mut self.callers[usize::from(client)];
+            // A leader behind a cut can open no session, so the client continues one from before the branch.
+            if let Some((session, next)) = free.filter(|_| caller.is_idle() && caller.session.is_none()) {
+                caller.client.set_session(Some((session, next)));
+                caller.session = Some(session);
+            }
             caller.beside = Some(id);
             caller.confine(&side);
             self.submit(client, operation);
         }
+    }
+
+    /// Returns the latest session that no client of this world has, with the number of its next write.
+    ///
+    /// Only a leader on this side can tell that number. It must have applied its whole log, and a majority must confirm that
+    /// no later term has begun. Then no other write of the session can ever be committed.
+    fn free_session(&self, side: &[NodeId]) -> Option<(SessionId, Sequence)> {
+        let leader = self.leading_node().filter(|node| side.contains(&node.view().id))?;
+        let view = leader.view();
+        let is_latest =
+            self.nodes().all(|node| node.view().term <= view.term) && 2 * self.nodes().count() > self.slots.len();
+        let is_unused = |id: SessionId| self.callers.iter().all(|caller| caller.session != Some(id));
+        let free = (leader.queues().sessions()).filter(|it| it.key.is_none() && is_unused(it.id));
+        // A session without a write may be on its way to the client that has opened it.
+        let (_, id, last) = free
+            .filter_map(|it| Some((it.last_used, it.id, it.last_write?)))
+            .max_by_key(|it| it.0)?;
+        (is_latest && view.last_applied == view.last_index()).then_some((id, Sequence(last.0 + 1)))
     }
 
     /// Tells each client that stands on a side which members it reaches now.
