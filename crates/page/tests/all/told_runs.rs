@@ -129,18 +129,20 @@ fn the_cuts_of_one_gesture_share_an_episode_that_a_further_branch_keeps() {
     assert_eq!(headings(&checked_story(&mut tab).episodes), expected);
 }
 
+/// Cuts Node 1 off, or repairs its links.
+fn set_links(tab: &mut Tab, cut: bool) {
+    let settings = netem::LinkSettings {
+        cut,
+        ..netem::LinkSettings::PERFECT
+    };
+    for (from, to) in [(1, 2), (2, 1), (1, 3), (3, 1)].map(|(from, to)| (NodeId(from), NodeId(to))) {
+        tab.send(ToRecorder::Act(UserAction::SetLink { from, to, settings }));
+    }
+}
+
 #[test]
 fn a_call_in_a_branch_reaches_only_its_side_until_the_repair() {
     let mut tab = tab();
-    let set_links = |tab: &mut Tab, cut| {
-        let settings = netem::LinkSettings {
-            cut,
-            ..netem::LinkSettings::PERFECT
-        };
-        for (from, to) in [(1, 2), (2, 1), (1, 3), (3, 1)].map(|(from, to)| (NodeId(from), NodeId(to))) {
-            tab.send(ToRecorder::Act(UserAction::SetLink { from, to, settings }));
-        }
-    };
     look_at(&mut tab, FORK);
     set_links(&mut tab, true);
     let mut told = checked_story(&mut tab);
@@ -162,6 +164,23 @@ fn a_call_in_a_branch_reaches_only_its_side_until_the_repair() {
     look_at(&mut tab, told.until);
     set_links(&mut tab, false);
     assert!(text(&checked_story(&mut tab)).contains("19 and 7 are on three nodes."));
+}
+
+#[test]
+fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() {
+    let mut tab = tab();
+    look_at(&mut tab, FORK);
+    set_links(&mut tab, true);
+    let push = SimulatedFault::SubmitBeside(ONE, "push 1 7".parse().unwrap());
+    tab.send(ToRecorder::Act(UserAction::Simulate(push)));
+    let told = checked_story(&mut tab);
+    assert!(text(&told).contains("It cannot commit 7."));
+
+    look_at(&mut tab, told.until);
+    set_links(&mut tab, false);
+    let story = text(&checked_story(&mut tab));
+    assert!(story.contains("overwrites 7") && story.contains("You sent it again."));
+    assert!(story.trim_end().ends_with("7 is on three nodes."));
 }
 
 #[test]
