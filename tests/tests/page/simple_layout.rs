@@ -278,6 +278,15 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
             }
             walk.check(step);
         }
+        // An answer of the live cluster stands below its queue in a task, but not below the queue of the lesson's run.
+        page.find(".lesson .goal");
+        page.value_of("create_queue 7");
+        says(page, ".results", "7 is its label");
+        page.click("[data-do=lesson-back]");
+        says(page, ".lesson-head", "5 of 6");
+        eventually(10.0, "no answer of the live cluster", || {
+            (page.eval("return document.querySelectorAll('.res-line').length") == 0).then_some(())
+        });
 
         page.resize(1366, 650);
         page.go("?view=simple&learn=when-the-leader-fails");

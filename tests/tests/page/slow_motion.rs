@@ -484,6 +484,10 @@ fn quick_pushes_join_the_queue_in_the_order_of_the_clicks() {
         page.click(".queue-box [value='1']");
         page.type_into(".cmd input", "pop\u{e007}");
         assert!(story_of(page, "the first item").contains("You get 1000."));
+        page.click("[data-do=size]");
+        says(page, ".results", "8 items");
+        page.click("[data-do=new-queue]");
+        says(page, ".results", "queue 3 is new, and 8 is its label");
         assert_eq!(page.pop_all(1), [42, 7, 19, 5, 23, 88, 3, 61]);
     });
 }

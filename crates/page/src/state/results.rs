@@ -43,6 +43,34 @@ pub fn sort_by_duration(lines: &mut [Arc<ResultLine>]) {
     lines.sort_by(|one, other| took_ms(other).total_cmp(&took_ms(one)));
 }
 
+/// Finds the operation that has started or finished last. An earlier one can finish after a later one.
+#[derive(Default)]
+pub struct LatestNews {
+    /// The numbers of the operations that were in progress at the last call, in order.
+    waiting: Vec<u64>,
+    /// The highest number at the last call.
+    newest: Option<u64>,
+    latest: Option<u64>,
+}
+
+impl LatestNews {
+    /// Moves the line that has changed last to the end. `lines` are in the order of their numbers.
+    pub fn put_last(&mut self, lines: &mut [Arc<ResultLine>]) {
+        let has_finished =
+            |line: &ResultLine| line.outcome.is_some() && self.waiting.binary_search(&line.number).is_ok();
+        let changed = lines
+            .iter()
+            .rfind(|line| Some(line.number) > self.newest || has_finished(line));
+        self.latest = changed.map(|line| line.number).or(self.latest);
+        self.newest = lines.last().map(|line| line.number);
+        let waiting = lines.iter().filter(|line| line.outcome.is_none());
+        self.waiting = waiting.map(|line| line.number).collect();
+        if let Some(position) = lines.iter().position(|line| Some(line.number) == self.latest) {
+            lines[position..].rotate_left(1);
+        }
+    }
+}
+
 /// The result of an operation.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResultOutcome {
@@ -182,6 +210,23 @@ mod tests {
         assert_eq!(drawn(&mut results, false), Some((0..1).chain(960..1001).collect()));
         assert_eq!(drawn(&mut results, true), Some((0..1).chain(502..1001).collect()));
         assert_eq!(drawn(&mut results, true), None);
+    }
+
+    #[test]
+    fn a_late_answer_stands_last_until_the_next_operation() {
+        let (mut results, mut news) = (Results::default(), LatestNews::default());
+        let mut order = |results: &Results| {
+            let mut lines = Vec::from(results.lines.clone());
+            news.put_last(&mut lines);
+            lines.iter().map(|line| line.number).collect::<Vec<_>>()
+        };
+        let slow = results.start("push 1 42");
+        run(&mut results, 1, true);
+        assert_eq!(order(&results), [0, 1]);
+        results.finish(slow, ResultOutcome::immediate(true, String::new()));
+        assert_eq!([order(&results), order(&results)], [[1, 0]; 2]);
+        results.start("pop 1");
+        assert_eq!(order(&results), [0, 1, 2]);
     }
 
     #[test]

@@ -7,13 +7,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cluster::command_line::{self, History};
-use ftqueue::{Argument, LABEL_MAX, Label, Operation, OperationHelp, QueueId};
+use ftqueue::{Argument, LABEL_MAX, Label, Operation, OperationHelp, QueueId, Write};
 use leptos::html::{Div, Input};
 use leptos::prelude::*;
 
 use super::keys;
 use super::load::Load;
-use super::queue_box::{PushPop, QueueBox};
+use super::queue_box::{MoreOperations, PushPop, QueueBox};
 use super::run_calls::RunCalls;
 use super::widgets::{self, act, flag, text};
 use crate::control::app::{App, Caller, app};
@@ -21,7 +21,7 @@ use crate::control::browser::{self, wall_ms};
 use crate::control::layout::Layout;
 use crate::control::learn::learning::learning;
 use crate::control::site_storage::Store;
-use crate::state::results::{ResultLine, sort_by_duration};
+use crate::state::results::{LatestNews, ResultLine, sort_by_duration};
 use crate::state::{commands, questions, words};
 
 /// The key under which the browser stores the command history.
@@ -150,9 +150,7 @@ pub(crate) fn Console() -> impl IntoView {
         <UnderWay />
         <div class="op-buttons" role="group" aria-label="Operations">
             {Operation::HELP.iter().map(|help| view! {
-                <button title=format!("{} — {}", help.usage, help.help)
-                    // The simple layout shows these buttons only while the focus is in the console, and Safari gives a button none.
-                    on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default()) on:click=act(move || put(example(help)))>{help.name}</button>
+                <button title=format!("{} — {}", help.usage, help.help) on:click=act(move || put(example(help)))>{help.name}</button>
             }).collect_view()}
         </div>
         <div class="cmd">
@@ -164,6 +162,7 @@ pub(crate) fn Console() -> impl IntoView {
             {shown}
             <button class="run" on:click=act(run)>"Run"</button>
         </div>
+        <MoreOperations />
         <p class="hint" id="command-hint">{hint}</p>
         <Completions line focus />
     }
@@ -207,8 +206,10 @@ fn run_next() {
 #[component]
 fn UnderWay() -> impl IntoView {
     let waiting = |app: &App| app.clients.borrow().waiting_since(wall_ms() - PATIENCE_MS);
+    // In the simple layout, it would stand below the queue of another run.
+    let is_elsewhere = |app: &App| app.is_simple() && app.shown_run() != trace::protocol::LIVE;
     view! {
-        <p class="under-way" role="status" hidden=flag(move |app| waiting(app) == 0)>
+        <p class="under-way" role="status" hidden=flag(move |app| waiting(app) == 0 || is_elsewhere(app))>
             {text(move |app| format!("{} in progress: no answer yet", waiting(app)))}
             <button on:click=act(give_up)>"Give up"</button>
         </p>
@@ -247,22 +248,26 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
             .with(|view| view.as_ref().filter(|view| !view.is_live).map(|view| view.name.clone()))
     });
     let run = Memo::new(|_| {
-        app().signals.story.track();
+        app().signals.changes.track();
         app()
             .shows_story()
             .then(|| app().shown_run())
             .filter(|run| *run != trace::protocol::LIVE)
     });
     let last_of_other_cluster = Memo::new(move |before: Option<&Option<u64>>| {
-        lesson.track();
-        run.track();
+        // A memo that is only tracked is never computed, and so never changes.
+        let _ = (lesson.get(), run.get());
         before.and_then(|_| results.with_untracked(|lines| lines.last().map(|line| line.number)))
     });
+    let news = StoredValue::new(LatestNews::default());
     let lines = move || {
         let (mut lines, last_of_other_cluster) = (results.get(), last_of_other_cluster.get());
         match app().signals.layout.get() {
             // Here the last result stands below the queue, so it must be about that queue.
-            Layout::Simple => lines.retain(|line| Some(line.number) > last_of_other_cluster),
+            Layout::Simple => {
+                lines.retain(|line| Some(line.number) > last_of_other_cluster);
+                news.update_value(|news| news.put_last(&mut lines));
+            }
             Layout::Workbench if is_sorted.get() => sort_by_duration(&mut lines),
             Layout::Workbench => {}
         }
@@ -340,11 +345,23 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
                     leaders.join(", then ")
                 );
             }
-            (class, outcome.text.clone(), meta)
+            let explained = explain_creation(&line).filter(|_| untrack(|| app().is_simple()));
+            (class, explained.unwrap_or_else(|| outcome.text.clone()), meta)
         }
     };
     view! {
         <li class=class data-why=questions::of_result(&line)><span class="line" data-own-text="">{line.line.clone()}</span><span class="text">{text}</span><span class="meta" data-word=word>{meta}</span></li>
+    }
+}
+
+/// Returns an answer to `create_queue` that tells the id from the label.
+fn explain_creation(line: &ResultLine) -> Option<String> {
+    let qid = line.outcome.as_ref()?.value?;
+    match command_line::parse(&line.line) {
+        Ok(Operation::Write(Write::CreateQueue { label })) => {
+            Some(format!("queue {qid} is new, and {label} is its label"))
+        }
+        _ => None,
     }
 }
 

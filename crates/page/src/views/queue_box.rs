@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 
 use cluster::protocol::QueueSummary;
-use ftqueue::{Answer, Label, Operation, QueueId, Write};
+use ftqueue::{Answer, LABEL_MAX, Label, Operation, QueueId, Write};
 use leptos::prelude::*;
 use raft_core::{Duration, Instant, NodeId};
 use story::{Headline, Suggestion, headline};
@@ -119,6 +119,40 @@ pub(super) fn PushPop() -> impl IntoView {
         <button class="quick" data-do="pop" title="Take the oldest item out of the queue"
             disabled=flag(|app| shown_qid(app).is_none()) on:click=act(pop)>"Pop"</button>
     }
+}
+
+/// The buttons *Size* and *New queue*. They appear after a person's first action, or with the focus in the console.
+#[component]
+pub(super) fn MoreOperations() -> impl IntoView {
+    view! {
+        // Safari gives a button no focus, so it would disappear before the click.
+        <div class="more-operations" data-early=flag(|app| !app.has_person_acted())
+            on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default())>
+            <button data-do="size" title="Ask how many items the queue has"
+                disabled=flag(|app| shown_qid(app).is_none()) on:click=act(ask_size)>"Size"</button>
+            <button data-do="new-queue" title="Create an empty queue, and show it" on:click=act(create_queue)>"New queue"</button>
+        </div>
+    }
+}
+
+fn ask_size() {
+    app().leave_replay();
+    if let Some(qid) = shown_qid(&app()) {
+        app().enter(&format!("qsize {qid}"), Caller::Button, |_| {});
+    }
+}
+
+/// Creates a queue with a label that no other has.
+fn create_queue() {
+    let app = app();
+    app.leave_replay();
+    let taken: Vec<Label> = queue_items::queues(&app.shown())
+        .iter()
+        .map(|queue| queue.label)
+        .collect();
+    let unused = (LABEL.0..=LABEL_MAX).map(Label).find(|label| !taken.contains(label));
+    let label = unused.unwrap_or(LABEL);
+    app.enter(&format!("create_queue {label}"), Caller::Button, |_| {});
 }
 
 /// Runs a line that a person has typed. In the simple layout, it may leave out the id of the shown queue.
