@@ -5,11 +5,13 @@ use leptos::prelude::*;
 use raft_core::{NodeId, Role, Standing};
 use story::cluster::Node;
 use trace::UserAction;
+use trace::protocol::ActionKind;
 
 use super::widgets::{self, act, flag, text};
 use super::{delete_dialogs, members, menu, question_views, rules};
 use crate::control::app::{App, app};
 use crate::control::layout::Layout;
+use crate::control::learn::learning::learning;
 use crate::state::selection::Selection;
 
 /// An action on a node.
@@ -20,6 +22,8 @@ pub(super) struct NodeAct {
     pub(super) does: fn(NodeId),
     /// Reports whether the state of the node allows it.
     is_possible: fn(&App, &Node) -> bool,
+    /// Reports whether a challenge with these kinds of actions allows it.
+    is_allowed: fn(&Node, &[ActionKind]) -> bool,
 }
 
 /// Crashes or restarts the node.
@@ -27,12 +31,20 @@ pub(super) const CRASH: NodeAct = NodeAct {
     label: |app, id| if runs(app, id) { "Crash" } else { "Restart" },
     does: |id| app().toggle(id),
     is_possible: |_, node| node.runs() || node.is_member(),
+    is_allowed: |node, allowed| {
+        allowed.contains(&if node.runs() {
+            ActionKind::Crash
+        } else {
+            ActionKind::Start
+        })
+    },
 };
 /// Pauses or resumes the node.
 pub(super) const PAUSE: NodeAct = NodeAct {
     label: |app, id| if is_paused(app, id) { "Resume" } else { "Pause" },
     does: |id| app().toggle_paused(id),
     is_possible: |_, node| node.runs(),
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Pause),
 };
 /// Cuts or repairs all its links.
 pub(super) const ISOLATE: NodeAct = NodeAct {
@@ -45,6 +57,7 @@ pub(super) const ISOLATE: NodeAct = NodeAct {
     },
     does: |id| app().toggle_isolated(id),
     is_possible: |_, _| true,
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Links),
 };
 const INSPECT: NodeAct = NodeAct {
     label: |_, _| "Inspect",
@@ -53,11 +66,13 @@ const INSPECT: NodeAct = NodeAct {
         app().select(Selection::Node(id));
     },
     is_possible: |_, _| true,
+    is_allowed: |_, _| true,
 };
 const MAKE_LEADER: NodeAct = NodeAct {
     label: |_, _| "Make leader",
     does: |id| app().act(UserAction::Admin(AdminRequest::TransferLeadership(Some(id)))),
     is_possible: |_, node| node.standing == Standing::Voter && node.role().is_some_and(|role| role != Role::Leader),
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Transfer),
 };
 const MAKE_LEARNER: NodeAct = NodeAct {
     label: |app, id| {
@@ -78,6 +93,7 @@ const MAKE_LEARNER: NodeAct = NodeAct {
         )
     },
     is_possible: |_, _| true,
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Members),
 };
 const REMOVE: NodeAct = NodeAct {
     label: |app, id| if is_removed(app, id) { "Add again" } else { "Remove" },
@@ -92,6 +108,7 @@ const REMOVE: NodeAct = NodeAct {
         )
     },
     is_possible: |_, _| true,
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Members),
 };
 const MAKE_DEAF: NodeAct = NodeAct {
     label: |app, id| {
@@ -103,42 +120,50 @@ const MAKE_DEAF: NodeAct = NodeAct {
     },
     does: |id| app().toggle_deaf(id),
     is_possible: |app, node| app.shown().nodes().count() > 1 && !app.shown().is_isolated(node.id),
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Links),
 };
 const WIPE: NodeAct = NodeAct {
     label: |_, _| "Wipe disk…",
     does: delete_dialogs::ask_to_wipe,
     // Server processes have no files in the browser. In the past and in branches, every node is simulated.
     is_possible: |app, _| app.shows_past() || !app.live.borrow().are_processes(),
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Wipe),
 };
 const ALTER: NodeAct = NodeAct {
     label: |_, _| "Alter…",
     does: |id| question_views::call(move |views| (views.open_alterations)(id)),
     is_possible: |app, _| app.may_ask_recorder().is_ok(),
+    is_allowed: |_, _| false,
 };
 const DOWNLOAD_STATE: NodeAct = NodeAct {
     label: |_, _| "Download state",
     does: |id| app().download_state(id),
     is_possible: |_, node| node.runs(),
+    is_allowed: |_, _| true,
 };
 const DOWNLOAD_ACTIVITY: NodeAct = NodeAct {
     label: |_, _| "Download activity log",
     does: |id| app().download_activity(id),
     is_possible: |_, _| true,
+    is_allowed: |_, _| true,
 };
 const FIRE_TIMER: NodeAct = NodeAct {
     label: |_, _| "Fire its timer",
     does: |id| app().act(UserAction::FireTimer(id)),
     is_possible: |_, node| node.is_up(),
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Timers),
 };
 const ADD_NODE: NodeAct = NodeAct {
     label: |_, _| "Add node",
     does: |_| members::add(Standing::Voter),
     is_possible: |_, _| true,
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Members),
 };
 const RULES: NodeAct = NodeAct {
     label: |_, _| "Rules",
     does: |_| rules::open(),
     is_possible: |_, _| true,
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Extensions),
 };
 
 /// The items of the menu, in groups: faults, members, and the rest.
@@ -149,9 +174,16 @@ const GROUPS: &[&[NodeAct]] = &[
 ];
 
 impl NodeAct {
-    /// Reports whether the action is possible for the node as it is now.
+    /// Reports whether the action is possible for the node as it is now, and allowed in the shown challenge.
     pub(super) fn can_be_done(&self, app: &App, id: NodeId) -> bool {
-        app.shown().node(id).is_some_and(|node| (self.is_possible)(app, node))
+        let allowed = learning().lesson.with(|view| {
+            let task = view.as_ref().filter(|view| !view.is_elsewhere)?.task.as_ref()?;
+            Some(task.score.as_ref()?.allowed.clone())
+        });
+        let is_allowed = |node: &Node| allowed.is_none_or(|allowed| (self.is_allowed)(node, &allowed));
+        app.shown()
+            .node(id)
+            .is_some_and(|node| (self.is_possible)(app, node) && is_allowed(node))
     }
 }
 

@@ -25,7 +25,7 @@ use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::control::learn::learning::learning;
 use crate::state::availability::deposed_leader;
-use crate::state::captions::{Caption, caption};
+use crate::state::captions::{Caption, CaptionClaim, caption};
 use crate::state::{questions, words};
 
 /// How far from a timer or a message the pointer is still on it, as a part of the stage's width.
@@ -377,6 +377,11 @@ fn caption_of(app: &App, id: NodeId) -> Caption {
         .all(|node| node.role().is_none_or(|role| role == Role::Follower));
     let shows_timers = !app.is_calm() && (is_asked || all_wait);
     let mut caption = caption(&cluster, node, shows_timers.then(|| app.shown_at()));
+    // The words "old leader" would give an answer away.
+    let is_open = (learning().lesson).with(|lesson| lesson.as_ref().is_some_and(|it| it.open_question().is_some()));
+    if is_open && caption == CaptionClaim::Outdated.words() {
+        caption = CaptionClaim::Leads.words();
+    }
     if !node.runs() && (is_asked || browser::is_touch()) {
         caption.more.clear();
     }

@@ -10,7 +10,9 @@ mod task;
 
 use leptos::prelude::*;
 use raft_core::Rules;
-use trace::protocol::{ConfirmableAction, LearnRequest, LessonKind, LessonView, LinkUse, NO_ANSWER, PREVIEW, Request};
+use trace::protocol::{
+    ConfirmableAction, LearnRequest, LessonKind, LessonView, LinkUse, NO_ANSWER, PREVIEW, Request, TaskView,
+};
 use web_sys::MouseEvent;
 
 use self::hall::HallButton;
@@ -22,6 +24,9 @@ use crate::state::learn::variant::Variant;
 use crate::views::glossary::explained;
 use crate::views::widgets::{Flag, Item, Text, act, item, list, pressed, request};
 
+/// The score of a solution, and its run as the letters of a link.
+type Solution = (u32, String);
+
 /// The whole panel.
 #[component]
 pub(crate) fn LessonPanel() -> impl IntoView {
@@ -29,6 +34,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
     double_click::count_once();
     question::answer_by_click_on_ring();
     let is_folded = RwSignal::new(false);
+    let best = Memo::new(seen_best);
     let close = act(|| {
         app().learn(LearnRequest::Close);
         gallery::focus_button();
@@ -47,7 +53,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
             </div>
             <div class="lesson-body" tabindex="0" role="group" aria-labelledby="step-title">
                 <h2 id="step-title" data-own-text="">{lesson_text(|view| view.title.clone())}</h2>
-                <div aria-live="polite">{list(Box::new(|| with_lesson(parts)))}</div>
+                <div aria-live="polite">{list(Box::new(move || { let (_, best) = best.get(); with_lesson(|view| parts(view, best.as_ref())) }))}</div>
                 <p class="how lesson-features">
                     <span class="warn" data-word="ablated" hidden=lesson_flag(|view| view.is_live || !is_rule_off())>"rule off"</span>
                     <span data-word="extension">{lesson_text(extensions)}</span>
@@ -110,7 +116,7 @@ fn Foot() -> impl IntoView {
                 disabled=lesson_flag(|view| view.task.is_some() && !view.is_elsewhere) on:click=act(|| turn(0))>
                 {lesson_text(|view| if view.is_elsewhere { "Return to step" } else { "Replay" }.to_owned())}
             </button>
-            <button data-do="lesson-next" class=lesson_text(move |view| emphasis(is_done(view)) + if is_last(view) { " leaves" } else { "" }) on:click=next>
+            <button data-do="lesson-next" class=lesson_text(move |view| emphasis(is_done(view) && !awaits_goal(view)) + if is_last(view) { " leaves" } else { "" }) on:click=next>
                 {lesson_text(move |view| next_name(view).to_owned())}
             </button>
         </div>
@@ -166,6 +172,20 @@ fn is_rule_off() -> bool {
     app.panel.borrow().ablation.rules != Rules::default()
 }
 
+/// Reports whether a challenge shows a goal that is not reached. The recorder knows of a solution before it has played it.
+fn awaits_goal(view: &LessonView) -> bool {
+    let is_open = |task: &TaskView| task.score.is_some() && (task.reached as usize) < task.goals.len();
+    view.task.as_ref().is_some_and(is_open)
+}
+
+/// Returns the name of the open lesson and its best solution. A new solution counts once its goal is shown as reached.
+fn seen_best(before: Option<&(String, Option<Solution>)>) -> (String, Option<Solution>) {
+    with_lesson(|view| match before {
+        Some(before) if before.0 == view.name && awaits_goal(view) => before.clone(),
+        _ => (view.name.clone(), view.bookmark.best.clone()),
+    })
+}
+
 fn is_asking(view: &LessonView) -> bool {
     view.open_question().is_some()
 }
@@ -194,14 +214,10 @@ fn turn(by: i32) {
 }
 
 /// Returns the question or task of the step, and then its captions.
-fn parts(view: &LessonView) -> Vec<Item> {
+fn parts(view: &LessonView, best: Option<&Solution>) -> Vec<Item> {
     let mut parts = Vec::new();
     parts.extend(view.question.iter().flat_map(question::parts));
-    parts.extend(
-        view.task
-            .iter()
-            .flat_map(|task| task::parts(task, view.bookmark.best.clone())),
-    );
+    parts.extend(view.task.iter().flat_map(|task| task::parts(task, best.cloned())));
     parts.extend(
         view.captions
             .iter()

@@ -2,6 +2,7 @@
 
 use leptos::prelude::*;
 use trace::protocol::{Area, LessonView, Lights};
+use web_sys::FocusOptions;
 
 use crate::control::app::app;
 use crate::control::browser;
@@ -61,8 +62,10 @@ fn show_text(takes_focus: bool, is_new: bool) {
     body.set_scroll_top(reply.map_or(0, |reply| reply.offset_top() - 8));
     // A frame must not take the focus from the page around it.
     if takes_focus && (!browser::is_framed() || browser::document().has_focus().unwrap_or(false)) {
-        let _ = body.focus();
-        // On a phone, the focus scrolls the ring out of sight, although a new step plays there.
+        // On a phone, the focus would scroll the ring out of sight, although a step or its answer plays there.
+        let options = FocusOptions::new();
+        options.set_prevent_scroll(app().is_simple());
+        let _ = body.focus_with_options(&options);
         if is_new && app().is_simple() {
             browser::window().scroll_to_with_x_and_y(0.0, 0.0);
         }
