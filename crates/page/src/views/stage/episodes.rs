@@ -10,7 +10,7 @@ use leptos::html::Canvas;
 use leptos::prelude::*;
 use raft_core::Instant;
 use wasm_bindgen::JsCast;
-use web_sys::{HtmlCanvasElement, HtmlElement, PointerEvent, WheelEvent};
+use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlElement, PointerEvent, WheelEvent};
 
 use super::lanes::{self, GUTTER_PX};
 use crate::control::app::{App, app};
@@ -22,8 +22,9 @@ use crate::views::widgets::{self, Item, act, clock, flag, item, list};
 
 /// The number of episodes that a person can scroll back to.
 const EPISODES_SHOWN: usize = 60;
-/// The room for a title, in pixels: for each letter, and between two titles.
-const LETTER_PX: f64 = 8.6;
+/// The font of the titles, as the style sheet sets it.
+const TITLE_FONT: &str = "650 15px system-ui, sans-serif";
+/// The room between two titles, in pixels.
 const TITLE_GAP_PX: f64 = 20.0;
 /// The room for the word "now" after the end of the axis, in pixels.
 const NOW_PX: f64 = 64.0;
@@ -121,9 +122,26 @@ fn axis(app: &App) -> FoldedAxis {
             from: episode.began,
             busy_from: app.shown_lanes().first_message(episode.began).unwrap_or(now),
             until: episode.ended.unwrap_or(now),
-            title_px: translated(&episode.title).chars().count() as f64 * LETTER_PX + TITLE_GAP_PX,
+            title_px: title_width(&translated(&episode.title)) + TITLE_GAP_PX,
         });
     FoldedAxis::new(spans, now, GUTTER_PX + TITLE_GAP_PX)
+}
+
+/// Returns the width of a title in pixels. It depends on the fonts of the system.
+fn title_width(title: &str) -> f64 {
+    thread_local! {
+        static RULER: Option<CanvasRenderingContext2d> = ruler();
+    }
+    let measured = RULER.with(|ruler| ruler.as_ref()?.measure_text(title).ok());
+    measured.map_or(0.0, |text| text.width().ceil())
+}
+
+/// Returns a context that measures texts in the font of the titles.
+fn ruler() -> Option<CanvasRenderingContext2d> {
+    let canvas: HtmlCanvasElement = browser::document().create_element("canvas").ok()?.unchecked_into();
+    let context: CanvasRenderingContext2d = canvas.get_context("2d").ok()??.unchecked_into();
+    context.set_font(TITLE_FONT);
+    Some(context)
 }
 
 fn title(number: u32, title: String, x: f64) -> Item {

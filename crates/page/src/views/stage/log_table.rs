@@ -1,12 +1,13 @@
 //! The table of the logs: a row for each node, with its copy of the queue at the end.
 
-use leptos::html::Span;
+use leptos::html::{Div, Span};
 use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId, Role, Term};
 use story::cluster::Node;
 use trace::protocol::Area;
 
 use crate::control::app::{App, app};
+use crate::control::browser;
 use crate::control::learn::learning::learning;
 use crate::state::questions;
 use crate::state::stage::log_table::{self, Cell, Content, Detail, log_table};
@@ -44,6 +45,8 @@ pub(crate) fn LogTable() -> impl IntoView {
             }
         }
     });
+    let scroller = NodeRef::<Div>::new();
+    follow_lit_row(scroller);
     let table = Memo::new(move |_| {
         let app = app();
         app.signals.changes.track();
@@ -88,9 +91,27 @@ pub(crate) fn LogTable() -> impl IntoView {
             <div class="log-row terms indexes" aria-hidden="true" hidden=flag(move |_| detail.get() == Detail::Plain)>
                 <b>"#"</b><span class="entries">{indexes}</span>
             </div>
-            <div class="log-rows">{rows}</div>
+            <div class="log-rows" node_ref=scroller>{rows}</div>
         </section>
     }
+}
+
+/// Scrolls the lit row into view when another is lit, or the room changes. In between, a person can scroll freely.
+fn follow_lit_row(scroller: NodeRef<Div>) {
+    scroller.on_load(|rows| canvas::watch_size(&rows));
+    let followed = std::cell::Cell::new(None);
+    app().on_frame(move || {
+        let lit = untrack(|| app().lit_node()).zip(scroller.get_untracked());
+        let place = lit.and_then(|(id, rows)| {
+            let row = browser::find(&format!("[data-copy='{}']", id.0))?;
+            Some((row.offset_top(), row.offset_height(), rows.client_height()))
+        });
+        if followed.replace(place) != place
+            && let Some(((top, height, room), rows)) = place.zip(scroller.get_untracked())
+        {
+            rows.set_scroll_top(rows.scroll_top().max(top + height - room).min(top));
+        }
+    });
 }
 
 fn heading((position, (terms, width)): (usize, &(Vec<Term>, u32))) -> Item {

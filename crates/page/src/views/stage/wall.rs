@@ -11,7 +11,7 @@ use story::diagnosis::strength;
 use web_sys::MouseEvent;
 
 use crate::control::app::{App, app};
-use crate::views::ring_geometry::{ASPECT, RADIUS, around};
+use crate::views::ring_geometry::{ASPECT, RADIUS, around, node_radius};
 use crate::views::wall_geometry::{Group, groups, open_side, walled_groups};
 use crate::views::widgets::{self, Item, flag, item, list, text};
 use crate::views::{links, queue_box};
@@ -20,6 +20,9 @@ use crate::views::{links, queue_box};
 const OUTSIDE: f64 = 0.58;
 /// How far the size of a side stands from the wall, likewise.
 const LABEL_GAP: f64 = 0.1;
+/// The height of such a label, and how much wider than high it is, likewise.
+const LABEL_HEIGHT: f64 = 0.06;
+const LABEL_WIDER: f64 = 0.15;
 
 thread_local! {
     /// Whether a cut waits for the queue and the session.
@@ -133,6 +136,17 @@ fn outline(group: Group, is_closed: bool) -> String {
     }
 }
 
+/// Returns 1 for a group at the left or the right of the ring, and 0 for one at its top or bottom.
+fn sideways(group: Group) -> f64 {
+    Math::cos(group.angles().0).abs()
+}
+
+/// Returns how far from the middle the size of a single node's side stands: on its wall, but clear of the node.
+fn lone_label_radius(group: Group) -> f64 {
+    let half = (LABEL_HEIGHT + LABEL_WIDER * sideways(group)) / 2.0;
+    group.depth().min(RADIUS - node_radius(group.count) - half)
+}
+
 fn label(sides: &[Side], position: usize, count: usize) -> Option<Item> {
     let voters = sides[position].voters;
     let longest = |side: &Side| groups(side, count).max_by_key(|group| group.length);
@@ -140,9 +154,13 @@ fn label(sides: &[Side], position: usize, count: usize) -> Option<Item> {
     let (x, y) = match sides.len() {
         2 if open_side(sides) == Some(position) => {
             let other = longest(&sides[1 - position])?;
-            around(other.angles().0, other.depth() - LABEL_GAP, count)
+            let radius = match other.length {
+                1 => lone_label_radius(other) - LABEL_GAP - LABEL_WIDER * sideways(other),
+                _ => other.depth() - LABEL_GAP,
+            };
+            around(other.angles().0, radius, count)
         }
-        _ if own.length == 1 => around(own.angles().0, own.depth(), count),
+        _ if own.length == 1 => around(own.angles().0, lone_label_radius(own), count),
         _ => around(own.angles().0, own.depth() + LABEL_GAP, count),
     };
     let (left, top) = (format!("{:.1}%", x * 100.0), format!("{:.1}%", y * 100.0 / ASPECT));
