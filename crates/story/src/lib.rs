@@ -14,7 +14,6 @@ pub mod behind;
 pub mod cluster;
 pub mod diagnosis;
 mod episodes;
-mod feed;
 pub mod flights;
 pub mod lanes;
 pub mod members;
@@ -26,5 +25,4 @@ pub mod write_words;
 
 pub use diagnosis::Shortage;
 pub use episodes::*;
-pub use feed::store_report;
 pub use told_run::{RunStory, ToldRun};

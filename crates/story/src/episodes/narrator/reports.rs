@@ -6,7 +6,7 @@ use raft_core::{Event, FollowReason, Instant, LogIndex, NodeId, Options};
 
 use super::Narrator;
 use crate::cluster::Node as KnownNode;
-use crate::feed::store_report;
+use crate::episodes::feed::store_report;
 
 impl Narrator {
     /// Marks a node as running, with what it has on its disk.
