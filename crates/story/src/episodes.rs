@@ -8,7 +8,8 @@
 //!
 //! An episode does not follow a script for its deed. It tells whatever matters until the cluster has settled, has no
 //! majority, or takes too long. So a new deed can close it at any time: calls and changes of the members that are still
-//! open pass to the next episode. Details give way when the six sentences would not suffice for the outcome (`scene`).
+//! open pass to the next episode, and a call still gets an ending in its own.
+//! Details give way when the six sentences would not suffice for the outcome (`scene`).
 //!
 //! A [`Reader`] goes through the sentences one at a time. A [`Narrator`] feeds the story of a recorded run.
 
@@ -36,6 +37,7 @@ use raft_core::{Duration, Instant, NodeId, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use super::cluster::Cluster;
+use super::diagnosis::{shortage, steady_leader};
 use calls::Calls;
 pub use claim::{Caller, Claim, Detour, Objection};
 pub use deed::Deed;
@@ -74,6 +76,8 @@ pub struct Story {
     tried: Tried,
     /// The timers at the last update.
     timing: Timing,
+    /// The time of a round trip in milliseconds, while it outlasts the timers and no leader works.
+    slow_trip_ms: Option<u64>,
     /// Whether a deed has changed the episodes since the last update.
     has_changed: bool,
 }
@@ -147,6 +151,7 @@ impl Story {
     /// episodes have changed.
     pub fn update(&mut self, now: Instant, cluster: &Cluster, timing: &Timing) -> bool {
         self.timing = *timing;
+        self.note_round_trip(now, cluster);
         let extent = |story: &Story| {
             let sentences = story.episodes.last().map(|episode| episode.sentences.len());
             (story.count, sentences, story.is_open())
@@ -168,7 +173,16 @@ impl Story {
 
     /// Returns the one thing to try next. Returns `None` while an episode is open, nodes start, or an election is due.
     pub fn suggestion(&self, cluster: &Cluster) -> Option<Suggestion> {
-        self.tried.next(cluster).filter(|_| !self.is_open())
+        let lengthen = self.slow_trip_ms.map(Suggestion::LengthenTimers);
+        let next = lengthen.or_else(|| self.tried.next(cluster));
+        next.filter(|_| !self.is_open())
+    }
+
+    /// Notes whether slow messages keep the nodes from electing a leader. Between two messages, the finding stays.
+    fn note_round_trip(&mut self, now: Instant, cluster: &Cluster) {
+        let lacks_leader = steady_leader(cluster).is_none() && shortage(cluster).is_none();
+        let trip = lacks_leader.then(|| cluster.flights.round_trip_ms(now, now).or(self.slow_trip_ms));
+        self.slow_trip_ms = trip.flatten().filter(|ms| ms * 1_000 > self.timing.election_max.0);
     }
 
     /// Drops everything after `at`, because the cluster was rolled back to this instant.
@@ -221,19 +235,38 @@ impl Story {
         }
     }
 
-    /// Tells the results of earlier calls under their own headings, while the open episode has a call of its own.
+    /// Tells the results of earlier calls under their own headings. A call stays for the open episode if its deed may
+    /// have decided the result.
     fn end_earlier_calls(&mut self, now: Instant, cluster: &Cluster) {
-        let is_call = |scene: &Scene| matches!(scene.gesture.first, Deed::Call(_));
-        if !self.scene.as_ref().is_some_and(is_call) || !self.calls.has_earlier(self.count) {
+        let scene = self.scene.as_ref();
+        if !self.calls.has_earlier(self.count + 1) {
             return;
         }
-        let earlier = self.episodes.iter_mut().rev().skip(1);
+        let is_call = scene.is_some_and(|scene| matches!(scene.gesture.first, Deed::Call(_)));
+        let keeps_leader = scene.is_some_and(|scene| scene.keeps_leader(cluster));
+        let earlier = self.episodes.iter_mut().rev().skip(usize::from(scene.is_some()));
         for episode in earlier.filter(|episode| episode.sentences.len() < SENTENCES_MAX) {
-            if let Some(claim) = self.calls.of(episode.number).and_then(|call| call.answer(cluster)) {
+            let Some(call) = self.calls.of(episode.number) else {
+                continue;
+            };
+            let Some(mut claim) = call.answer(cluster) else {
+                continue;
+            };
+            let has_waited = (episode.sentences.last())
+                .is_some_and(|last| matches!(last.claim, Claim::Waits { .. } | Claim::Stranded { .. }));
+            let mut is_usual = keeps_leader && !has_waited && !call.has_older_entry(cluster);
+            if let Claim::Answered { detour, .. } = &mut claim
+                && !is_call
+            {
+                is_usual &= detour.take().is_none();
+            }
+            if (is_call || !has_waited) && !std::mem::replace(&mut call.has_ending, true) {
                 let (at, term) = (now, cluster.term());
                 episode.sentences.push(Sentence { at, term, claim });
-                self.calls.forget(episode.number);
                 self.has_changed = true;
+            }
+            if is_call || is_usual {
+                self.calls.forget(episode.number);
             }
         }
     }
@@ -261,7 +294,15 @@ impl Story {
         if self.calls.are_answered(None, cluster)
             && let Some(claim) = self.calls.take_answers(None, cluster)
         {
-            self.add_episode("late answer".to_owned(), now, Some(now));
+            let title = match claim {
+                Claim::Answered {
+                    result: Err(Failure::OutcomeUnknown | Failure::Cancelled),
+                    ..
+                } => "request given up",
+                Claim::AnsweredMany { failed: 1.., .. } => "requests end",
+                _ => "late answer",
+            };
+            self.add_episode(title.to_owned(), now, Some(now));
             self.add_sentence(now, cluster.term(), claim);
         }
         self.tell_awaited_recovery(now, cluster);
@@ -281,11 +322,11 @@ impl Story {
         }
     }
 
-    /// Tells that an old leader has given up, if the last episode has said that it still leads.
+    /// Tells that an old leader has stopped leading, if the last episode has said that it still leads.
     fn tell_resignation(&mut self) {
         let Some(last) = self.episodes.last() else { return };
         let believer = last.sentences.iter().find_map(|told| match told.claim {
-            Claim::StillBelieves { node } => Some(node),
+            Claim::StillBelieves { node, .. } => Some(node),
             _ => None,
         });
         let ended = last.ended.unwrap_or(last.began);
@@ -293,7 +334,7 @@ impl Story {
             && let Some((at, term)) = self.news.take_resignation(node)
         {
             // The report may have been late, and episodes do not overlap.
-            self.add_episode(format!("{node} gives up"), at.max(ended), Some(at.max(ended)));
+            self.add_episode(format!("{node} stops leading"), at.max(ended), Some(at.max(ended)));
             self.add_sentence(at, term, Claim::StepsDown { node, newer: None });
         }
     }

@@ -225,6 +225,14 @@ impl Flights {
         Traffic::of(self.between(since, at), period)
     }
 
+    /// Returns twice the flight time of the fastest message between two instants, rounded down to ten milliseconds.
+    pub(crate) fn round_trip_ms(&self, from: Instant, until: Instant) -> Option<u64> {
+        let arriving = self.between(from, until).filter(|flight| flight.arrives);
+        arriving
+            .map(|flight| flight.due.since(flight.sent).0 / 5_000 * 10)
+            .min()
+    }
+
     /// Marks all messages to `node` as lost, because it stopped at `at`.
     pub fn stopped(&mut self, node: NodeId, at: Instant) {
         for flight in self

@@ -75,7 +75,9 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         }
         C::CannotCommit { write, .. } => call("unanswered", write.to_string())?,
         C::Waits { operation, .. } | C::Stranded { operation, .. } => call("unanswered", operation.to_string())?,
-        C::LeaderSplitOff { .. } | C::NoMajority(_) | C::LacksData { .. } | C::NoLeaderYet => CLUSTER.to_owned(),
+        C::LeaderSplitOff { .. } | C::NoMajority(_) | C::LacksData { .. } | C::NoLeaderYet | C::VotesTooLate { .. } => {
+            CLUSTER.to_owned()
+        }
         C::Violated { .. } => "verdict".to_owned(),
         _ => return None,
     };
@@ -91,7 +93,7 @@ pub fn without_instant(question: &str) -> &str {
 /// Returns the question about the headline.
 pub fn of_headline(headline: &Headline) -> String {
     match *headline {
-        Headline::Election(candidate) => of_node("role", Some(candidate)),
+        Headline::Election(candidate, _) => of_node("role", Some(candidate)),
         Headline::Leads { leader, .. } => of_node("leads", Some(leader)),
         _ => CLUSTER.to_owned(),
     }

@@ -362,6 +362,22 @@ impl Settings {
         }
     }
 
+    /// Sets timers that fit the delays of the links, and a round trip of at least so many milliseconds.
+    pub fn fit_timers(&mut self, round_trip_ms: u64) {
+        let trip = round_trip_ms.max(self.round_trip_ms());
+        let least = (trip + trip / 5 + 1).next_multiple_of(50).min(ELECTION_MAX_MS / 2);
+        (self.election_ms, self.heartbeat_ms) = ((least, 2 * least), least / 5);
+    }
+
+    /// Reports whether a round trip can outlast every election timeout.
+    pub fn outlasts_timers(&self) -> bool {
+        self.round_trip_ms() >= self.election_ms.1
+    }
+
+    fn round_trip_ms(&self) -> u64 {
+        (2.0 * (self.delay_ms + self.jitter_ms)) as u64
+    }
+
     /// Returns a warning if the timers do not fit the delays of the links.
     pub fn warning(&self) -> Option<String> {
         let one_way = Duration(((self.delay_ms + self.jitter_ms) * 1000.0) as u64);
@@ -515,6 +531,18 @@ mod tests {
             assert!(refused.iter().any(|sentence| sentence.starts_with(said)), "{said}");
         }
         assert_eq!((settings.nodes, settings.rate), (15, 10.0));
+    }
+
+    #[test]
+    fn fitted_timers_get_no_warning() {
+        for query in ["delay=200", "delay=1000", "delay=10000&jitter=10000"] {
+            let mut settings = parse_address(query).0;
+            assert!(settings.outlasts_timers(), "{query}");
+            settings.fit_timers(0);
+            assert_eq!((settings.warning(), settings.corrected().1), (None, None), "{query}");
+        }
+        let watched = parse_address("delay=1000&election_min=1000&election_max=5000").0;
+        assert!(watched.warning().is_some() && !watched.outlasts_timers());
     }
 
     #[test]

@@ -12,7 +12,7 @@ use super::stage::Headline;
 use super::theme::ThemeButton;
 use super::verdict::VerdictPills;
 use super::widgets::{act, flag, text};
-use super::{canvas, dialog};
+use super::{canvas, dialog, settings};
 use crate::control::app::{App, app};
 use crate::state::availability::availability;
 use crate::state::questions::of_node;
@@ -72,8 +72,8 @@ fn Circumstances() -> impl IntoView {
             <span class="pill" hidden={slot == 0} data-word="tab-cluster">
                 {format!("this tab: cluster {}", slot + 1)}
             </span>
-            <button class="pill warn" title="The timers do not fit the delays of the links" hidden=flag(|app| app.signals.settings.get().warning().is_none())
-                on:click=act(|| dialog::open(dialog::SETTINGS))>"timers too short"</button>
+            <button class="pill warn" title="The timers do not fit the delays of the links" hidden=flag(|app| !settings::are_timers_too_short(app))
+                on:click=act(settings::open_at_timers)>"timers too short"</button>
             <span class="pill warn busy" role="status" hidden=flag(|app| app.too_busy().is_none())>
                 <span title=text(|app| app.too_busy().map(|busy| busy.to_string()).unwrap_or_default())>
                     {text(|app| app.too_busy().map(|busy| format!("{busy} ")).unwrap_or_default())}

@@ -59,6 +59,7 @@ fn carry_out(suggestion: Suggestion) {
         Suggestion::ChangeSides => drop(app.change_sides()),
         Suggestion::RepairAll => links::repair_all(),
         Suggestion::Resume(id) => app.act(UserAction::SetPaused(id, false)),
+        Suggestion::LengthenTimers(round_trip_ms) => app.change_settings(|settings| settings.fit_timers(round_trip_ms)),
         Suggestion::AddNode | Suggestion::AddAnother(_) => members::add(Standing::Voter),
         Suggestion::RemoveLeader(id) => members::change(id, Standing::Outside),
         Suggestion::Transfer(id) => app.act(transfer(id)),

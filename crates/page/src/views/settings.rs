@@ -2,14 +2,14 @@
 
 use cluster::protocol::WORKERS_MAX;
 use leptos::prelude::*;
-use story::Tempo;
+use story::{Headline, Tempo, headline};
 
-use super::dialog::{SETTINGS, close};
+use super::dialog::{SETTINGS, close, open};
 use super::extensions::ExtensionSettings;
 use super::field;
 use super::language_choice::LanguageChoice;
 use super::widgets::{self, act, flag, text};
-use crate::control::app::app;
+use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::state::settings::{NUMBERS, Settings as Chosen};
 
@@ -24,7 +24,7 @@ pub(crate) fn Settings() -> impl IntoView {
             <h2 id="settings-title" tabindex="-1" autofocus>"Settings"</h2>
             <LanguageChoice />
             <ClusterSettings />
-            <h3>"Timers"</h3>
+            <h3 id="settings-timers" tabindex="-1">"Timers"</h3>
             <Number name="election_min" />
             <Number name="election_max" />
             <Number name="heartbeat" />
@@ -32,13 +32,14 @@ pub(crate) fn Settings() -> impl IntoView {
                 <button on:click=act(|| preset((150, 300), 50))>"150–300 ms, as in the paper"</button>
                 <button on:click=act(|| preset((1_000, 5_000), 250))>"1–5 s, to watch"</button>
             </div>
-            <h3>"Logs"</h3>
-            <Number name="snapshot" />
-            <p class="hint">"Applies when a node starts next. After the same number of entries once more, the node deletes the entries that the snapshot replaces. A follower that lacks them receives the snapshot (Raft §7)."</p>
             <h3>"Every link that is not cut"</h3>
             <Number name="delay" />
             <Number name="jitter" />
             <Number name="loss" />
+            <p class="notice settings-warning" role="status" hidden=flag(move |_| warning().is_none())>{text(move |_| warning().unwrap_or_default())}</p>
+            <h3>"Logs"</h3>
+            <Number name="snapshot" />
+            <p class="hint">"Applies when a node starts next. After the same number of entries once more, the node deletes the entries that the snapshot replaces. A follower that lacks them receives the snapshot (Raft §7)."</p>
             <ExtensionSettings />
             <h3>"Time"</h3>
             <label class="row"><span>"Slow motion"</span>
@@ -55,7 +56,6 @@ pub(crate) fn Settings() -> impl IntoView {
                     }) />
             </label>
             <p class="hint">"When off, keys that type a character do nothing, although the hints of buttons name them. Arrows, Enter, Space and Escape still work."</p>
-            <p class="notice settings-warning" role="status" hidden=flag(move |_| warning().is_none())>{text(move |_| warning().unwrap_or_default())}</p>
             <div class="dialog-buttons">
                 <button on:click=act(restore_defaults)>"Defaults"</button>
                 // A field that loses the focus can show a warning, which would move this button away before the click ends.
@@ -66,6 +66,22 @@ pub(crate) fn Settings() -> impl IntoView {
             </div>
         </dialog>
     }
+}
+
+/// Opens the dialog at the timers, which the links and the warning follow.
+pub(super) fn open_at_timers() {
+    open(SETTINGS);
+    if let Some(heading) = browser::find("#settings-timers") {
+        let _ = heading.focus();
+        heading.scroll_into_view();
+    }
+}
+
+/// Reports whether the timers need a badge. Doubtful ones need none while a leader works with them.
+pub(super) fn are_timers_too_short(app: &App) -> bool {
+    let settings = app.signals.settings.get();
+    settings.warning().is_some()
+        && (settings.outlasts_timers() || !matches!(headline(&app.shown()), Headline::Leads { .. }))
 }
 
 #[component]

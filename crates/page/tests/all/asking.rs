@@ -142,7 +142,7 @@ fn on_headline(cluster: &Cluster) -> Click {
     let headline = headline(cluster);
     let (kind, title) = match headline {
         Headline::Leads { leader, .. } => ("a leader", format!("Why does {leader} lead term")),
-        Headline::Election(candidate) => ("an election", format!(" {candidate} ")),
+        Headline::Election(candidate, _) => ("an election", format!(" {candidate} ")),
         Headline::OutOfReach(_) => ("out of reach", "Why is the leader out of reach?".to_owned()),
         Headline::NoLeader | Headline::LacksData => ("no leader", "Why is there no leader?".to_owned()),
         Headline::NoMajority(_) | Headline::Starting => ("no majority", "Why is there no majority?".to_owned()),
@@ -251,7 +251,7 @@ fn on_sentence(sentence: &Sentence) -> Option<Click> {
         Claim::Wins { leader, term, .. } | Claim::Elected { leader, term, .. } => {
             (format!("Why does {leader} lead {term}?"), String::new())
         }
-        Claim::StillBelieves { node } => (format!("Why does {node} lead"), "still believes".to_owned()),
+        Claim::StillBelieves { node, .. } => (format!("Why does {node} lead"), "still believes".to_owned()),
         Claim::Refuses { candidate: node, .. } | Claim::Disturbed { leader: node, .. } => {
             (format!("Why does {node} "), String::new())
         }

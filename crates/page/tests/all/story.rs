@@ -1,5 +1,6 @@
 //! Holds the story against simulated clusters. `STORY_SEEDS=200..5000` tries other seeds.
 
+mod causes;
 mod cut;
 mod golden;
 mod monkey;

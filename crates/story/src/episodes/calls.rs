@@ -16,7 +16,7 @@ const CALLS_MAX: usize = 64;
 const TRIES_TOLD_MIN: u32 = 3;
 
 /// An operation whose result is not told yet.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Call {
     episode: u32,
     pub(super) caller: Caller,
@@ -36,6 +36,8 @@ pub(super) struct Call {
     /// An index at or after its entry, fixed once it has a result.
     pub(super) applied_by: Option<LogIndex>,
     pub(super) result: Option<(Instant, Result<Answer, Failure>)>,
+    /// Whether its own episode has told its result.
+    pub(super) has_ending: bool,
 }
 
 impl Call {
@@ -90,6 +92,11 @@ impl Call {
             operation: self.operation.clone(),
             tries: self.tries,
         })
+    }
+
+    /// Reports whether its first entry is from a term before the present one.
+    pub(super) fn has_older_entry(&self, cluster: &Cluster) -> bool {
+        self.entry.is_some_and(|(_, term)| term < cluster.term())
     }
 
     /// Reports whether a node has its first entry, although the leader has another one there.
@@ -155,7 +162,11 @@ impl Call {
 
 /// The calls whose results are not told yet, the oldest first.
 #[derive(Debug, Default)]
-pub(super) struct Calls(Vec<Call>);
+pub(super) struct Calls {
+    open: Vec<Call>,
+    /// The last write that has succeeded, also after its result is told.
+    last_write: Option<Call>,
+}
 
 impl Calls {
     /// Adds the call that begins an episode.
@@ -172,50 +183,65 @@ impl Calls {
             entry: None,
             applied_by: None,
             result: None,
+            has_ending: false,
         };
         call.others = cluster
             .nodes()
             .flat_map(|node| call.equal(node))
             .map(|(_, id)| id)
             .collect();
-        if self.0.len() >= CALLS_MAX {
-            self.0.remove(0);
+        if self.open.len() >= CALLS_MAX {
+            self.open.remove(0);
         }
-        self.0.push(call);
+        self.open.push(call);
     }
 
     pub(super) fn answer(&mut self, episode: u32, at: Instant, result: Result<Answer, Failure>) {
         if let Some(call) = self.of(episode) {
             call.result = Some((at, result));
+            if result.is_ok() && matches!(call.operation, Operation::Write(_)) {
+                self.last_write = Some(call.clone());
+            }
         }
+    }
+
+    /// Reports whether a leader's reports lack the last write that has succeeded. They may be up to `late` later than
+    /// the answer.
+    pub(super) fn awaits_report(&self, now: Instant, late: Duration, leader: &Node) -> bool {
+        let applied = leader.status.as_ref().map(|status| status.last_applied);
+        self.last_write.as_ref().is_some_and(|call| {
+            call.result.is_some_and(|(at, _)| now < at + late)
+                && leader.snapshot_index <= call.after
+                && !call.equal(leader).any(|(index, _)| Some(index) <= applied)
+        })
     }
 
     /// Returns the call that began an episode.
     pub(super) fn of(&mut self, episode: u32) -> Option<&mut Call> {
-        self.0.iter_mut().find(|call| call.episode == episode)
+        self.open.iter_mut().find(|call| call.episode == episode)
     }
 
     /// Removes the call that began an episode.
     pub(super) fn forget(&mut self, episode: u32) {
-        self.0.retain(|call| call.episode != episode);
+        self.open.retain(|call| call.episode != episode);
     }
 
     /// Reports whether there are calls from before an episode.
     pub(super) fn has_earlier(&self, episode: u32) -> bool {
-        self.0.iter().any(|call| call.episode < episode)
+        self.open.iter().any(|call| call.episode < episode)
     }
 
     /// Reports whether all calls have a result or can get none, except for that of the episode `own`.
     pub(super) fn are_answered(&self, own: Option<u32>, cluster: &Cluster) -> bool {
         let is_over = |call: &Call| call.result.is_some() || call.stranded_with(cluster).is_some();
-        self.0.iter().all(|call| Some(call.episode) == own || is_over(call))
+        self.open.iter().all(|call| Some(call.episode) == own || is_over(call))
     }
 
     /// Reports whether the reports show the whole way of each answered write that a former leader had stored. An answer
     /// is quicker than the report of the commit, which may be up to `late` later.
     pub(super) fn are_reported(&self, now: Instant, late: Duration, cluster: &Cluster, leader: &Node) -> bool {
         let commit = leader.last_committed();
-        self.0.iter().all(|call| match (call.result, call.entry) {
+        self.open.iter().all(|call| match (call.result, call.entry) {
             (Some((at, Ok(_))), Some((_, term))) if term < leader.term() => {
                 let mut reached = cluster.nodes().filter(|node| is_reached(cluster, leader, node));
                 let is_committed = call.find(leader).is_some_and(|(index, _)| index <= commit);
@@ -227,12 +253,12 @@ impl Calls {
 
     /// Returns the statement about the retries of the oldest call that needed several.
     pub(super) fn retries(&self) -> Option<Claim> {
-        self.0.iter().find_map(Call::retries)
+        self.open.iter().find_map(Call::retries)
     }
 
     /// Returns the write of a call whose first entry is the one of this term at this index.
     pub(super) fn write_at(&self, index: LogIndex, term: Term) -> Option<&Write> {
-        self.0.iter().find_map(|call| match (&call.operation, call.entry) {
+        self.open.iter().find_map(|call| match (&call.operation, call.entry) {
             (Operation::Write(write), Some((_, own))) if (call.index, own) == (index, term) => Some(write),
             _ => None,
         })
@@ -240,13 +266,13 @@ impl Calls {
 
     /// Returns the last call without a result.
     pub(super) fn waiting(&self) -> Option<&Call> {
-        self.0.iter().rfind(|call| call.result.is_none())
+        self.open.iter().rfind(|call| call.result.is_none())
     }
 
     /// Removes the calls with a result, except for that of the episode `own`. Returns one statement about them.
     pub(super) fn take_answers(&mut self, own: Option<u32>, cluster: &Cluster) -> Option<Claim> {
         let has_ended = |call: &mut Call| call.result.is_some() && Some(call.episode) != own;
-        let ended: Vec<Call> = self.0.extract_if(.., has_ended).collect();
+        let ended: Vec<Call> = self.open.extract_if(.., has_ended).collect();
         match &ended[..] {
             [] => None,
             [call] => call.answer(cluster),
@@ -262,15 +288,15 @@ impl Calls {
 
     /// Finds the entries of the calls. Of equal writes, the earlier call gets the earlier entry.
     pub(super) fn find_entries(&mut self, cluster: &Cluster) {
-        for position in 0..self.0.len() {
-            let call = &self.0[position];
+        for position in 0..self.open.len() {
+            let call = &self.open[position];
             let Some(leader) = call.leader(cluster).filter(|_| call.entry.is_none()) else {
                 continue;
             };
             let found = call.equal(leader).next();
             if let Some((index, id, entry)) = found.and_then(|(index, id)| Some((index, id, leader.entry(index)?))) {
-                (self.0[position].entry, self.0[position].index) = (Some((id, entry.term)), index);
-                for later in &mut self.0[position + 1..] {
+                (self.open[position].entry, self.open[position].index) = (Some((id, entry.term)), index);
+                for later in &mut self.open[position + 1..] {
                     later.others.push(id);
                 }
             }

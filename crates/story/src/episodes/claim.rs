@@ -90,19 +90,20 @@ pub enum Claim {
         why: Objection,
     },
     /// The node becomes leader. `votes` are its votes and all voters, if these are known and a majority. With
-    /// `is_retry`, an earlier term of this episode had a candidate, too.
+    /// `is_retry`, an earlier term of this episode had a candidate, too. `unwon` is such a term that nobody has won.
     Wins {
         leader: NodeId,
         term: Term,
         is_retry: bool,
+        unwon: Option<Term>,
         votes: Option<(usize, usize)>,
     },
     /// The node becomes leader, and no person has caused it. With `is_alone`, its own vote was enough.
     Elected { leader: NodeId, term: Term, is_alone: bool },
     /// The leader becomes a follower: because it learns of the term `newer`, or else because no majority answers.
     StepsDown { node: NodeId, newer: Option<Term> },
-    /// The node acts as leader, although another node leads a later term.
-    StillBelieves { node: NodeId },
+    /// The node acts as leader, although another node leads a later term. With `is_harmless`, too few nodes would follow it.
+    StillBelieves { node: NodeId, is_harmless: bool },
     /// The leader begins to transfer its leadership.
     HandsOver { from: NodeId, to: NodeId },
 
@@ -119,6 +120,8 @@ pub enum Claim {
     Follows { node: NodeId, leader: NodeId },
     /// The node acts as a learner, because it may have lost its disk.
     Rejoins { node: NodeId },
+    /// The node refuses an append, because its log ends before the previous entry.
+    LogEnds { node: NodeId },
     /// The node drops entries that conflict with the leader's.
     Drops { node: NodeId },
     /// The node drops such entries, and one of them has a write that waits for its answer or has just got it.
@@ -126,10 +129,12 @@ pub enum Claim {
     /// The node installs a snapshot.
     GetsSnapshot { node: NodeId },
     /// These nodes lacked committed entries, and now have the log up to `index`. The first one lacked `missed` of them.
+    /// These have so many different `pushes`; the number is 0 if the story could not count them.
     CaughtUp {
         nodes: Vec<NodeId>,
         index: LogIndex,
         missed: u64,
+        pushes: usize,
     },
 
     /// The leader has the write at `index`. With `is_sent`, it sends this entry to a follower.
@@ -233,6 +238,8 @@ pub enum Claim {
     Recovered,
     /// No leader that a majority follows has committed an entry.
     NoLeaderYet,
+    /// The same holds, and a round trip takes longer than the longest election timeout that is set.
+    VotesTooLate { round_trip_ms: u64, timeout_ms: u64 },
     /// The node does not follow the leader, or lacks its committed entries.
     Lags { node: NodeId, leader: NodeId },
     /// The cluster has voters that the page does not observe.
@@ -265,12 +272,13 @@ impl Claim {
             | C::Wins { leader: node, .. }
             | C::Elected { leader: node, .. }
             | C::StepsDown { node, .. }
-            | C::StillBelieves { node }
+            | C::StillBelieves { node, .. }
             | C::HandsOver { from: node, .. }
             | C::RaisedTerm { node, .. }
             | C::KeptTerm { node, .. }
             | C::Follows { node, .. }
             | C::Rejoins { node }
+            | C::LogEnds { node }
             | C::Drops { node }
             | C::Overwrites { node, .. }
             | C::LeaderSplitOff { leader: node, .. }
@@ -306,6 +314,7 @@ impl Claim {
             | C::LacksData { .. }
             | C::Recovered
             | C::NoLeaderYet
+            | C::VotesTooLate { .. }
             | C::Unseen => None,
         }
     }

@@ -1,18 +1,20 @@
 //! Decides when the open episode is over, and says what it means.
 
 use cluster::protocol::{ITEMS_SHOWN_MAX, MessageSummary};
-use ftqueue::Operation;
-use raft_core::{Duration, Instant, LogIndex, Role};
+use ftqueue::{Command, Operation};
+use raft_core::{Duration, Instant, LogIndex, Payload, Role};
 
 use super::Sentence;
 use super::calls::Call;
 use super::claim::Claim;
 use super::deed::Deed;
-use super::ledger::LeaderFinding;
+use super::ledger::{LeaderFinding, write_id};
 use super::scene::{Rank, Telling};
 use super::wording::NAMED_MAX;
 use crate::cluster::{Cluster, Node};
-use crate::diagnosis::{follows, has_unseen, is_reached, is_starting, lacks_data, shortage, steady_leader, team};
+use crate::diagnosis::{
+    follows, has_unseen, is_reached, is_starting, lacks_data, may_follow, shortage, steady_leader, team,
+};
 use crate::flights::Flight;
 use crate::members::{goals, longest_timeout};
 use crate::recovery::{DataLoss, recovers_by_itself, reported_loss};
@@ -23,6 +25,8 @@ const PATIENCE_TIMEOUTS: u64 = 3;
 const PATIENCE_TIMEOUTS_WITHOUT_DATA: u64 = 9;
 /// How much longer it waits for a node that starts. The browser needs this time, whatever the timers are.
 const BOOT_PATIENCE: Duration = Duration::from_millis(5_000);
+/// The most entries among which the pushes are counted.
+const COUNTED_MAX: u64 = 1_000;
 
 impl<'a> Telling<'a> {
     /// Tells the last sentences if the episode is over, and reports whether it is.
@@ -59,11 +63,23 @@ impl<'a> Telling<'a> {
                 self.end_unsettled(if has_unseen(cluster) {
                     Claim::Unseen
                 } else {
-                    Claim::NoLeaderYet
+                    self.why_no_leader()
                 });
                 true
             }
             None => false,
+        }
+    }
+
+    /// Returns the statement that no leader works, with the cause if the messages are too slow.
+    fn why_no_leader(&self) -> Claim {
+        let timeout_ms = self.timing.election_max.0 / 1_000;
+        match self.cluster.flights.round_trip_ms(self.scene.began, self.now) {
+            Some(round_trip_ms) if round_trip_ms > timeout_ms => Claim::VotesTooLate {
+                round_trip_ms,
+                timeout_ms,
+            },
+            _ => Claim::NoLeaderYet,
         }
     }
 
@@ -123,7 +139,8 @@ impl<'a> Telling<'a> {
         let answered = self.episode.sentences.iter().rfind(is_answer);
         let is_reported =
             commit == leader.last_index() || answered.is_none_or(|told| self.now >= told.at + self.timing.heartbeat);
-        let is_over = is_fulfilled && are_answered && is_call_over && is_reported;
+        let awaits_report = self.calls.awaits_report(self.now, self.timing.election_max, leader);
+        let is_over = is_fulfilled && are_answered && is_call_over && is_reported && !awaits_report;
         // Under load the commit index never rests, so the nodes must only reach the one at which all was done.
         let fixed = self.scene.goal.filter(|(term, _)| *term == leader.term());
         let goal = fixed.map_or(commit, |(_, goal)| goal);
@@ -162,13 +179,20 @@ impl<'a> Telling<'a> {
         };
         let (nodes, missed): (Vec<_>, Vec<_>) = reached().filter_map(missed).unzip();
         if let Some(&missed) = missed.first() {
-            let index = goal;
-            self.tell(Rank::Detail, Claim::CaughtUp { nodes, index, missed });
+            let claim = Claim::CaughtUp {
+                nodes,
+                index: goal,
+                missed,
+                pushes: count_pushes(leader, LogIndex(goal.0 - missed), goal),
+            };
+            self.tell(Rank::Detail, claim);
         }
         let is_deposed =
             |node: &&Node| node.role() == Some(Role::Leader) && !node.paused && node.term() < leader.term();
         if let Some(old) = cluster.nodes().find(is_deposed).filter(|_| self.needs_election()) {
-            self.tell(Rank::Detail, Claim::StillBelieves { node: old.id });
+            let (node, reach) = (old.id, cluster.tally_for(old, &|node| may_follow(cluster, old, node)));
+            let is_harmless = !reach.is_enough();
+            self.tell(Rank::Detail, Claim::StillBelieves { node, is_harmless });
         }
         let meaning = self.meaning(leader, lagging);
         self.tell(Rank::Last, meaning);
@@ -330,6 +354,23 @@ pub(super) fn awaited_recovery(cluster: &Cluster) -> Option<Claim> {
     let has_entries = cluster.nodes().any(|node| node.last_index() > LogIndex::ZERO);
     (has_entries && !recovers_by_itself(cluster) && !cluster.nodes().any(is_starting))
         .then_some(Claim::LacksData { lost, all })
+}
+
+/// Counts the pushes in a node's log after one index and up to another, a repeated one once. Returns 0 if the node's
+/// snapshot hides some of these entries, or if they are too many.
+fn count_pushes(node: &Node, after: LogIndex, last: LogIndex) -> usize {
+    let mut ids = Vec::new();
+    for index in (after.0 + 1..=last.0).map(LogIndex) {
+        let Some(entry) = node.entry(index).filter(|_| last.0 - after.0 <= COUNTED_MAX) else {
+            return 0;
+        };
+        if matches!(&entry.payload, Payload::Command(Command::Write { write, .. }) if write.pushes().is_some())
+            && !ids.contains(&write_id(entry))
+        {
+            ids.push(write_id(entry));
+        }
+    }
+    ids.len()
 }
 
 fn applied(node: &Node) -> LogIndex {

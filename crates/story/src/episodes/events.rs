@@ -3,15 +3,15 @@
 use cluster::protocol::AdminRequest;
 use ftqueue::Operation;
 use raft_core::{
-    Configuration, Event, FollowReason, Instant, LeadershipEvent, MembershipEvent, NodeId, Role, Standing, Term,
-    VoteRefusal,
+    AppendRefusal, Configuration, Event, FollowReason, Instant, LeadershipEvent, MembershipEvent, NodeId, Role,
+    Standing, Term, VoteRefusal,
 };
 
 use super::claim::{Claim, Objection};
 use super::deed::Deed;
 use super::scene::{Rank, Telling};
 use crate::cluster::Node;
-use crate::diagnosis::{reaches_majority, works};
+use crate::diagnosis::{has_unseen, reaches_majority, works};
 use crate::members::goals;
 use crate::quorum::Tally;
 
@@ -58,6 +58,9 @@ impl Telling<'_> {
                 self.draft_election(*at, node, event, timed_out);
                 self.draft_return(*at, node, event);
                 self.draft_request(*at, node, event);
+            }
+            if let Event::BecameLeader { term, .. } = event {
+                self.scene.last_won = self.scene.last_won.max(*term);
             }
             self.follow_role(*id, event);
         }
@@ -161,6 +164,9 @@ impl Telling<'_> {
         let has_tried = |term: Term| self.told(&|told| started_term(told) == Some(term)) > 0;
         let is_retry =
             !has_tried(term) && self.told(&|told| started_term(told).is_some_and(|earlier| earlier < term)) > 0;
+        let unwon = (self.episode.sentences.iter())
+            .filter_map(|told| started_term(&told.claim))
+            .rfind(|earlier| self.scene.last_won < *earlier && *earlier < term && !has_unseen(self.cluster));
         self.draft(
             at,
             term,
@@ -170,6 +176,7 @@ impl Telling<'_> {
                 leader: node.id,
                 term,
                 is_retry,
+                unwon,
                 votes,
             },
         );
@@ -246,6 +253,11 @@ impl Telling<'_> {
             {
                 Claim::Follows { node: id, leader }
             }
+            // What becomes of a person's write needs the place more.
+            Event::AppendRefused {
+                reason: AppendRefusal::Gap { .. },
+                ..
+            } if is_started && !self.calls.has_earlier(self.episode.number) => Claim::LogEnds { node: id },
             Event::Truncated {
                 from,
                 our_term,

@@ -22,8 +22,8 @@ pub enum Headline {
         /// All voters.
         all: usize,
     },
-    /// No such node leads, and this one asks for votes or pre-votes. It reaches a majority.
-    Election(NodeId),
+    /// No such node leads, and this one asks for votes or pre-votes. It reaches a majority. So many nodes do that.
+    Election(NodeId, usize),
     /// This node acts as leader, but it is paused or reaches no majority. No election runs yet.
     OutOfReach(NodeId),
     /// A majority can work together, but has no leader and runs no election yet.
@@ -74,7 +74,7 @@ pub fn headline(cluster: &Cluster) -> Headline {
     };
     let candidates = cluster.nodes().filter(stands);
     match candidates.max_by_key(|node| (node.term(), node.role() == Some(Role::Candidate))) {
-        Some(candidate) => Headline::Election(candidate.id),
+        Some(candidate) => Headline::Election(candidate.id, cluster.nodes().filter(stands).count()),
         None => (cluster.leader())
             .filter(|leader| !reaches_majority(cluster, leader))
             .map_or(Headline::NoLeader, |leader| Headline::OutOfReach(leader.id)),
@@ -87,8 +87,12 @@ impl Headline {
         match *self {
             Headline::Starting => String::new(),
             Headline::Leads { count, all, .. } if count == all => String::new(),
+            Headline::Leads { count, all, .. } if 2 * count <= all => {
+                format!("{count} of {all} nodes are enough only because a rule is off.")
+            }
             Headline::Leads { count, all, .. } => format!("{count} of {all} nodes take part. That is enough."),
-            Headline::Election(candidate) => format!("{candidate} wants to lead."),
+            Headline::Election(candidate, 1) => format!("{candidate} wants to lead."),
+            Headline::Election(_, count) => format!("{count} nodes want to lead."),
             Headline::OutOfReach(leader) => format!("Too few nodes hear from {leader}."),
             Headline::NoLeader => "The node that waits the shortest will try first.".to_owned(),
             Headline::LacksData => "A node without data waits before it votes.".to_owned(),
@@ -106,7 +110,7 @@ impl fmt::Display for Headline {
         match self {
             Headline::Starting => f.write_str("Nodes are starting"),
             Headline::Leads { leader, .. } => write!(f, "{leader} leads"),
-            Headline::Election(_) => f.write_str("An election runs"),
+            Headline::Election(..) => f.write_str("An election runs"),
             Headline::OutOfReach(_) => f.write_str("The leader is out of reach"),
             Headline::NoLeader => f.write_str("No leader: an election is due"),
             Headline::LacksData => f.write_str("No leader: too few nodes have their data"),

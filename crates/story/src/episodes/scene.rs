@@ -40,6 +40,8 @@ pub(super) struct Scene {
     pub(super) held_until: Instant,
     /// Whether any timer has run out.
     pub(super) has_timeout: bool,
+    /// The latest term that a node has won in this episode.
+    pub(super) last_won: Term,
     /// Whether most nodes were without their data at some time.
     pub(super) has_lacked_data: bool,
     /// The term of the steady leader, and the index that all nodes within its reach must have before the episode ends.
@@ -72,9 +74,15 @@ impl Scene {
             stirred: Vec::new(),
             held_until: began,
             has_timeout: false,
+            last_won: Term(0),
             has_lacked_data: false,
             goal: None,
         }
+    }
+
+    /// Reports whether a majority has worked with the same leader before the deeds, and does so now.
+    pub(super) fn keeps_leader(&self, cluster: &Cluster) -> bool {
+        self.was_steady && steady_leader(cluster).map(|leader| (leader.id, leader.term())) == self.leader
     }
 }
 

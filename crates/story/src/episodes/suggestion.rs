@@ -40,6 +40,8 @@ pub enum Suggestion {
     RepairAll,
     /// Resume this paused node.
     Resume(NodeId),
+    /// Make the timers fit a round trip of so many milliseconds.
+    LengthenTimers(u64),
     /// Add a voter.
     AddNode,
     /// Add a voter to this even number of them.
@@ -70,6 +72,7 @@ impl Suggestion {
             Suggestion::ChangeSides => "Go to the other side".to_owned(),
             Suggestion::RepairAll => "Repair the network".to_owned(),
             Suggestion::Resume(id) => format!("Resume {id}"),
+            Suggestion::LengthenTimers(_) => "Lengthen the timers".to_owned(),
             Suggestion::AddNode => "Add a node".to_owned(),
             Suggestion::AddAnother(_) => "Add another".to_owned(),
             Suggestion::RemoveLeader(_) => "Remove the leader".to_owned(),
@@ -94,6 +97,7 @@ impl Suggestion {
             Suggestion::ChangeSides => "Does a push work over there?",
             Suggestion::RepairAll => "Do the nodes agree again?",
             Suggestion::Resume(_) => "Does it notice what it has missed?",
+            Suggestion::LengthenTimers(_) => "Do the votes then return in time?",
             Suggestion::AddNode => "Can the cluster grow while it runs?",
             Suggestion::AddAnother(count) => {
                 return format!("{count} nodes survive no more crashes than {} nodes.", count - 1);

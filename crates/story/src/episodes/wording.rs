@@ -77,7 +77,7 @@ fn text(claim: &Claim) -> String {
             after_pre_vote: true,
         } => format!("{node} wins the pre-vote, starts term {} and asks for votes.", term.0),
         C::Stands { node, term, .. } => format!("{node} starts term {} and asks for votes.", term.0),
-        C::Competes { node, .. } => format!("{node} asks for votes in the same term, so the two compete."),
+        C::Competes { node, .. } => format!("{node} asks for votes in the same term, so the votes may split."),
         C::Refuses { voter, candidate, why } => match why {
             Objection::HearsLeader => format!("{voter} says no to {candidate}: it has just heard from the leader."),
             Objection::NewerLog => format!("{voter} says no to {candidate}: its own log is newer."),
@@ -86,9 +86,13 @@ fn text(claim: &Claim) -> String {
             leader,
             term,
             is_retry,
+            unwon,
             votes: Some((count, all @ 2..)),
         } => {
-            if *is_retry {
+            if let Some(unwon) = unwon {
+                let unwon = unwon.0;
+                format!("Term {unwon} had no winner. {leader} gets {count} of {all} votes and becomes leader.")
+            } else if *is_retry {
                 format!(
                     "In term {}, {leader} gets {count} of {all} votes and becomes leader.",
                     term.0
@@ -103,7 +107,13 @@ fn text(claim: &Claim) -> String {
         C::Wins { leader, .. } | C::Elected { leader, .. } => format!("{leader} wins the election and becomes leader."),
         C::StepsDown { node, newer: Some(_) } => format!("{node} hears of a newer term, and stops leading."),
         C::StepsDown { node, newer: None } => format!("{node} hears from no majority, and stops leading."),
-        C::StillBelieves { node } => format!("{node} has been replaced, but still believes that it leads."),
+        C::StillBelieves {
+            node,
+            is_harmless: true,
+        } => {
+            format!("{node} still believes that it leads. Without a majority, it can commit nothing.")
+        }
+        C::StillBelieves { node, .. } => format!("{node} has been replaced, but still believes that it leads."),
         C::HandsOver { from, to } => format!("{from} asks {to} to take over as leader."),
 
         C::RaisedTerm { node, term, behind, .. } => {
@@ -113,15 +123,20 @@ fn text(claim: &Claim) -> String {
         C::KeptTerm { node, term } => format!("{node} has won no pre-vote, so its term is still {}.", term.0),
         C::Follows { node, leader } => format!("{node} hears from {leader}, and follows it as the leader."),
         C::Rejoins { node } => format!("Until it has caught up, {node} is only a learner."),
+        C::LogEnds { node } => format!("{node} answers where its log ends. So the leader finds the gap."),
         C::Drops { node } => format!("{node} drops the end of its log, because the leader has other entries there."),
         C::Overwrites { node, write } => {
             let what = subject(write);
             format!("{node} overwrites {what}, because the leader has other entries there.")
         }
         C::GetsSnapshot { node } => format!("{node} is so far behind that it gets a snapshot."),
-        C::CaughtUp { nodes, missed, .. } => match (&nodes[..], missed) {
-            ([node], 1) => format!("{node} has caught up. The leader sent the entry that it lacked."),
-            ([node], _) => format!("{node} has caught up. The leader sent the {missed} entries that it lacked."),
+        C::CaughtUp {
+            nodes, missed, pushes, ..
+        } => match (&nodes[..], pushes, missed) {
+            ([node], 1, _) => format!("{node} has caught up. The leader sent the push that it lacked."),
+            ([node], 2.., _) => format!("{node} has caught up. The leader sent the {pushes} pushes that it lacked."),
+            ([node], _, 1) => format!("{node} has caught up. The leader sent the entry that it lacked."),
+            ([node], ..) => format!("{node} has caught up. The leader sent the entries that it lacked."),
             _ => format!("{} have caught up. The leader sent what they lacked.", named(nodes)),
         },
 
@@ -288,6 +303,10 @@ fn text(claim: &Claim) -> String {
         C::NoMajority(Shortage::TooFew { count: 0, .. }) => {
             "Too many nodes are out of action, so the cluster waits.".to_owned()
         }
+        C::NoMajority(Shortage::TooFew { count, needed, all }) if needed < all => {
+            let spare = all - needed;
+            format!("{count} of {all} is no majority. The cluster waits: at most {spare} may fail.")
+        }
         C::NoMajority(Shortage::TooFew { count, all, .. }) => {
             format!("{count} of {all} is no majority. The cluster waits rather than risk a mistake.")
         }
@@ -299,16 +318,22 @@ fn text(claim: &Claim) -> String {
         }
         C::Recovered => "The members start a new history with the best log that was left.".to_owned(),
         C::NoLeaderYet => "No leader has got to work yet. The cluster keeps trying.".to_owned(),
+        C::VotesTooLate {
+            round_trip_ms,
+            timeout_ms,
+        } => {
+            format!("No leader yet: votes need {round_trip_ms} ms to return, but the timeout is {timeout_ms} ms.")
+        }
         C::Lags { node, leader } => format!("{node} has not caught up with {leader} yet."),
         C::Unseen => "This page does not see all nodes, so it cannot tell the rest.".to_owned(),
         C::Violated { guarantee, node, rival } => {
             let guarantee = guarantee.name();
             match (node, rival) {
                 (Some(node), Some(rival)) => {
-                    format!("{node} wins a term that {rival} has won. That violates {guarantee}.")
+                    format!("{node} wins a term that {rival} has won. That violates “{guarantee}”.")
                 }
-                (Some(node), None) => format!("On {node}, the run violates the guarantee {guarantee}."),
-                (None, _) => format!("The run violates the guarantee {guarantee}."),
+                (Some(node), None) => format!("On {node}, the run violates the guarantee “{guarantee}”."),
+                (None, _) => format!("The run violates the guarantee “{guarantee}”."),
             }
         }
     }

@@ -74,9 +74,7 @@ pub(crate) fn Player() -> impl IntoView {
             <span class="pace-state">{text(state)}</span>
             <button data-do="slow-skip" data-next=PAUSE hidden=flag(|app| app.slowed().is_none()) on:click=act(|| app().skip_slow_motion())>"Skip"</button>
             <button data-do="back-to-now" data-next=PAUSE hidden=flag(|app| !offers_present(app))
-                on:click=act(|| app().show_present())>
-                {text(|app| if is_branch(app) { "Back to live" } else { "Back to now" }.to_owned())}
-            </button>
+                on:click=act(|| app().show_present())>"Back to live"</button>
             <WhyButton />
         </div>
     }
@@ -105,7 +103,7 @@ fn state(app: &App) -> String {
         Some(_) if app.shows_past() => "A replay".to_owned(),
         _ if app.shows_past() => "An earlier instant".to_owned(),
         _ if app.signals.stopped.get() => "Time stands still".to_owned(),
-        Some(slowed) if !slowed.has_stills => format!("up to {} × slower", slowed.slowest),
+        Some(slowed) if !slowed.has_stills && slowed.slowest > 1 => format!("up to {} × slower", slowed.slowest),
         _ => String::new(),
     }
 }

@@ -65,8 +65,12 @@ fn said(app: &App) -> Said {
     if is_first_screen(app) {
         return plain(match app.shown().members_only().count() {
             1 => "One computer keeps a queue. Try to break it.".to_owned(),
+            2 => "Two computers keep one queue. Try to break it.".to_owned(),
             3 => "Three computers keep one queue. Try to break it.".to_owned(),
+            4 => "Four computers keep one queue. Try to break it.".to_owned(),
             5 => "Five computers keep one queue. Try to break it.".to_owned(),
+            6 => "Six computers keep one queue. Try to break it.".to_owned(),
+            7 => "Seven computers keep one queue. Try to break it.".to_owned(),
             count => format!("{count} computers keep one queue. Try to break it."),
         });
     }

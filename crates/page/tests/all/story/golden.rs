@@ -78,6 +78,12 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
         Suggestion::RemoveLeader(id) => change(id, Standing::Outside),
         Suggestion::Transfer(id) => vec![Deed::Admin(AdminRequest::TransferLeadership(Some(id)))],
         Suggestion::Wipe(id) => vec![Deed::Wipe(id)],
+        Suggestion::LengthenTimers(round_trip_ms) => {
+            let mut settings = page::state::settings::Settings::default();
+            settings.fit_timers(round_trip_ms);
+            stage.set_timing(settings.timing());
+            Vec::new()
+        }
         Suggestion::ChangeSides | Suggestion::Learn => Vec::new(),
     };
     stage.act(deeds);

@@ -108,7 +108,7 @@ impl Oracle<'_> {
                 };
                 self.decides(*voter, refuses) && self.has(*voter, is_reason)
             }
-            C::Wins { leader, term, is_retry, votes } => self.turns(*leader, |before, now| {
+            C::Wins { leader, term, is_retry, unwon, votes } => unwon.is_none_or(|unwon| unwon < *term && self.had_no_winner(unwon)) && self.turns(*leader, |before, now| {
                 let stood_earlier = |(.., fact): &(Instant, NodeId, NodeEvent)| matches!(fact, NodeEvent::Raft(Event::BecameCandidate { term: earlier }) if earlier < term);
                 let voters: Vec<NodeId> = before.configuration.voters().collect();
                 let count = now.votes.iter().filter(|id| voters.contains(id)).count();
@@ -120,8 +120,9 @@ impl Oracle<'_> {
             C::StepsDown { node, newer } => self.turns(*node, |before, now| {
                 leads(before) && !leads(now) && newer.map_or(now.term == before.term, |term| term > before.term)
             }),
-            C::StillBelieves { node } => self.is(*node, |old| {
-                leads(old) && self.truth.ids().any(|id| self.is(id, |new| leads(new) && new.term > old.term))
+            C::StillBelieves { node, is_harmless } => self.is(*node, |old| {
+                let would_follow = |id: NodeId| self.is_linked(*node, id) && self.window(id).all(|state| state.is_some_and(|own| own.status.term <= old.term));
+                !(*is_harmless && self.is_majority(&old.configuration, &would_follow)) && leads(old) && self.truth.ids().any(|id| self.is(id, |new| leads(new) && new.term > old.term))
             }),
             C::HandsOver { from, to } => self.turns(*from, |before, now| {
                 // A removed leader names its successor and steps down in one step.
@@ -142,6 +143,7 @@ impl Oracle<'_> {
                 self.turns(*node, |before, now| before.leader != now.leader && now.leader == Some(*leader)) || self.decides_on_resuming(*node, |event| matches!(event, Event::BecameFollower { leader: known, .. } if *known == Some(*leader)))
             }
             C::Rejoins { node } => self.is(*node, |node| node.is_rejoining),
+            C::LogEnds { node } => self.decides(*node, |event| matches!(event, Event::AppendRefused { reason: raft_core::AppendRefusal::Gap { .. }, .. })),
             C::Drops { node } => self.changes(*node, |before, now| {
                 let differs = |(index, old): (LogIndex, &Entry<Command>)| now.entry(index).is_some_and(|new| new != old);
                 before.entries().any(differs) }) || self.decides_on_resuming(*node, |event| matches!(event, Event::Truncated { .. })),
@@ -149,7 +151,7 @@ impl Oracle<'_> {
                 before.entries().any(|(index, old)| written(old) == Some(write) && now.entry(index).is_some_and(|new| new != old))
             }),
             C::GetsSnapshot { node } => self.turns(*node, |before, now| now.snapshot_index > before.commit_index),
-            C::CaughtUp { nodes, index, missed } => self.ever(nodes[0], |state| state.status.last_index.0 + missed == index.0) && nodes.iter().all(|id| {
+            C::CaughtUp { nodes, index, missed, pushes } => (*pushes == 0 || self.has_pushes(index.0 - missed, *index, *pushes)) && self.ever(nodes[0], |state| state.status.last_index.0 + missed == index.0) && nodes.iter().all(|id| {
                 let lacked = |(at, state): &(Instant, Option<std::rc::Rc<State>>)| {
                     *at <= self.at && state.as_ref().is_none_or(|state| state.status.last_index < *index)
                 };
@@ -331,6 +333,13 @@ impl Oracle<'_> {
                     leads(&own.status) && !own.status.paused && has_committed && self.is_majority(&own.status.configuration, &follows)
                 })
             }),
+            C::VotesTooLate { round_trip_ms, timeout_ms } => {
+                let takes = |(at, _, fact): &(Instant, NodeId, NodeEvent)| {
+                    matches!(fact, NodeEvent::Sent { fate: netem::Fate::Arrives { at_us, .. }, .. }
+                        if *at_us >= self.began.0 && (2 * at_us.saturating_sub(at.0) / 1_000).abs_diff(*round_trip_ms) < 10)
+                };
+                round_trip_ms > timeout_ms && self.confirms(&C::NoLeaderYet) && self.truth.facts.iter().rev().any(takes)
+            }
             C::Lags { node, leader } => self.is(*leader, |own| {
                 leads(own)
                     && self.is(*node, |node| {
@@ -377,8 +386,10 @@ impl Oracle<'_> {
                         .iter()
                         .any(|side| side.len() == all && reached(side) >= count)
             }),
-            Headline::Election(id) => {
-                stands(id) && self.by_members(|members| has_no_leader(members) && reaches(id, members, &|_| true))
+            Headline::Election(id, count) => {
+                (1..=self.truth.ids().filter(|id| stands(*id)).count()).contains(&count)
+                    && stands(id)
+                    && self.by_members(|members| has_no_leader(members) && reaches(id, members, &|_| true))
             }
             Headline::OutOfReach(id) => has_role(id, Role::Leader) && self.by_members(has_no_leader),
             Headline::NoLeader => self.by_members(has_no_leader),
@@ -448,6 +459,27 @@ impl Oracle<'_> {
                 self.ever(id, |node| node.log.iter().any(is_earlier))
             }),
         })
+    }
+
+    /// Reports whether a term has had a candidate in this episode, and no leader.
+    fn had_no_winner(&self, term: Term) -> bool {
+        let has = |is: &dyn Fn(&Event) -> bool| {
+            let mut facts = self.facts_from(self.began).filter(|(at, ..)| *at <= self.at);
+            facts.any(|(.., fact)| matches!(fact, NodeEvent::Raft(event) if is(event)))
+        };
+        has(&|event| *event == Event::BecameCandidate { term })
+            && !has(&|event| matches!(event, Event::BecameLeader { term: won, .. } if *won == term))
+    }
+
+    /// Reports whether a leader has so many different pushes after one index and up to another.
+    fn has_pushes(&self, after: u64, last: LogIndex, count: usize) -> bool {
+        let has_count = |state: &State| {
+            let entries = state.entries().filter(|(index, _)| after < index.0 && *index <= last);
+            let pushes = entries.filter(|(_, entry)| written(entry).is_some_and(|write| write.pushes().is_some()));
+            let different: BTreeSet<String> = pushes.map(|(_, entry)| format!("{:?}", entry.payload)).collect();
+            state.status.role == Role::Leader && different.len() == count
+        };
+        self.truth.ids().any(|id| self.has(id, has_count))
     }
 
     fn wins(&self, before: &Status, now: &Status, term: Term) -> bool {

@@ -53,7 +53,10 @@ fn a_push_has_at_most_25_words_and_an_ordinary_election_50() {
         let is_contested = |told: &Sentence| {
             matches!(
                 told.claim,
-                Claim::Competes { .. } | Claim::Refuses { .. } | Claim::Wins { is_retry: true, .. }
+                Claim::Competes { .. }
+                    | Claim::Refuses { .. }
+                    | Claim::Wins { is_retry: true, .. }
+                    | Claim::Wins { unwon: Some(_), .. }
             )
         };
         if election.sentences.len() == 5 && !election.sentences.iter().any(is_contested) {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use cluster::client::Failure;
 use cluster::protocol::{LogPatch, NodeEvent, Recovery, Report, Storage};
 use netem::LinkSettings;
-use raft_core::{Duration, Features, Instant, NodeId, Options};
+use raft_core::{Duration, Features, Instant, NodeId, Options, Timing};
 use sim::{FaultSpec, Scenario, World};
 use story::cluster::Cluster;
 use story::{Deed, Story};
@@ -36,6 +36,7 @@ pub(super) struct Sight {
 pub(super) struct Stage<'a> {
     scenario: &'a Scenario,
     sight: Sight,
+    timing: Timing,
     pub(super) world: World<'a>,
     pub(super) cluster: Cluster,
     pub(super) story: Story,
@@ -72,6 +73,7 @@ impl<'a> Stage<'a> {
         let mut stage = Stage {
             scenario,
             sight,
+            timing: scenario.settings.timing,
             world: World::watched(scenario).unwrap(),
             cluster,
             story: Story::default(),
@@ -169,6 +171,12 @@ impl<'a> Stage<'a> {
     pub(super) fn set_features(&mut self, features: Features) {
         let _ = self.world.act(&UserAction::SetFeatures(features));
         self.cluster.options.features = features;
+        self.collect(true);
+    }
+
+    pub(super) fn set_timing(&mut self, timing: Timing) {
+        let _ = self.world.act(&UserAction::SetTiming(timing));
+        self.timing = timing;
         self.collect(true);
     }
 
@@ -407,7 +415,7 @@ impl<'a> Stage<'a> {
     pub(super) fn update(&mut self) {
         let now = self.world.now();
         self.next_update = now + UPDATE_EVERY;
-        if self.story.update(now, &self.cluster, &self.scenario.settings.timing) {
+        if self.story.update(now, &self.cluster, &self.timing) {
             self.check_sentences();
         }
         let headline = story::headline(&self.cluster);

@@ -23,7 +23,7 @@ pub(super) fn contradiction(claim: &Claim, cluster: &Cluster, now: Instant) -> O
                 && (status.claim.condition == Condition::Led(leader)
                     || matches!(status.claim.condition, Condition::PartlyShown(_)))
         }
-        Claim::StillBelieves { node } => word_at(node) == Some(CaptionClaim::Outdated),
+        Claim::StillBelieves { node, .. } => word_at(node) == Some(CaptionClaim::Outdated),
         Claim::LeaderSplitOff { leader, .. } | Claim::CannotCommit { leader, .. } => {
             !matches!(headline, Headline::Leads { leader: named, .. } if named == leader)
         }

@@ -25,7 +25,7 @@ impl Chain<'_> {
         match headline(&self.cluster(at)) {
             Headline::Leads { leader, .. } => self.role(leader, at),
             Headline::OutOfReach(leader) => self.out_of_reach(leader, at),
-            Headline::Election(candidate) => {
+            Headline::Election(candidate, _) => {
                 self.no_leader(at);
                 self.role(candidate, at);
             }
