@@ -31,7 +31,7 @@ use super::splitter::Splitters;
 use super::stage::{self, CutButton, Episodes, LayoutButton, LogTable, StageFoot, StoryPanel, Walls, You};
 use super::timeline::Timeline;
 use super::toolbar::Toolbar;
-use super::{canvas, focus, keys};
+use super::{canvas, focus, keys, ring_messages};
 use crate::control::app::app;
 use crate::control::language::translated;
 use crate::control::{browser, history, script_api};
@@ -84,6 +84,7 @@ pub(crate) fn mount() {
     ];
     mount_each(&mounts);
     stage::start();
+    ring_messages::show_words();
     app().start_story(|sentence| translated(&sentence.claim.to_string()));
     asking::start();
     keys::install();

@@ -40,7 +40,10 @@ const TRAIL: f64 = 0.45;
 thread_local! {
     /// The instant that the last frame showed.
     static SHOWN: Cell<Instant> = const { Cell::new(Instant(0)) };
+    static PAINT_WORDS: Cell<Option<PaintWords>> = const { Cell::new(None) };
 }
+
+type PaintWords = fn(&Sheet, &Cluster, &[&Flight], Option<(&Flight, &str)>);
 
 /// A place, as parts of the stage's width unless pixels are named.
 type Point = (f64, f64);
@@ -156,18 +159,32 @@ pub(super) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, app: 
         ways: Ways::new(app, &cluster),
         now,
     };
-    // The first pill is never hidden.
+    let mut flying: Vec<&Flight> = flying.collect();
+    if !is_simple {
+        sheet.dots_with_labels(flying.drain(..));
+    }
+    match PAINT_WORDS.get() {
+        Some(paint) => paint(&sheet, &cluster, &flying, lit.map(|(flight, word)| (flight, &**word))),
+        None => flying.iter().for_each(|flight| sheet.dot(flight, 1.0)),
+    }
+}
+
+/// Gives messages their words from now on. Until the views exist, they are dots, which keeps the first download small.
+pub(super) fn show_words() {
+    PAINT_WORDS.set(Some(paint_words));
+}
+
+/// Draws the lit message with its word, and each of the others by what it means.
+fn paint_words(sheet: &Sheet, cluster: &Cluster, flying: &[&Flight], lit: Option<(&Flight, &str)>) {
+    let (context, now) = (sheet.context, sheet.now);
+    // The first pill has the first choice of room.
     let mut worded = Vec::new();
     if let Some((flight, word)) = lit {
         sheet.trail(flight);
         worded.push((flight, translated(word)));
     }
-    if !is_simple {
-        sheet.dots_with_labels(flying);
-        return sheet.pills(&worded);
-    }
-    for flight in flying {
-        match meaning(flight, &cluster, app.read_since()) {
+    for &flight in flying {
+        match meaning(flight, cluster, app().read_since()) {
             Meaning::Says(_) if sheet.ways.progress(flight, now).1 => sheet.dot(flight, 1.4),
             Meaning::Says(word) => {
                 sheet.trail(flight);
