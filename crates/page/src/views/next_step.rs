@@ -4,6 +4,7 @@ use cluster::protocol::AdminRequest;
 use leptos::prelude::*;
 use raft_core::{Feature, NodeId, Standing};
 use story::Suggestion;
+use story::cluster::Node;
 use trace::UserAction;
 use web_sys::MouseEvent;
 
@@ -59,7 +60,19 @@ fn carry_out(suggestion: Suggestion) {
         Suggestion::ChangeSides => drop(app.change_sides()),
         Suggestion::RepairAll => links::repair_all(),
         Suggestion::Resume(id) => app.act(UserAction::SetPaused(id, false)),
-        Suggestion::LengthenTimers(round_trip_ms) => app.change_settings(|settings| settings.fit_timers(round_trip_ms)),
+        Suggestion::LengthenTimers(round_trip_ms) => {
+            app.change_settings(|settings| settings.fit_timers(round_trip_ms));
+            // The nodes have stretched their timers, and would now wait many times as long.
+            let working = |node: &&Node| node.is_up() && !node.paused;
+            let best = |node: &&Node| (node.entry(node.last_index()).map(|last| last.term), node.last_index());
+            let first = app
+                .shown()
+                .members_only()
+                .filter(working)
+                .max_by_key(best)
+                .map(|node| node.id);
+            first.into_iter().for_each(|id| app.act(UserAction::FireTimer(id)));
+        }
         Suggestion::AddNode | Suggestion::AddAnother(_) => members::add(Standing::Voter),
         Suggestion::RemoveLeader(id) => members::change(id, Standing::Outside),
         Suggestion::Transfer(id) => app.act(transfer(id)),

@@ -97,7 +97,7 @@ impl Suggestion {
             Suggestion::ChangeSides => "Does a push work over there?",
             Suggestion::RepairAll => "Do the nodes agree again?",
             Suggestion::Resume(_) => "Does it notice what it has missed?",
-            Suggestion::LengthenTimers(_) => "Do the votes then return in time?",
+            Suggestion::LengthenTimers(_) => "Does that help?",
             Suggestion::AddNode => "Can the cluster grow while it runs?",
             Suggestion::AddAnother(count) => {
                 return format!("{count} nodes survive no more crashes than {} nodes.", count - 1);

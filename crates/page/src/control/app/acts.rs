@@ -424,6 +424,8 @@ impl App {
         stored_settings::store(&settings, &self.slot.settings_key());
         if settings.timing() != before.timing() {
             self.fleet.borrow().broadcast(&ToNode::SetTiming(settings.timing()));
+            // The story compares the delays with the timers.
+            self.tell_reports();
         }
         if settings.link() != before.link() {
             self.fleet.borrow_mut().set_links(settings.link());
