@@ -33,7 +33,7 @@ mod wording;
 
 use cluster::client::Failure;
 use cluster::protocol::NodeEvent;
-use ftqueue::Answer;
+use ftqueue::{Answer, Operation};
 use raft_core::{Duration, Instant, NodeId, Term, Timing};
 use serde::{Deserialize, Serialize};
 
@@ -254,15 +254,31 @@ impl Story {
             let Some(mut claim) = call.answer(cluster) else {
                 continue;
             };
-            let has_waited = (episode.sentences.last())
-                .is_some_and(|last| matches!(last.claim, Claim::Waits { .. } | Claim::Stranded { .. }));
+            let waits = |told: &Sentence| {
+                matches!(
+                    told.claim,
+                    Claim::Waits { .. } | Claim::Stranded { .. } | Claim::CannotCommit { .. }
+                )
+            };
+            let has_waited = episode.sentences.iter().any(waits);
             let mut is_usual = keeps_leader && !has_waited && !call.has_older_entry(cluster);
             if let Claim::Answered { detour, .. } = &mut claim
                 && !is_call
             {
                 is_usual &= detour.take().is_none();
             }
-            if (is_call || !has_waited) && !std::mem::replace(&mut call.has_ending, true) {
+            if let Claim::Answered {
+                operation: Operation::Write(_),
+                result: Ok(_),
+                detour,
+                ..
+            } = &mut claim
+                && has_waited
+            {
+                // The list would else read as if the write had succeeded before the next action.
+                detour.get_or_insert(Detour::Later);
+            }
+            if !std::mem::replace(&mut call.has_ending, true) {
                 let (at, term) = (now, cluster.term());
                 episode.sentences.push(Sentence { at, term, claim });
                 self.has_changed = true;

@@ -37,6 +37,8 @@ pub enum Detour {
     Repeated,
     /// The write was committed, although no majority can work together any more.
     InTime(Shortage),
+    /// The write had to wait, and was committed after its own episode.
+    Later,
 }
 
 /// A statement about the cluster at an instant. `Display` formats it in English, in at most 16 words.

@@ -197,6 +197,7 @@ fn text(claim: &Claim) -> String {
                 Detour::Repeated if is_client => format!("The client resent {what}, but it counts once."),
                 Detour::Repeated => format!("You sent {what} again, but it counts once."),
                 Detour::InTime(_) => format!("Enough nodes had stored {what} just in time."),
+                Detour::Later => format!("Later, {what} is committed."),
             };
             let end = match answer {
                 Answer::Item(item) if is_client => format!("The client gets {item}."),

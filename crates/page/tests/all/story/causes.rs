@@ -74,6 +74,25 @@ fn a_push_also_ends_under_its_own_heading_if_its_leader_crashes() {
 }
 
 #[test]
+fn a_push_that_has_waited_ends_under_its_own_heading_as_a_later_one() {
+    with_an_item(5, |stage, seed| {
+        let down = [1, 2, 3].map(|places| follower(stage, places));
+        stage.act(down.map(Deed::Crash));
+        stage.run(Duration(2 * REST.0));
+        stage.act(push(7));
+        let number = last_action(&stage.story).number;
+        stage.run(Duration(2 * REST.0));
+        stage.act(down.map(Deed::Start));
+        stage.run(Duration(2 * REST.0));
+        let own = text(stage.story.episode(number).unwrap());
+        assert!(
+            own.ends_with("Later, 7 is committed. Your push is done."),
+            "seed {seed}: {own}"
+        );
+    });
+}
+
+#[test]
 fn slow_votes_are_named_and_the_suggested_timers_bring_a_leader() {
     let leads = |stage: &Stage| matches!(headline(&stage.cluster), Headline::Leads { .. });
     for seed in 0..5 {

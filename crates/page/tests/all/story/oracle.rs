@@ -450,6 +450,7 @@ impl Oracle<'_> {
         committed.any(|(_, _, entry)| match detour {
             Detour::Survived => self.any(|leader| leader.role == Role::Leader && leader.term > entry.term),
             Detour::InTime(shortage) => self.lacks_majority(shortage),
+            Detour::Later => true,
             Detour::Repeated => {
                 let has_twice = |node: &State| node.log.iter().filter(|it| it.payload == entry.payload).count() > 1;
                 self.ignores_repeats && self.truth.ids().any(|id| self.has(id, has_twice))
