@@ -1,4 +1,4 @@
-//! Follows the operations of clients through the logs, until their answers are told.
+//! Follows the operations of clients through the logs, until the story tells their answers.
 
 use cluster::client::Failure;
 use ftqueue::{Answer, Command, Operation, Write};
@@ -164,7 +164,7 @@ impl Call {
 #[derive(Debug, Default)]
 pub(super) struct Calls {
     open: Vec<Call>,
-    /// The last write that has succeeded, also after its result is told.
+    /// The last write that has succeeded, also after the story has told its result.
     last_write: Option<Call>,
 }
 

@@ -17,7 +17,7 @@ pub enum Objection {
     NewerLog,
 }
 
-/// Who has called an operation.
+/// The caller of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Caller {
     /// The person who reads the story.

@@ -94,7 +94,7 @@ impl App {
         }
     }
 
-    /// Leaves the shown instant of a challenge to the learner, who has taken over from the preview.
+    /// Stops the return from the preview of a challenge, because the learner has taken over.
     pub(crate) fn end_preview(&self) {
         PREVIEWED.set(None);
     }
