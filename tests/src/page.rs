@@ -226,6 +226,8 @@ impl Page {
         eprintln!("the page's status: {status:?}");
         let notices = self.try_eval("return document.querySelector('.notices, #starting')?.innerText");
         eprintln!("the page's notices: {notices:?}");
+        let story = self.try_eval("return document.querySelector('.story-log')?.textContent");
+        eprintln!("the page's story: {story:?}");
         let recorder = self.try_eval(
             "return [...document.querySelectorAll('.verdict')].map(pill => pill.innerText + ' — ' + (pill.title ?? '')).join('; ')",
         );

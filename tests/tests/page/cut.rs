@@ -43,11 +43,29 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
         says(page, ".pace-state", "An earlier instant");
         page.click(&format!("[data-node='{other}']"));
         story_of(page, "You crashed");
+        // The story of an action can arrive long before the next frame. It must not look finished then.
+        page.eval(
+            "new MutationObserver((_, watch) => {
+               if (!document.querySelector('.story-log').textContent.includes('You started')) return;
+               watch.disconnect();
+               setTimeout(() => {
+                 window.plays = !document.querySelector('[data-do=slow-skip]').hidden;
+                 window.requestAnimationFrame = request;
+                 held.forEach((draw) => request(draw));
+               });
+             }).observe(document.querySelector('.story-log'), { childList: true, subtree: true });
+             const request = requestAnimationFrame, held = [];
+             addEventListener('click', () => { window.requestAnimationFrame = (draw) => held.push(draw); }, { once: true, capture: true });",
+        );
         page.click(&format!("[data-node='{other}']"));
+        assert!(eventually(30.0, "the story", || page
+            .eval("return window.plays")
+            .as_bool()));
         story_of(page, "You started");
         has_items(page, other, "");
         page.click("[data-do=repair]");
-        assert!(story_of(page, "You repaired the network").contains("You sent it again."));
+        let story = story_of(page, "You repaired the network");
+        assert!(story.contains("You sent it again."), "{story}");
         // Time stands after a cut in a branch, too.
         page.click("[data-do=cut]");
         says(page, ".sentence", "The network is cut.");

@@ -107,6 +107,8 @@ impl<S: Surroundings> Player<'_, S> {
             is_unasked,
         }));
         self.page.touch();
+        // Until the next frame, a new story would else stand beside controls that say that it is over.
+        self.page.show_controls();
         if !self.motion().is_stepping.replace(true) {
             self.page.schedule_step();
         }
