@@ -8,6 +8,7 @@ use cluster::protocol::MessageSummary;
 use raft_core::{Duration, Instant, NodeId, Role, Term};
 use serde::{Deserialize, Serialize};
 
+use super::client_talks::ClientTalks;
 use super::cluster::{Cluster, Node};
 use super::flights::{Flight, Flights};
 use super::message_words::{Meaning, meaning};
@@ -36,6 +37,8 @@ pub struct Lanes {
     changes: Vec<VecDeque<(Instant, Look)>>,
     /// In the order in which they were sent.
     messages: VecDeque<Flight>,
+    /// The messages of a person's client.
+    pub talks: ClientTalks,
 }
 
 impl Lanes {
@@ -110,6 +113,7 @@ impl Lanes {
         let mut lanes = self.clone();
         lanes.roll_back(at);
         lanes.messages.extend(other.messages);
+        lanes.talks = self.talks.continued(at, other.talks);
         for (position, changes) in other.changes.into_iter().enumerate() {
             for (since, look) in changes {
                 lanes.change(position, since, look);
@@ -118,8 +122,9 @@ impl Lanes {
         lanes
     }
 
-    /// Drops everything after this instant.
+    /// Drops everything after this instant, and the client's messages, because its calls end.
     pub fn roll_back(&mut self, at: Instant) {
+        self.talks = ClientTalks::default();
         self.messages.retain(|flight| flight.sent <= at);
         for changes in &mut self.changes {
             changes.retain(|(since, _)| *since <= at);

@@ -62,6 +62,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
             .eval("return window.plays")
             .as_bool()));
         story_of(page, "You started");
+        says(page, ".you-state", " tries");
         has_items(page, other, "");
         page.click("[data-do=repair]");
         let story = story_of(page, "You repaired the network");

@@ -10,10 +10,10 @@ use cluster::protocol::{Reply, Request, RequestId};
 use ftqueue::Operation;
 use raft_core::{Duration, Instant, NodeId, Term};
 use story::call_name;
+use story::client_talks::Exchange;
 use trace::ClientEvent;
 
 use super::browser;
-use crate::state::stage::client_trail::Exchange;
 
 /// The most operations in progress at once. Further ones wait.
 pub(crate) const CLIENTS_MAX: u16 = 256;

@@ -175,10 +175,25 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
     tab.send(ToRecorder::Act(UserAction::Simulate(push)));
     let told = checked_story(&mut tab);
     assert!(text(&told).contains("It cannot commit 7."));
+    let talk = |told: &ToldRun| {
+        told.lanes
+            .talks
+            .talk_at(told.until, &LIVE_NODES, told.until.since(FORK))
+    };
+    assert!(
+        talk(&told).tries > 2 && talk(&told).node == Some(ONE),
+        "{:?}",
+        talk(&told)
+    );
 
     look_at(&mut tab, told.until);
     set_links(&mut tab, false);
-    let story = text(&checked_story(&mut tab));
+    let told = checked_story(&mut tab);
+    assert_eq!(
+        (talk(&told).tries, talk(&told).message),
+        (0, Some(("done".to_owned(), false)))
+    );
+    let story = text(&told);
     assert!(story.contains("overwrites 7") && story.contains("You sent it again."));
     assert!(story.trim_end().ends_with("7 is on three nodes."));
 }

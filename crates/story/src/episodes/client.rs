@@ -1,9 +1,10 @@
 //! What the story learns about the client of a person: its side of a cut, and its requests.
 
 use ftqueue::{Operation, Write};
-use raft_core::{Instant, NodeId};
+use raft_core::{Instant, NodeId, Role};
 
 use super::{Story, Suggestion};
+use crate::client_talks::Exchange;
 use crate::cluster::Cluster;
 
 impl Story {
@@ -26,17 +27,17 @@ impl Story {
         }
     }
 
-    /// Notes how many requests the client has sent for the call of this episode.
-    pub fn count_tries(&mut self, episode: u32, tries: u32) {
-        if let Some(call) = self.calls.of(episode) {
-            call.tries = tries;
-        }
-    }
-
-    /// Notes that a node has answered a person's request with the name of the leader.
-    pub fn redirected(&mut self, at: Instant, node: NodeId, leader: NodeId) {
-        if self.is_open() && self.news.redirections.is_empty() {
-            self.news.redirections.push((at, node, leader));
+    /// Notes a message between a node and the client, for the call of this episode.
+    pub fn note_exchange(&mut self, episode: u32, at: Instant, node: NodeId, exchange: &Exchange, cluster: &Cluster) {
+        let leads = |id| id != node && cluster.node(id).is_some_and(|it| it.role() == Some(Role::Leader));
+        match *exchange {
+            Exchange::Request(_, tries) => self.calls.of(episode).into_iter().for_each(|call| call.tries = tries),
+            Exchange::Redirection(Some(leader))
+                if leads(leader) && self.is_open() && self.news.redirections.is_empty() =>
+            {
+                self.news.redirections.push((at, node, leader));
+            }
+            _ => {}
         }
     }
 

@@ -2,6 +2,7 @@
 //! instant with the one before.
 
 mod callers;
+mod errands;
 mod reports;
 
 use cluster::Epoch;
@@ -13,6 +14,7 @@ use trace::ClientEvent;
 use trace::tape::Tape;
 
 use self::callers::Callers;
+use self::errands::Errand;
 use super::{Claim, Deed, Episode, Story};
 use crate::cluster::Cluster;
 use crate::lanes::Lanes;
@@ -52,6 +54,8 @@ pub struct Narrator {
     lanes: Lanes,
     cluster: Cluster,
     callers: Callers,
+    /// The open calls of a person, each with its client.
+    errands: Vec<(u16, Errand)>,
     timing: Timing,
     /// The history that the nodes continue.
     epoch: Option<Epoch>,
@@ -72,6 +76,7 @@ impl Narrator {
             lanes: Lanes::default(),
             cluster: Cluster::new((1..=count).map(NodeId)),
             callers: Callers::default(),
+            errands: Vec::new(),
             timing: Timing::default(),
             epoch: None,
             now: at,
@@ -154,6 +159,7 @@ impl Narrator {
             self.follow_call(client, event);
         }
         for (id, facts) in facts {
+            facts.iter().for_each(|(_, fact)| self.follow_errands(id, fact));
             if let Some(node) = tape.node(id) {
                 has_news |= self.store_report(node, facts);
             }

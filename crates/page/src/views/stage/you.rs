@@ -6,11 +6,11 @@ use std::f64::consts::TAU;
 use js_sys::Math;
 use leptos::prelude::*;
 use raft_core::NodeId;
+use story::client_talks::Talk;
 use web_sys::{KeyboardEvent, PointerEvent};
 
 use crate::control::app::{App, app};
 use crate::control::browser;
-use crate::state::stage::client_trail::Talk;
 use crate::views::free_room::Room;
 use crate::views::ring_geometry::{ASPECT, LARGE_MAX, angle_of, around, centre_of, node_radius};
 use crate::views::wall_geometry::walled_groups;

@@ -1,6 +1,7 @@
 //! Calls on the two sides of a cut.
 
 use raft_core::{Duration, NodeId};
+use story::client_talks::Exchange;
 use story::{Claim, Suggestion};
 
 use super::reading::{last_action, push, with_an_item};
@@ -97,13 +98,18 @@ fn after_the_old_leader_has_stepped_down_the_story_says_why_nobody_takes_a_push(
 #[test]
 fn many_redirections_and_retries_are_one_sentence_each() {
     with_an_item(1, |stage, _| {
-        let (old, other) = cut(stage);
+        let (old, _) = cut(stage);
         told(stage);
+        let leader = stage.cluster.leader().map(|leader| leader.id);
         push_beside(stage, old, 7);
         let (episode, now) = (last_action(&stage.story).number, stage.world.now());
         for tries in 1..=4 {
-            stage.story.count_tries(episode, tries);
-            stage.story.redirected(now, old, other);
+            for exchange in [
+                Exchange::Request("push 7".to_owned(), tries),
+                Exchange::Redirection(leader),
+            ] {
+                stage.story.note_exchange(episode, now, old, &exchange, &stage.cluster);
+            }
             let later = now + Duration::from_millis(if tries == 4 { 100 } else { 0 });
             stage.story.update(later, &stage.cluster, &raft_core::Timing::default());
         }

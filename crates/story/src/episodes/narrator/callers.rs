@@ -57,6 +57,7 @@ impl Narrator {
             ClientEvent::Cancelled => Err(Failure::Cancelled),
             ClientEvent::GaveUp => Err(Failure::OutcomeUnknown),
         };
+        self.end_errand(client, result.ok());
         self.callers.read.take_if(|(reader, _)| *reader == client);
         match self.callers.open.remove(&client) {
             Some(Some(episode)) => self.story.answered(episode, self.now, &result),
@@ -81,6 +82,7 @@ impl Narrator {
     /// Follows a call that began before the story, unless the story has it.
     pub(super) fn continue_call(&mut self, client: u16, operation: Operation, beside: NodeId) {
         if !self.callers.open.contains_key(&client) {
+            self.begin_errand(client, &operation, None, beside);
             let number = self.story.continue_call(operation, beside, &self.cluster);
             self.callers.open.insert(client, number);
         }
@@ -102,9 +104,10 @@ impl Narrator {
         if is_told && matches!(operation, Operation::Read(_)) {
             self.callers.read = Some((client, now));
         }
-        let episode = is_told.then(|| self.begin(Deed::Call(operation), is_by_reader));
+        let episode = is_told.then(|| self.begin(Deed::Call(operation.clone()), is_by_reader));
         if let Some((episode, beside)) = episode.zip(beside) {
             self.story.confine_call(episode, beside, &self.cluster);
+            self.begin_errand(client, &operation, Some(episode), beside);
         }
         self.callers.open.insert(client, episode);
     }

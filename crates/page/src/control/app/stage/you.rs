@@ -4,14 +4,15 @@ use std::cell::{Cell, RefCell};
 
 use ftqueue::Operation;
 use leptos::prelude::*;
-use raft_core::{Duration, Instant, NodeId, Role};
+use raft_core::{Duration, Instant, NodeId};
 use story::Suggestion;
-use trace::protocol::{LIVE, ToRecorder};
+use story::client_talks::{Exchange, Talk};
+use trace::protocol::ToRecorder;
 
 use crate::control::app::App;
 use crate::control::browser;
 use crate::control::clients::Errand;
-use crate::state::stage::client_trail::{ClientTrail, Exchange, Talk};
+use crate::state::stage::client_trail::ClientTrail;
 use crate::state::stage::player::Player;
 
 /// The state of *You*.
@@ -68,11 +69,8 @@ impl App {
     /// Returns what the person's client does on their side at the shown instant.
     pub(crate) fn your_talk(&self) -> Talk {
         let (side, at) = (self.shown().side_of(self.your_node()), self.shown_at());
-        if self.shown_run() != LIVE {
-            return Talk::default();
-        }
         let delay_ms = self.signals.settings.with_untracked(|it| it.delay_ms.max(1.0));
-        let mut talk = (self.you.trail.borrow()).talk_at(at, &side, Duration((delay_ms * 1e3) as u64));
+        let mut talk = (self.shown_lanes().talks).talk_at(at, &side, Duration((delay_ms * 1e3) as u64));
         if self.is_calm() {
             (talk.node, talk.message) = (None, None);
         }
@@ -91,22 +89,11 @@ impl App {
     pub(in crate::control::app) fn note_exchanges(&self, now: Instant, exchanges: Vec<(Errand, NodeId, Exchange)>) {
         for (errand, node, exchange) in exchanges {
             let beside = self.you.trail.borrow().place_at(Instant::NEVER).unwrap_or(node);
-            let side = self.live.borrow().side_of(beside);
-            let leads = |id| {
-                self.live
-                    .borrow()
-                    .node(id)
-                    .is_some_and(|it| it.role() == Some(Role::Leader))
-            };
-            let mut story = self.narration.story.borrow_mut();
-            match exchange {
-                Exchange::Request(_, tries) => story.count_tries(errand.episode, tries),
-                Exchange::Redirection(Some(leader)) if side.contains(&node) && leader != node && leads(leader) => {
-                    story.redirected(now, node, leader);
-                }
-                _ => {}
+            let (mut story, live) = (self.narration.story.borrow_mut(), self.live.borrow());
+            if matches!(exchange, Exchange::Request(..)) || live.side_of(beside).contains(&node) {
+                story.note_exchange(errand.episode, now, node, &exchange, &live);
             }
-            self.you.trail.borrow_mut().add(now, node, exchange);
+            self.narration.lanes.borrow_mut().talks.add(now, node, exchange);
             self.redraw();
         }
     }
