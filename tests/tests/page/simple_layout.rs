@@ -39,7 +39,7 @@ pub(crate) fn first_screen(page: &Page) {
     });
 }
 
-/// Returns the texts that are smaller than 14 pixels, stand outside of their panel, or touch a text or a node.
+/// Returns the texts that are smaller than 14 pixels or, in the sentence, 20, stand outside of their panel, or touch a text or a node.
 pub(crate) fn flaws(page: &Page) -> Vec<String> {
     let flaws = page.eval(&format!(
         "for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
@@ -50,7 +50,7 @@ pub(crate) fn flaws(page: &Page) -> Vec<String> {
          const scrolls = (it) => it.element.closest('.story-log, .timeline-body, .lesson-body, .why, .answer-body, .gallery, .results')
            || it.lines[0].bottom > (it.element.closest('.log-rows')?.getBoundingClientRect().bottom ?? Infinity);
          const fixed = texts.filter((it) => !scrolls(it));
-         for (const it of texts) if (parseFloat(getComputedStyle(it.element).fontSize) < 14) flaws.push(`small: ${{it.text}}`);
+         for (const it of texts) if (parseFloat(getComputedStyle(it.element).fontSize) < (it.element.closest('.sentence') ? 20 : 14)) flaws.push(`small: ${{it.text}}`);
          for (const it of fixed) {{
            const frame = (it.element.closest('.stage-foot, .log-table, .commands, .story, .panel') ?? document.body).getBoundingClientRect();
            if (it.lines.some((box) => box.left < frame.left || box.right > frame.right || box.top < frame.top - 2 || box.bottom > frame.bottom + 2)) flaws.push(`cut: ${{it.text}}`);
@@ -342,5 +342,7 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
             page.eval("return told").as_str()?.contains("has crashed").then_some(())
         });
         assert_eq!(Walk::rectangles(page), walk.rectangles);
+        page.resize(360, 640);
+        assert!(!flaws(page).iter().any(|flaw| flaw.starts_with("small")));
     });
 }
