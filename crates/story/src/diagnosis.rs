@@ -163,3 +163,10 @@ pub(crate) fn steady_leader(cluster: &Cluster) -> Option<&Node> {
             .is_some_and(|entry| entry.term == status.term);
     (has_committed && team(cluster, leader).is_enough()).then_some(leader)
 }
+
+/// Returns the member that works and has the most up-to-date log.
+pub fn best_log(cluster: &Cluster) -> Option<NodeId> {
+    let end = |node: &&Node| (node.entry(node.last_index()).map(|last| last.term), node.last_index());
+    let best = cluster.members_only().filter(|node| works(node)).max_by_key(end);
+    best.map(|node| node.id)
+}

@@ -41,8 +41,8 @@ use super::cluster::Cluster;
 use super::diagnosis::{shortage, steady_leader};
 use calls::Calls;
 pub use claim::{Caller, Claim, Detour, Objection};
-pub use deed::Deed;
 use deed::Gesture;
+pub use deed::{Deed, Setting};
 pub use feed::store_report;
 pub use headline::{Headline, headline};
 use ledger::Ledger;
@@ -134,6 +134,7 @@ impl Story {
             scene.gesture.add(&deed, cluster);
             let leader = scene.leader.map(|(id, _)| id);
             (episode.title, episode.heading) = scene.gesture.names(leader);
+            scene.explains_majority = matches!(deed, Deed::Crash(_)) && !self.tried.has_lost_majority();
             self.tried.note(&scene.gesture, leader, cluster);
         }
         self.count
@@ -305,6 +306,18 @@ impl Story {
             };
             self.add_episode(format!("{} is elected", won.leader), won.began, Some(won.ended));
             self.add_sentence(won.at, won.term, claim);
+            let leader = cluster
+                .leader()
+                .filter(|leader| (leader.id, leader.term()) == (won.leader, won.term));
+            let round_trip_ms = cluster.flights.round_trip_ms(won.at, now);
+            if let Some(claim) = leader.and_then(|leader| ending::stretched(leader, round_trip_ms, &self.timing)) {
+                let at = now.max(won.ended);
+                self.add_sentence(at, won.term, claim);
+                self.episodes
+                    .last_mut()
+                    .into_iter()
+                    .for_each(|last| last.ended = Some(at));
+            }
         }
         if self.request.as_ref().is_some_and(|open| open.is_fulfilled(cluster)) {
             self.request = None;

@@ -9,6 +9,7 @@ use cluster::decimal;
 use cluster::protocol::WORKERS_MAX;
 use netem::LinkSettings;
 use raft_core::{COMPACT_AFTER_ENTRIES, Duration, TIMEOUT_MAX, Timing};
+use story::Setting;
 
 pub use extensions::Extensions;
 pub use merging::merged;
@@ -362,11 +363,26 @@ impl Settings {
         }
     }
 
+    /// Returns the network and the timers as the story tells them.
+    pub fn as_told(&self) -> [Setting; 2] {
+        [
+            Setting::Network {
+                delay_ms: (self.delay_ms as u64, (self.delay_ms + self.jitter_ms).ceil() as u64),
+                loss_percent: self.loss_percent.ceil() as u64,
+            },
+            Setting::Timers {
+                timeout_ms: self.election_ms,
+                heartbeat_ms: self.heartbeat_ms,
+            },
+        ]
+    }
+
     /// Sets timers that fit the delays of the links, and a round trip of at least so many milliseconds.
     pub fn fit_timers(&mut self, round_trip_ms: u64) {
         let trip = round_trip_ms.max(self.round_trip_ms());
-        let least = (trip + trip / 5 + 1).next_multiple_of(50).min(ELECTION_MAX_MS / 2);
-        (self.election_ms, self.heartbeat_ms) = ((least, 2 * least), least / 5);
+        let least = (trip + trip / 5 + 1).next_multiple_of(50).min(ELECTION_MAX_MS / 3);
+        // With a narrower range, several timers run out before the first request arrives, and the votes often split.
+        (self.election_ms, self.heartbeat_ms) = ((least, 3 * least), least / 5);
     }
 
     /// Reports whether a round trip can outlast every election timeout.

@@ -4,7 +4,7 @@ use cluster::protocol::AdminRequest;
 use leptos::prelude::*;
 use raft_core::{Feature, NodeId, Standing};
 use story::Suggestion;
-use story::cluster::Node;
+use story::diagnosis::best_log;
 use trace::UserAction;
 use web_sys::MouseEvent;
 
@@ -46,6 +46,7 @@ fn carry_out(suggestion: Suggestion) {
     let transfer = |id: NodeId| UserAction::Admin(AdminRequest::TransferLeadership(Some(id)));
     match suggestion {
         Suggestion::Push => queue_box::push(),
+        Suggestion::PushMany(_) => (0..Suggestion::MANY).for_each(|_| queue_box::push()),
         Suggestion::Pop => queue_box::pop(),
         Suggestion::CrashLeader(id) | Suggestion::Crash(id) => app.act(UserAction::Crash(id)),
         Suggestion::Start(id) => app.act(UserAction::Start(id)),
@@ -61,16 +62,9 @@ fn carry_out(suggestion: Suggestion) {
         Suggestion::RepairAll => links::repair_all(),
         Suggestion::Resume(id) => app.act(UserAction::SetPaused(id, false)),
         Suggestion::LengthenTimers(round_trip_ms) => {
-            app.change_settings(|settings| settings.fit_timers(round_trip_ms));
+            app.change_and_tell(&|settings| settings.fit_timers(round_trip_ms));
             // The nodes have stretched their timers, and would now wait many times as long.
-            let working = |node: &&Node| node.is_up() && !node.paused;
-            let best = |node: &&Node| (node.entry(node.last_index()).map(|last| last.term), node.last_index());
-            let first = app
-                .shown()
-                .members_only()
-                .filter(working)
-                .max_by_key(best)
-                .map(|node| node.id);
+            let first = best_log(&app.shown());
             first.into_iter().for_each(|id| app.act(UserAction::FireTimer(id)));
         }
         Suggestion::AddNode | Suggestion::AddAnother(_) => members::add(Standing::Voter),

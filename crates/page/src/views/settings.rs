@@ -13,6 +13,9 @@ use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::state::settings::{NUMBERS, Settings as Chosen};
 
+/// With this delay, a round trip outlasts the paper's timers even if the nodes stretch them as far as they can.
+const VERY_SLOW_MS: f64 = 1_600.0;
+
 /// The dialog, closed.
 #[component]
 pub(crate) fn Settings() -> impl IntoView {
@@ -32,10 +35,16 @@ pub(crate) fn Settings() -> impl IntoView {
                 <button on:click=act(|| preset((150, 300), 50))>"150–300 ms, as in the paper"</button>
                 <button on:click=act(|| preset((1_000, 5_000), 250))>"1–5 s, to watch"</button>
             </div>
-            <h3>"Every link that is not cut"</h3>
+            <h3>"Network"</h3>
             <Number name="delay" />
             <Number name="jitter" />
             <Number name="loss" />
+            <div class="presets" role="group" aria-label="Presets of the network">
+                <button on:click=act(|| set_network(Chosen::default().delay_ms, 0.0))>"Good"</button>
+                <button on:click=act(|| set_network(Chosen::default().delay_ms, 30.0))>"Lossy"</button>
+                <button on:click=act(|| set_network(200.0, 0.0))>"Slow"</button>
+                <button on:click=act(|| set_network(VERY_SLOW_MS, 0.0))>"Very slow"</button>
+            </div>
             <p class="notice settings-warning" role="status" hidden=flag(move |_| warning().is_none())>{text(move |_| warning().unwrap_or_default())}</p>
             <h3>"Logs"</h3>
             <Number name="snapshot" />
@@ -120,21 +129,28 @@ fn Number(name: &'static str) -> impl IntoView {
         field::number(
             known.range,
             Box::new(move || settings.with(known.read)),
-            Box::new(|value| app().change_settings(|settings| (known.write)(settings, value))),
+            Box::new(|value| app().change_and_tell(&|settings| (known.write)(settings, value))),
         )
     })
 }
 
 fn preset(election_ms: (u64, u64), heartbeat_ms: u64) {
-    app().change_settings(|settings| {
+    app().change_and_tell(&|settings| {
         settings.election_ms = election_ms;
         settings.heartbeat_ms = heartbeat_ms;
     });
 }
 
+fn set_network(delay_ms: f64, loss_percent: f64) {
+    app().change_and_tell(&|settings| {
+        (settings.delay_ms, settings.loss_percent) = (delay_ms, loss_percent);
+        settings.jitter_ms = Chosen::default().jitter_ms;
+    });
+}
+
 fn restore_defaults() {
     app().change_live_options(&|options| *options = raft_core::Options::default());
-    app().change_settings(|settings| {
+    app().change_and_tell(&|settings| {
         let Chosen {
             nodes,
             start_all,

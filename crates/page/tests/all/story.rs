@@ -4,6 +4,7 @@ mod causes;
 mod cut;
 mod golden;
 mod monkey;
+mod network;
 mod oracle;
 mod reading;
 mod slow_motion;
@@ -31,7 +32,7 @@ use stage::{Sight, Stage, isolation, kind, repair, split, start_all};
 const SECONDS: u32 = 6;
 
 /// The kinds of claims that the seeds cannot reach. Other tests here have them.
-const NOT_DRAWN: [&str; 4] = ["Redirects", "Retried", "Unseen", "Violated"];
+const NOT_DRAWN: [&str; 6] = ["Set", "Redirects", "Retried", "Stretched", "Unseen", "Violated"];
 /// No text may have one of these.
 const BANNED: [&str; 10] = [
     "trial",

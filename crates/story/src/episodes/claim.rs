@@ -6,6 +6,7 @@ use raft_core::{LogIndex, NodeId, Standing, Term};
 use serde::{Deserialize, Serialize};
 use trace::Guarantee;
 
+use super::deed::Setting;
 use crate::diagnosis::Shortage;
 
 /// Why a node refuses its vote.
@@ -67,6 +68,8 @@ pub enum Claim {
     Split { sides: usize },
     /// The members are on several sides. That of the leader has only `count` of `all` voters.
     LeaderSplitOff { leader: NodeId, count: usize, all: usize },
+    /// The person has set these values.
+    Set(Setting),
 
     /// The node's election timer runs out; with `is_first`, before any other in this episode. The node starts `term`,
     /// or without one a pre-vote. With `is_unheard`, all its messages get lost; with `is_alone`, it is the only voter.
@@ -232,6 +235,9 @@ pub enum Claim {
     },
     /// The leader lacks a write that was committed at `index`.
     Lost { leader: NodeId, index: LogIndex },
+    /// A decision needs so many voters, both in the cluster with an odd number of them and in that with one less. One of
+    /// the two is this cluster.
+    MajorityRule { needed: usize },
     /// No majority can work together.
     NoMajority(Shortage),
     /// No node leads. So many of all voters run and have lost their disks, and the others are no majority.
@@ -242,6 +248,12 @@ pub enum Claim {
     NoLeaderYet,
     /// The same holds, and a round trip takes longer than the longest election timeout that is set.
     VotesTooLate { round_trip_ms: u64, timeout_ms: u64 },
+    /// A round trip takes longer than the longest election timeout that is set, and the leader has stretched its own.
+    Stretched {
+        leader: NodeId,
+        round_trip_ms: u64,
+        timeout_ms: u64,
+    },
     /// The node does not follow the leader, or lacks its committed entries.
     Lags { node: NodeId, leader: NodeId },
     /// The cluster has voters that the page does not observe.
@@ -296,6 +308,7 @@ impl Claim {
             | C::GoesOn { leader: node, .. }
             | C::Undisturbed { leader: node, .. }
             | C::Disturbed { node, .. }
+            | C::Stretched { leader: node, .. }
             | C::Lost { leader: node, .. }
             | C::Lags { node, .. } => Some(*node),
             C::Violated { node, .. } => *node,
@@ -310,6 +323,8 @@ impl Claim {
             | C::Retried { .. }
             | C::Stranded { .. }
             | C::BothMajorities { .. }
+            | C::Set(_)
+            | C::MajorityRule { .. }
             | C::Unfinished
             | C::NothingLost { .. }
             | C::NoMajority(_)

@@ -3,6 +3,7 @@
 use cluster::protocol::AdminRequest;
 use ftqueue::Operation;
 use raft_core::{NodeId, Standing};
+use serde::{Deserialize, Serialize};
 use trace::UserAction;
 
 use super::wording::{name, named};
@@ -36,8 +37,20 @@ pub enum Deed {
     Admin(AdminRequest),
     /// Makes the timer of a node run out.
     FireTimer(NodeId),
+    /// Changes the network or the timers.
+    Set(Setting),
     /// Starts all members with the best log. Only [`super::Story::recover`] begins this deed.
     Recover,
+}
+
+/// New values for all links or all nodes. A pair is the shortest and the longest time, in milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the comment of each variant explains its fields")]
+pub enum Setting {
+    /// How long a message takes, and how many get lost.
+    Network { delay_ms: (u64, u64), loss_percent: u64 },
+    /// The election timeout, and the time between heartbeats.
+    Timers { timeout_ms: (u64, u64), heartbeat_ms: u64 },
 }
 
 impl Deed {
@@ -66,6 +79,8 @@ pub(super) struct Gesture {
     pub(super) first: Deed,
     /// The nodes that the deeds name, in ascending order. Empty for links and calls.
     pub(super) nodes: Vec<NodeId>,
+    /// The new settings.
+    pub(super) settings: Vec<Setting>,
     /// The directions of links that were not cut before.
     cuts: Vec<(NodeId, NodeId)>,
     /// Whether a link was repaired.
@@ -82,6 +97,7 @@ impl Gesture {
         Gesture {
             first: deed.clone(),
             nodes: Vec::new(),
+            settings: Vec::new(),
             cuts: Vec::new(),
             repairs: false,
             leaves_cuts: false,
@@ -93,6 +109,8 @@ impl Gesture {
     pub(super) fn takes(&self, deed: &Deed) -> bool {
         match (&self.first, deed) {
             (Deed::Call(_) | Deed::Admin(_), _) => false,
+            // This puts new timers to use.
+            (Deed::Set(_), Deed::FireTimer(_)) => true,
             (Deed::SetPaused(_, first), Deed::SetPaused(_, next)) => first == next,
             (first, _) => std::mem::discriminant(first) == std::mem::discriminant(deed),
         }
@@ -120,6 +138,7 @@ impl Gesture {
                 let first = self.cuts.first().filter(|_| !self.repairs);
                 self.isolated = first.and_then(|&(from, to)| [from, to].into_iter().find(is_isolated));
             }
+            Deed::Set(setting) => self.settings.push(setting),
             Deed::Link { .. } | Deed::Call(_) | Deed::Admin(_) | Deed::Recover => {}
         }
     }
@@ -152,6 +171,8 @@ impl Gesture {
                 format!("{nodes} stops waiting"),
                 format!("You ended the wait of {nodes}"),
             ),
+            Deed::Set(Setting::Network { .. }) => own("other network", "You changed the network"),
+            Deed::Set(Setting::Timers { .. }) => own("other timers", "You changed the timers"),
             // The page can also do this without a person.
             Deed::Recover => own("recovery", "The cluster was recovered"),
             Deed::Link { .. } => match (self.isolated, self.cuts.is_empty(), self.repairs) {

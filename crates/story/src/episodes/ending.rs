@@ -2,7 +2,7 @@
 
 use cluster::protocol::{ITEMS_SHOWN_MAX, MessageSummary};
 use ftqueue::{Command, Operation};
-use raft_core::{Duration, Instant, LogIndex, Payload, Role};
+use raft_core::{Duration, Instant, LogIndex, Payload, Role, Timing};
 
 use super::Sentence;
 use super::calls::Call;
@@ -13,7 +13,7 @@ use super::scene::{Rank, Telling};
 use super::wording::NAMED_MAX;
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{
-    follows, has_unseen, is_reached, is_starting, lacks_data, may_follow, shortage, steady_leader, team,
+    Shortage, follows, has_unseen, is_reached, is_starting, lacks_data, may_follow, shortage, steady_leader, team,
 };
 use crate::flights::Flight;
 use crate::members::{goals, longest_timeout};
@@ -53,6 +53,16 @@ impl<'a> Telling<'a> {
             if self.may_serve_call() {
                 return false;
             }
+            if let Shortage::TooFew {
+                needed: needed @ 2..,
+                all,
+                ..
+            } = shortage
+                && self.scene.explains_majority
+                && 2 * needed > all
+            {
+                self.tell(Rank::Detail, Claim::MajorityRule { needed });
+            }
             self.end_unsettled(Claim::NoMajority(shortage));
             return true;
         }
@@ -74,13 +84,20 @@ impl<'a> Telling<'a> {
     /// Returns the statement that no leader works, with the cause if the messages are too slow.
     fn why_no_leader(&self) -> Claim {
         let timeout_ms = self.timing.election_max.0 / 1_000;
-        match self.cluster.flights.round_trip_ms(self.scene.began, self.now) {
+        match self.round_trip_ms() {
             Some(round_trip_ms) if round_trip_ms > timeout_ms => Claim::VotesTooLate {
                 round_trip_ms,
                 timeout_ms,
             },
             _ => Claim::NoLeaderYet,
         }
+    }
+
+    /// Returns the fastest round trip of this episode, without the messages from before a change of the settings.
+    fn round_trip_ms(&self) -> Option<u64> {
+        let is_changed = !self.scene.gesture.settings.is_empty();
+        let since = if is_changed { self.now } else { self.scene.began };
+        self.cluster.flights.round_trip_ms(since, self.now)
     }
 
     /// Reports whether a leader without a majority may still take a call, or commit one with the answer of a node that
@@ -244,7 +261,16 @@ impl<'a> Telling<'a> {
                 leader: leader.id,
             };
         }
+        let is_about_settings = !self.scene.gesture.settings.is_empty();
+        let stretched = stretched(leader, self.round_trip_ms(), &self.timing)
+            .filter(|_| is_about_settings || self.needs_election());
+        if let Some(claim) = stretched {
+            return claim;
+        }
         let goes_on = self.goes_on(leader);
+        if is_about_settings {
+            return goes_on;
+        }
         let Some(kept) = self.items_kept(leader).filter(|_| finding == LeaderFinding::Whole) else {
             return goes_on;
         };
@@ -354,6 +380,18 @@ pub(super) fn awaited_recovery(cluster: &Cluster) -> Option<Claim> {
     let has_entries = cluster.nodes().any(|node| node.last_index() > LogIndex::ZERO);
     (has_entries && !recovers_by_itself(cluster) && !cluster.nodes().any(is_starting))
         .then_some(Claim::LacksData { lost, all })
+}
+
+/// Returns the statement that a leader has stretched its timeout, if the one that is set is too short for a round trip.
+pub(super) fn stretched(leader: &Node, round_trip_ms: Option<u64>, timing: &Timing) -> Option<Claim> {
+    let set_ms = timing.election_max.0 / 1_000;
+    let timeout_ms = set_ms * u64::from(leader.status.as_ref()?.stretch_tenths) / 10;
+    let round_trip_ms = round_trip_ms.filter(|ms| set_ms < *ms && *ms < timeout_ms)?;
+    Some(Claim::Stretched {
+        leader: leader.id,
+        round_trip_ms,
+        timeout_ms,
+    })
 }
 
 /// Counts the pushes in a node's log after one index and up to another, a repeated one once. Returns 0 if the node's

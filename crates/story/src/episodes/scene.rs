@@ -5,7 +5,7 @@ use raft_core::{Instant, LogIndex, NodeId, Role, Term, Timing};
 
 use super::calls::Calls;
 use super::claim::Claim;
-use super::deed::{Deed, Gesture};
+use super::deed::{Deed, Gesture, Setting};
 use super::ledger::Ledger;
 use super::news::News;
 use super::{Episode, SENTENCES_MAX, Sentence};
@@ -38,6 +38,8 @@ pub(super) struct Scene {
     pub(super) stirred: Vec<NodeId>,
     /// The episode stays open until this instant, to see what comes of these timers.
     pub(super) held_until: Instant,
+    /// Whether it says what a majority is if that is lost, because a person does this for the first time.
+    pub(super) explains_majority: bool,
     /// Whether any timer has run out.
     pub(super) has_timeout: bool,
     /// The latest term that a node has won in this episode.
@@ -73,6 +75,7 @@ impl Scene {
                 .collect(),
             stirred: Vec::new(),
             held_until: began,
+            explains_majority: false,
             has_timeout: false,
             last_won: Term(0),
             has_lacked_data: false,
@@ -190,6 +193,11 @@ impl Telling<'_> {
                 self.scene.stirred.clone_from(&self.scene.gesture.nodes);
                 self.scene.held_until = began + self.timing.heartbeat;
             }
+            // A leader notices within two timeouts that no majority answers.
+            (Deed::Set(Setting::Network { .. }), _) => {
+                let timeout = longest_timeout(cluster, self.timing.election_max);
+                self.scene.held_until = began + timeout + timeout;
+            }
             (Deed::Link { .. }, Some(leader)) if !self.needs_election() => {
                 let is_deserted = |node: &&Node| {
                     works(node) && cluster.is_cut(leader, node.id) && !self.scene.away.contains(&node.id)
@@ -206,6 +214,9 @@ impl Telling<'_> {
         if let Some(claim) = claim {
             let term = self.scene.leader.map_or(cluster.term(), |(_, term)| term);
             self.tell_at(at, term, Rank::Turn, claim);
+        }
+        for setting in self.scene.gesture.settings.clone() {
+            self.tell_at(at, cluster.term(), Rank::Turn, Claim::Set(setting));
         }
         if let Some((term, claim)) = self.term_of_returning() {
             self.tell_at(at, term, Rank::Detail, claim);

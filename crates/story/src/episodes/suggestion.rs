@@ -15,6 +15,8 @@ use crate::members::goals;
 pub enum Suggestion {
     /// Push an item.
     Push,
+    /// Push [`Suggestion::MANY`] items, which this crashed node misses.
+    PushMany(NodeId),
     /// Pop an item.
     Pop,
     /// Crash this node, which leads.
@@ -57,10 +59,14 @@ pub enum Suggestion {
 }
 
 impl Suggestion {
+    /// The number of items of [`Suggestion::PushMany`].
+    pub const MANY: usize = 10;
+
     /// Returns the text of its button.
     pub fn label(&self) -> String {
         match self {
             Suggestion::Push => "Push an item".to_owned(),
+            Suggestion::PushMany(_) => format!("Push {} items", Suggestion::MANY),
             Suggestion::Pop => "Pop an item".to_owned(),
             Suggestion::CrashLeader(_) => "Crash the leader".to_owned(),
             Suggestion::Crash(id) => format!("Crash {id}"),
@@ -86,6 +92,7 @@ impl Suggestion {
     pub fn question(&self) -> String {
         match self {
             Suggestion::Push => "How does an item reach every node?",
+            Suggestion::PushMany(id) => return format!("What if {id} misses them?"),
             Suggestion::Pop => "Does an item leave every copy?",
             Suggestion::CrashLeader(_) => "Who takes over?",
             Suggestion::Crash(_) => "How many nodes can fail before the cluster stops?",
@@ -115,6 +122,8 @@ impl Suggestion {
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Step {
     Push,
+    /// An item is pushed right after the crash of a follower.
+    Miss,
     CrashLeader,
     Start,
     LoseMajority,
@@ -136,6 +145,8 @@ pub(super) struct Tried {
     all: u16,
     /// The last one. What continues it comes before the rest of the tour.
     last: Option<Step>,
+    /// Whether the last gesture has crashed a follower.
+    has_crashed_follower: bool,
     /// The nodes beside which a person has called since the links last changed.
     pub(super) called_beside: Vec<NodeId>,
 }
@@ -146,6 +157,8 @@ impl Tried {
         if let Deed::Link { .. } = gesture.first {
             self.called_beside.clear();
         }
+        let crashes_follower = matches!(gesture.first, Deed::Crash(id) if leader.is_some_and(|leader| leader != id));
+        let follows_crash = std::mem::replace(&mut self.has_crashed_follower, crashes_follower);
         let step = match &gesture.first {
             Deed::Call(Operation::Write(Write::Push { .. } | Write::PushAll { .. })) => Step::Push,
             Deed::Call(Operation::Write(Write::Pop { .. })) => Step::Pop,
@@ -163,6 +176,7 @@ impl Tried {
             _ => return,
         };
         self.all |= 1 << step as u16;
+        self.all |= u16::from(follows_crash && step == Step::Push) << Step::Miss as u16;
         self.last = Some(step);
     }
 
@@ -171,6 +185,11 @@ impl Tried {
         if shortage(cluster).is_some() && cluster.commit_index().0 > 0 {
             self.all |= 1 << Step::LoseMajority as u16;
         }
+    }
+
+    /// Reports whether an episode has ended without a majority.
+    pub(super) fn has_lost_majority(&self) -> bool {
+        self.has(Step::LoseMajority)
     }
 
     fn has(&self, step: Step) -> bool {
@@ -219,7 +238,9 @@ impl Tried {
         // A node that has failed by itself would probably fail again.
         let is_down = |node: &&Node| node.power == RunState::Off || (!has_majority && !node.runs());
         let mut down = cluster.members_only().filter(is_down);
+        let may_miss = is_toy && leader.is_some() && self.has_crashed_follower && !self.has(Step::Miss);
         match (down.next(), down.next()) {
+            (Some(node), None) if may_miss => return Some(Suggestion::PushMany(node.id)),
             (Some(node), None) => return Some(Suggestion::Start(node.id)),
             (Some(_), Some(_)) => return Some(Suggestion::StartAll),
             _ => {}

@@ -17,7 +17,8 @@ impl Story {
         if let Some(call) = self.calls.of(number) {
             call.caller = Caller::Client;
         }
-        if let (Some(scene), Some(episode)) = (&self.scene, self.episodes.last_mut()) {
+        if let (Some(scene), Some(episode)) = (&mut self.scene, self.episodes.last_mut()) {
+            scene.explains_majority = false;
             let gesture = &scene.gesture;
             episode.heading = match &gesture.first {
                 Deed::Call(operation) => format!("A client sends “{}”", name(operation)),

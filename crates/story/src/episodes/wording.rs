@@ -7,6 +7,7 @@ use ftqueue::{Answer, Operation, QueueError, Read, Write};
 use raft_core::{NodeId, Standing};
 
 use super::claim::{Caller, Claim, Detour, Objection};
+use super::deed::Setting;
 use crate::diagnosis::Shortage;
 
 /// The most items or nodes that a sentence lists.
@@ -49,6 +50,7 @@ fn text(claim: &Claim) -> String {
         C::LeaderSplitOff { leader, count, all } => {
             format!("The network is cut. {leader} leads, but its side has only {count} of {all} nodes.")
         }
+        C::Set(setting) => new_values(*setting),
 
         C::TimesOut {
             node,
@@ -298,6 +300,10 @@ fn text(claim: &Claim) -> String {
             }
         }
         C::Lost { leader, .. } => format!("Something is lost: {leader} leads, but lacks a committed entry."),
+        C::MajorityRule { needed } => {
+            let (odd, even) = (2 * needed - 1, 2 * needed - 2);
+            format!("A majority is more than half: {needed} of {odd} nodes, and also {needed} of {even}.")
+        }
         C::NoMajority(Shortage::TooFew { all: 1, .. }) => {
             "The only voter is out of action, so the cluster waits.".to_owned()
         }
@@ -325,6 +331,13 @@ fn text(claim: &Claim) -> String {
         } => {
             format!("No leader yet: votes need {round_trip_ms} ms to return, but the timeout is {timeout_ms} ms.")
         }
+        C::Stretched {
+            leader,
+            round_trip_ms,
+            timeout_ms,
+        } => {
+            format!("Votes need {round_trip_ms} ms to return. {leader} has stretched its timeout to {timeout_ms} ms.")
+        }
         C::Lags { node, leader } => format!("{node} has not caught up with {leader} yet."),
         C::Unseen => "This page does not see all nodes, so it cannot tell the rest.".to_owned(),
         C::Violated { guarantee, node, rival } => {
@@ -336,6 +349,32 @@ fn text(claim: &Claim) -> String {
                 (Some(node), None) => format!("On {node}, the run violates the guarantee “{guarantee}”."),
                 (None, _) => format!("The run violates the guarantee “{guarantee}”."),
             }
+        }
+    }
+}
+
+fn new_values(setting: Setting) -> String {
+    match setting {
+        Setting::Network {
+            delay_ms: (least, most),
+            loss_percent,
+        } => {
+            let delay = if least == most {
+                format!("Messages now take {least} ms.")
+            } else {
+                format!("Messages now take {least} to {most} ms.")
+            };
+            if loss_percent == 0 {
+                return delay;
+            }
+            let loss = format!("About {loss_percent} % of them get lost.");
+            format!("{delay} {loss}")
+        }
+        Setting::Timers {
+            timeout_ms: (least, most),
+            heartbeat_ms,
+        } => {
+            format!("The timeout is now {least} to {most} ms. Heartbeats leave every {heartbeat_ms} ms.")
         }
     }
 }

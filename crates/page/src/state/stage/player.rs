@@ -46,7 +46,7 @@ pub struct Motion {
     /// The pacer's last decision.
     pace: Cell<Option<Pace>>,
     reader: Cell<Option<Reader>>,
-    /// Whether the live cluster waits, because a person reads, looks at an earlier instant, or has opened *Learn*.
+    /// Whether the live cluster waits, because a person reads, looks at an earlier instant, or has covered the stage.
     is_held: Cell<bool>,
     /// Whether time stops again at the next sentence.
     stops_at_sentence: Cell<bool>,
@@ -196,7 +196,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
             return self.replay_unasked(from);
         }
         let Some(pacer) = motion.pacer.get() else { return };
-        let is_covered = self.page.shows_story() && self.page.shows_gallery();
+        let is_covered = self.page.shows_story() && self.page.is_covered();
         let is_held = is_covered || self.is_looking_back() || self.read_on();
         if self.page.is_stopped() && motion.pace.get().is_some() {
             return;

@@ -140,10 +140,12 @@ fn a_node_that_has_missed_ten_pushes_shows_the_gap_and_gets_them() {
     with_an_item(5, |stage, seed| {
         let id = follower(stage, 1);
         follow(stage, &Suggestion::Crash(id));
+        assert_eq!(stage.story.suggestion(&stage.cluster), Some(Suggestion::PushMany(id)));
         for item in 0..10 {
             stage.act(push(item));
             stage.run(Duration::from_millis(if item % 2 == 0 { 1 } else { 200 }));
         }
+        assert_eq!(stage.story.suggestion(&stage.cluster), Some(Suggestion::Start(id)));
         follow(stage, &Suggestion::Start(id));
         let story = text(last_action(&stage.story));
         let how = format!("So the leader finds the gap. {id} has caught up. The leader sent the 10 pushes that");
@@ -173,6 +175,7 @@ fn a_lost_majority_names_its_rule_and_a_call_that_is_given_up_is_no_answer() {
     with_an_item(1, |stage, _| {
         stage.act([1, 2, 3].map(|places| Deed::Crash(follower(stage, places))));
         assert!(text(last_action(&stage.story)).ends_with("The cluster waits: at most 2 may fail."));
+        assert!(text(last_action(&stage.story)).contains("3 of 5 nodes, and also 3 of 4."));
         stage.act(push(7));
         stage.run(REST);
         let (number, now) = (last_action(&stage.story).number, stage.world.now());

@@ -11,6 +11,7 @@ use ftqueue::{Label, Operation, QueueId, Write};
 use goldenscript::{Argument, Block, Command, Context, Runner};
 use raft_core::{Change, Duration, Feature, Features, NodeId, Standing, Timing};
 use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
+use story::diagnosis::best_log;
 use story::{Deed, Suggestion, headline};
 
 use super::stage::{Sight, Stage, isolation, repair, start_all};
@@ -61,6 +62,13 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             });
             call(Write::Push { qid, item: 42 })
         }
+        Suggestion::PushMany(_) => {
+            for item in 1..Suggestion::MANY as i64 {
+                stage.act(call(Write::Push { qid, item }));
+                stage.run(Duration::from_millis(100));
+            }
+            call(Write::Push { qid, item: 0 })
+        }
         Suggestion::Pop => call(Write::Pop { qid }),
         Suggestion::CrashLeader(id) | Suggestion::Crash(id) => vec![Deed::Crash(id)],
         Suggestion::Start(id) => vec![Deed::Start(id)],
@@ -82,7 +90,8 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             let mut settings = page::state::settings::Settings::default();
             settings.fit_timers(round_trip_ms);
             stage.set_timing(settings.timing());
-            Vec::new()
+            let first = best_log(&stage.cluster).map(Deed::FireTimer);
+            [Deed::Set(settings.as_told()[1])].into_iter().chain(first).collect()
         }
         Suggestion::ChangeSides | Suggestion::Learn => Vec::new(),
     };

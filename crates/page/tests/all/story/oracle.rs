@@ -21,6 +21,7 @@ pub(super) struct Oracle<'a> {
     pub(super) began: Instant,
     pub(super) at: Instant,
     pub(super) late: Duration,
+    pub(super) election_max: Duration,
     /// The highest node that the page observes.
     pub(super) observed: u8,
     pub(super) in_memory: bool,
@@ -334,12 +335,16 @@ impl Oracle<'_> {
                 })
             }),
             C::VotesTooLate { round_trip_ms, timeout_ms } => {
-                let takes = |(at, _, fact): &(Instant, NodeId, NodeEvent)| {
-                    matches!(fact, NodeEvent::Sent { fate: netem::Fate::Arrives { at_us, .. }, .. }
-                        if *at_us >= self.began.0 && (2 * at_us.saturating_sub(at.0) / 1_000).abs_diff(*round_trip_ms) < 10)
-                };
-                round_trip_ms > timeout_ms && self.confirms(&C::NoLeaderYet) && self.truth.facts.iter().rev().any(takes)
+                round_trip_ms > timeout_ms && self.confirms(&C::NoLeaderYet) && self.truth.has_round_trip(self.began, *round_trip_ms)
             }
+            C::Stretched { leader, round_trip_ms, timeout_ms } => {
+                let set_ms = self.election_max.0 / 1_000;
+                (set_ms..*timeout_ms).contains(round_trip_ms)
+                    && self.truth.has_round_trip(self.began, *round_trip_ms)
+                    && self.is(*leader, |own| leads(own) && set_ms * u64::from(own.stretch_tenths) / 10 == *timeout_ms)
+            }
+            C::Set(setting) => self.truth.settings.contains(setting),
+            C::MajorityRule { needed } => [1, 2].iter().all(|less| self.needed(2 * needed - less) == *needed),
             C::Lags { node, leader } => self.is(*leader, |own| {
                 leads(own)
                     && self.is(*node, |node| {

@@ -131,6 +131,8 @@ impl<'a> Stage<'a> {
                 self.set_link(from, to, cut);
                 return;
             }
+            // The faults of the scenario change the network, and `set_timing` the timers.
+            Deed::Set(setting) => return self.truth.settings.push(setting),
             Deed::Admin(request) => {
                 self.truth.request = Some(request.clone());
                 UserAction::Admin(request)
@@ -435,6 +437,7 @@ impl<'a> Stage<'a> {
             began,
             at,
             late: self.sight.late,
+            election_max: self.timing.election_max,
             observed,
             in_memory: self.sight.in_memory,
             is_halved: !self.scenario.settings.rules.full_majority,

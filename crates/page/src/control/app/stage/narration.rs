@@ -14,6 +14,7 @@ use trace::UserAction;
 use crate::control::announcer;
 use crate::control::app::{App, app};
 use crate::control::browser::{self, Alarm};
+use crate::state::settings::Settings;
 
 /// How often an open episode is looked at while no node reports anything, in wall milliseconds.
 const LOOK_MS: f64 = 100.0;
@@ -69,6 +70,17 @@ impl App {
         }
     }
 
+    /// Changes the settings for a person. On the stage, another network or other timers begin an episode.
+    pub(crate) fn change_and_tell(&self, change: &dyn Fn(&mut Settings)) {
+        let before = self.signals.settings.get_untracked().as_told();
+        self.change_settings(change);
+        for setting in self.signals.settings.get_untracked().as_told() {
+            if !before.contains(&setting) && self.shows_you() && !self.shows_past() {
+                self.tell(Deed::Set(setting));
+            }
+        }
+    }
+
     /// Begins the episode of a person's operation, and returns its number. Pass it to [`App::tell_result`].
     pub(in crate::control::app) fn tell_call(&self, operation: &Operation) -> u32 {
         let narration = &self.narration;
@@ -108,8 +120,10 @@ impl App {
             self.now()
         });
         let is_first = narration.gesture_at.replace(Some(at)).is_none();
+        // Each call has an episode of its own, and the reader goes to the last one.
+        let is_new = is_first || matches!(deed, Deed::Call(_));
         let episode = narration.story.borrow_mut().begin(at, deed, &self.live.borrow());
-        if is_first {
+        if is_new {
             self.begin_slow_motion(at);
         }
         self.story_changed();

@@ -229,8 +229,8 @@ impl Surroundings for App {
         self.shows_story()
     }
 
-    fn shows_gallery(&self) -> bool {
-        learning().shows_gallery.get_untracked()
+    fn is_covered(&self) -> bool {
+        learning().shows_gallery.get_untracked() || browser::find("#settings-dialog[open]").is_some()
     }
 
     fn is_hidden(&self) -> bool {

@@ -82,8 +82,8 @@ pub trait Surroundings {
     fn is_simple(&self) -> bool;
     /// Reports whether the page shows the story.
     fn shows_story(&self) -> bool;
-    /// Reports whether *Learn* covers the stage.
-    fn shows_gallery(&self) -> bool;
+    /// Reports whether *Learn* or *Settings* cover the stage.
+    fn is_covered(&self) -> bool;
     /// Reports whether the browser hides the page.
     fn is_hidden(&self) -> bool;
     /// Returns a sentence in the page's language.

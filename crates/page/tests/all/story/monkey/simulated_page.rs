@@ -398,7 +398,7 @@ impl Surroundings for Page<'_> {
         true
     }
 
-    fn shows_gallery(&self) -> bool {
+    fn is_covered(&self) -> bool {
         false
     }
 
