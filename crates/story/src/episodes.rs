@@ -93,6 +93,8 @@ pub struct Episode {
     pub title: String,
     /// What the person did, such as `You crashed the leader`. Empty if no person caused the episode.
     pub heading: String,
+    /// The operation, if the deed was a call.
+    pub call: Option<Operation>,
     /// The instant of the deed, or of the first timeout of an election.
     pub began: Instant,
     /// `None` while the consequence goes on.
@@ -136,6 +138,9 @@ impl Story {
             (episode.title, episode.heading) = scene.gesture.names(leader);
             scene.explains_majority = matches!(deed, Deed::Crash(_)) && !self.tried.has_lost_majority();
             self.tried.note(&scene.gesture, leader, cluster);
+            if let Deed::Call(operation) = deed {
+                episode.call = Some(operation);
+            }
         }
         self.count
     }
@@ -379,6 +384,7 @@ impl Story {
             number: self.count,
             title,
             heading: String::new(),
+            call: None,
             began,
             ended,
             sentences: Vec::new(),

@@ -86,6 +86,9 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
             story.contains("overwrites 42") && story.contains("You sent it again."),
             "{story}"
         );
+        let own = "return [...document.querySelectorAll('.episode')].find((it) => it.textContent.includes('small side')).textContent";
+        let own = page.eval(own).to_string();
+        assert!(own.contains("Your push is done."), "{own}");
         has_items(page, old, "7 42");
         assert_eq!(page.pop_all(1), [7, 42]);
     });

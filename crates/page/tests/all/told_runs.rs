@@ -167,6 +167,59 @@ fn a_call_in_a_branch_reaches_only_its_side_until_the_repair() {
 }
 
 #[test]
+fn calls_in_line_behind_a_cut_are_told_at_once_and_keep_their_side_in_further_branches() {
+    let mut tab = tab();
+    look_at(&mut tab, FORK);
+    set_links(&mut tab, true);
+    let mut told = checked_story(&mut tab);
+    let mut expected = vec!["You cut off the leader".to_owned()];
+    for (id, item, side) in [(1, 7, "small"), (1, 5, "small"), (1, 5, "small"), (2, 19, "large")] {
+        // An action before the end begins another branch.
+        look_at(&mut tab, Instant(told.until.0 - 1_000));
+        let push = SimulatedFault::SubmitBeside(NodeId(id), format!("push 1 {item}").parse().unwrap());
+        tab.send(ToRecorder::Act(UserAction::Simulate(push)));
+        told = checked_story(&mut tab);
+        expected.push(format!("You pushed {item} on the {side} side"));
+    }
+    let items_at_end = |tab: &mut Tab, told: &ToldRun| {
+        look_at(tab, told.until);
+        tab.cluster().node(NodeId(2)).unwrap().queues.queues[0].items.clone()
+    };
+    assert_eq!(items_at_end(&mut tab, &told), [19]);
+    told.episodes.retain(|episode| !episode.heading.is_empty());
+    assert_eq!(headings(&told.episodes), expected);
+
+    set_links(&mut tab, false);
+    let told = checked_story(&mut tab);
+    assert_eq!(items_at_end(&mut tab, &told), [19, 7, 5, 5]);
+    let story = text(&told);
+    let mut waited = story.lines().filter(|line| line.contains("on the small side"));
+    assert!(waited.all(|line| line.ends_with("is done.")));
+}
+
+#[test]
+fn a_call_of_the_live_run_ends_under_its_own_heading_in_a_branch() {
+    let push: ftqueue::Operation = "push 1 7".parse().unwrap();
+    let mut tab = tab();
+    tab.send(ToRecorder::Confined(FORK, push.clone(), ONE));
+    tab.send(ToRecorder::ClientEvents(vec![(
+        FORK,
+        0,
+        trace::ClientEvent::Invoked(push.clone()),
+    )]));
+    look_at(&mut tab, FORK);
+    tab.send(ToRecorder::Act(UserAction::Crash(NodeId(3))));
+    let mut live = Story::default();
+    live.begin(FORK, Deed::Call(push), &Cluster::new(LIVE_NODES));
+    let whole = checked_story(&mut tab).after(&live, &Lanes::default());
+    let ending = whole.story.episodes()[0]
+        .sentences
+        .last()
+        .map(|it| it.claim.to_string());
+    assert_eq!(ending.as_deref(), Some("“push 7” is done."));
+}
+
+#[test]
 fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() {
     let mut tab = tab();
     look_at(&mut tab, FORK);

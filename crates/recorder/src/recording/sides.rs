@@ -21,7 +21,7 @@ impl Recording {
         self.confined.push((at, operation, beside));
     }
 
-    /// Returns the actions with which a branch of a run keeps these calls on their sides.
+    /// Returns the actions with which a branch of a run keeps these calls on their sides, and those in line behind them.
     pub(super) fn confinements(&self, parent: &Run, at: Instant, calls: &[OpenCall]) -> Vec<UserAction> {
         let live = self.confined.iter().filter(|_| parent.id == LIVE);
         let acts = parent.branch.iter().flat_map(|branch| &branch.acts);
@@ -44,8 +44,12 @@ impl Recording {
                 *id,
             )))
         };
+        let submit = |(operation, beside): (Operation, Option<NodeId>)| {
+            Some(UserAction::Simulate(SimulatedFault::SubmitBeside(beside?, operation)))
+        };
+        let in_line = parent.queued_operations(at).into_iter().filter_map(submit);
         // Of equal calls, the later one has the client with the higher number.
-        calls.iter().rev().filter_map(confine).collect()
+        calls.iter().rev().filter_map(confine).chain(in_line).collect()
     }
 }
 

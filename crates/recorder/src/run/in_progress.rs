@@ -6,7 +6,7 @@ use cluster::admin::ADMIN_NUMBER;
 use cluster::client::number_of;
 use cluster::protocol::{AdminRequest, Request};
 use ftqueue::Operation;
-use raft_core::{Instant, Role};
+use raft_core::{Instant, NodeId, Role};
 use serde::{Deserialize, Serialize};
 use trace::{CallNumber, ClientEvent, InProgress, OpenCall, SimulatedFault, UserAction};
 
@@ -22,11 +22,15 @@ pub(crate) struct MadeRequest {
 }
 
 impl Run {
-    /// Returns everything that was unanswered at an instant of this run's own tape.
+    /// Returns everything that was unanswered at an instant of this run's own tape, except what waits in line on one
+    /// side of a cut. That would reach all nodes.
     pub(crate) fn in_progress(&self, at: Instant) -> InProgress {
+        let queued = self.queued_operations(at).into_iter();
         InProgress {
             calls: self.open_calls(at).into_values().map(|(_, call)| call).collect(),
-            queued: self.queued_operations(at),
+            queued: queued
+                .filter_map(|(operation, beside)| beside.is_none().then_some(operation))
+                .collect(),
             requests: self.open_requests(at),
         }
     }
@@ -69,8 +73,9 @@ impl Run {
         open
     }
 
-    /// Returns the operations that were submitted in a branch, and that no client has begun by an instant.
-    fn queued_operations(&self, at: Instant) -> Vec<Operation> {
+    /// Returns the operations that were submitted in a branch, and that no client has begun by an instant. One that
+    /// reaches only the side of a node comes with this node.
+    pub(crate) fn queued_operations(&self, at: Instant) -> Vec<(Operation, Option<NodeId>)> {
         let Some(branch) = &self.branch else { return Vec::new() };
         let (mut submitted, mut since) = (Vec::new(), self.left());
         if let Some(work) = &branch.in_progress {
@@ -79,15 +84,19 @@ impl Run {
                 .calls
                 .iter()
                 .filter(|call| !branch.call_numbers.contains_key(&call.client));
-            submitted.extend(new.map(|call| &call.operation).chain(&work.queued));
+            submitted.extend(
+                new.map(|call| &call.operation)
+                    .chain(&work.queued)
+                    .map(|operation| (operation.clone(), None)),
+            );
         }
         for (when, act) in branch.acts.iter().filter(|(when, _)| *when <= at) {
             match act {
-                UserAction::Submit(operation)
-                | UserAction::Simulate(
-                    SimulatedFault::SubmitTo(_, operation) | SimulatedFault::SubmitBeside(_, operation),
-                ) => {
-                    submitted.push(operation);
+                UserAction::Submit(operation) | UserAction::Simulate(SimulatedFault::SubmitTo(_, operation)) => {
+                    submitted.push((operation.clone(), None))
+                }
+                UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) => {
+                    submitted.push((operation.clone(), Some(*id)))
                 }
                 UserAction::Simulate(SimulatedFault::GiveUp) => (submitted, since) = (Vec::new(), *when),
                 _ => {}
@@ -95,12 +104,12 @@ impl Run {
         }
         for (_, _, event) in self.client_events().filter(|(when, ..)| (since..=at).contains(when)) {
             if let ClientEvent::Invoked(begun) = event
-                && let Some(position) = submitted.iter().position(|operation| **operation == begun)
+                && let Some(position) = submitted.iter().position(|(operation, _)| *operation == begun)
             {
                 submitted.remove(position);
             }
         }
-        submitted.into_iter().cloned().collect()
+        submitted
     }
 
     /// Notes that the live cluster has so many unanswered requests, with a new one if a person has made it.

@@ -97,9 +97,8 @@ impl Telling<'_> {
     }
 
     /// Reports whether the episode's own call waits on a side without a majority.
-    pub(super) fn is_call_stranded(&mut self) -> bool {
-        let call = self.calls.of(self.episode.number);
-        call.is_some_and(|call| call.stranded_with(self.cluster).is_some())
+    pub(super) fn is_call_stranded(&self) -> bool {
+        self.calls.is_stranded(self.episode.number, self.cluster)
     }
 
     /// Tells how often the client has sent a call, once in an episode.

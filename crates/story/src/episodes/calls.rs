@@ -226,6 +226,11 @@ impl Calls {
         self.open.retain(|call| call.episode != episode);
     }
 
+    /// Reports whether the call of an episode waits on a side without a majority.
+    pub(super) fn is_stranded(&self, episode: u32, cluster: &Cluster) -> bool {
+        (self.open.iter()).any(|call| call.episode == episode && call.stranded_with(cluster).is_some())
+    }
+
     /// Reports whether there are calls from before an episode.
     pub(super) fn has_earlier(&self, episode: u32) -> bool {
         self.open.iter().any(|call| call.episode < episode)

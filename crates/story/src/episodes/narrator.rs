@@ -101,8 +101,9 @@ impl Narrator {
         }
     }
 
-    /// Says whether the nodes of the next instants are simulated. Real ones may keep their logs in memory.
-    pub fn set_simulated(&mut self, is_simulated: bool) {
+    /// Begins the instants of a run, or of a branch of the last one. Nodes that are not simulated may keep their logs in memory.
+    pub fn begin_run(&mut self, is_simulated: bool) {
+        self.callers.expect_repeats();
         self.is_simulated = is_simulated;
         for id in self.cluster.members() {
             let storage = self.storage();
@@ -140,7 +141,7 @@ impl Narrator {
         deeds_in_order.extend(self.changed_links(tape, cuts.as_deref()));
         let is_told_apart = |deed: &Deed| !matches!(deed, Deed::Wipe(_) | Deed::Recover);
         deeds_in_order.extend(deeds.into_iter().filter(is_told_apart));
-        let mut has_news = !deeds_in_order.is_empty() || !calls.is_empty();
+        let mut has_news = !deeds_in_order.is_empty() || !calls.is_empty() || !confined.is_empty();
         for deed in deeds_in_order {
             if !is_recovery && self.concerns_members(&deed) {
                 self.begin(deed.clone(), by_reader.contains(&deed));
@@ -152,7 +153,9 @@ impl Narrator {
             }
             self.carry_out(&deed, tape);
         }
-        self.callers.confined.extend(confined);
+        for (operation, beside) in confined {
+            self.submit_beside(operation, beside);
+        }
         let submitted = by_reader.into_iter().filter(|deed| matches!(deed, Deed::Call(_)));
         self.callers.by_reader.extend(submitted);
         for (client, event) in calls {

@@ -288,6 +288,8 @@ impl Telling<'_> {
             (Rank::Turn, !has_winner && self.needs_election()),
             (Rank::Answer, self.calls.has_earlier(self.episode.number)),
             (Rank::Last, true),
+            // Its result follows after the repair.
+            (Rank::Last, self.is_call_stranded()),
         ];
         let reserved = expected.iter().filter(|(other, is_due)| *is_due && *other > rank);
         sentences.len() + reserved.count() < SENTENCES_MAX

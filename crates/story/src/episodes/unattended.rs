@@ -7,7 +7,7 @@ use super::claim::{Caller, Claim};
 use super::deed::Deed;
 use super::ledger::Ledger;
 use super::wording::name;
-use super::{Episode, Story};
+use super::{Episode, SENTENCES_MAX, Sentence, Story};
 use crate::cluster::Cluster;
 
 impl Story {
@@ -79,6 +79,7 @@ impl Story {
         if let Some(at) = shared_until {
             story.episodes.clone_from(&self.episodes);
             story.roll_back(at);
+            story.end_calls_as_in(&others);
         }
         story.count = story.episodes.last().map_or(0, |last| last.number);
         for episode in others {
@@ -87,6 +88,25 @@ impl Story {
             story.episodes.push(Episode { number, ..episode });
         }
         story
+    }
+
+    /// Gives the calls that were open at the start of a branch the results that it tells.
+    fn end_calls_as_in(&mut self, branch: &[Episode]) {
+        let is_ending = |told: &Sentence| matches!(told.claim, Claim::Answered { .. } | Claim::Done { .. });
+        for told in branch.iter().flat_map(|episode| &episode.sentences) {
+            let Claim::Answered { operation, .. } = &told.claim else {
+                continue;
+            };
+            let is_its = |episode: &Episode| episode.call.as_ref() == Some(operation);
+            // The result of an equal call of the branch could be another one.
+            if !branch.iter().any(|own| is_its(own) && own.began <= told.at)
+                && let Some(episode) = self.episodes.iter_mut().rfind(|episode| is_its(episode))
+                && episode.sentences.len() < SENTENCES_MAX
+                && !episode.sentences.iter().any(is_ending)
+            {
+                episode.sentences.push(told.clone());
+            }
+        }
     }
 
     fn add_closed(&mut self, at: Instant, title: &str, heading: &str) {

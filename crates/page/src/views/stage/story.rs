@@ -112,6 +112,8 @@ fn sentence(place: Place, began: Instant, told: &Sentence) -> Item {
             match app.shown_place() {
                 Some(shown) if shown == place => "shown",
                 Some(shown) if shown < place => "coming",
+                // A call can end after later episodes.
+                Some(shown) if shown.episode > place.episode && app.shows_past() && at > app.shown_at() => "coming",
                 _ => "",
             }
             .to_owned()

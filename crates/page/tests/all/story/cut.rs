@@ -43,6 +43,7 @@ fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
 
         push_beside(stage, old, 7);
         let story = told(stage);
+        let waiting = last_action(&stage.story).number;
         let start = format!(
             "You pushed 7 on the small side: {old} stores 7 and sends copies. {old} reaches only 2 of 5 nodes. It cannot commit 7."
         );
@@ -78,6 +79,11 @@ fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
         assert!(
             rest.ends_with("42, 19 and 7 are on five nodes."),
             "seed {seed}: {story}"
+        );
+        let ending = stage.story.episode(waiting).unwrap().sentences.last().unwrap();
+        assert!(
+            matches!(ending.claim, Claim::Answered { .. }),
+            "seed {seed}: {ending:?}"
         );
         assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
         check_texts(&stage.texts);

@@ -86,7 +86,7 @@ impl Replay {
         let Some(next) = self.next_at() else { return false };
         let at = next.max(narrator.now());
         if !std::mem::replace(&mut self.has_begun, true) {
-            narrator.set_simulated(run.branch.is_some() || run.scenario.is_some());
+            narrator.begin_run(run.branch.is_some() || run.scenario.is_some());
         }
         let mut happenings = Happenings::default();
         while let Some(due) = self.inputs.first_entry().filter(|due| *due.key() <= at) {

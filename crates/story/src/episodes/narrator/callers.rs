@@ -21,7 +21,7 @@ pub(super) struct Callers {
     /// The open call of each client, with its episode if it has one.
     open: BTreeMap<u16, Option<u32>>,
     /// The operations on one side of a cut whose calls have not begun.
-    pub(super) confined: Vec<(Operation, NodeId)>,
+    in_line: Vec<InLine>,
     /// The calls that the reader has submitted, and that have not begun.
     pub(super) by_reader: Vec<Deed>,
     /// When the last calls began.
@@ -33,6 +33,16 @@ pub(super) struct Callers {
     is_scripted: bool,
 }
 
+/// An operation that a person has submitted on the side of a node.
+#[derive(Debug)]
+struct InLine {
+    operation: Operation,
+    beside: NodeId,
+    episode: u32,
+    /// Whether a branch has begun that has yet to submit it again.
+    awaits_repeat: bool,
+}
+
 /// The results of the calls without an episode, since the first of them ended.
 #[derive(Debug)]
 struct Sum {
@@ -42,6 +52,11 @@ struct Sum {
 }
 
 impl Callers {
+    /// Notes that a branch begins, which submits the operations in line again.
+    pub(super) fn expect_repeats(&mut self) {
+        self.in_line.iter_mut().for_each(|waiting| waiting.awaits_repeat = true);
+    }
+
     /// Returns when a read with an episode began, if one waits.
     pub(super) fn read_since(&self) -> Option<Instant> {
         self.read.map(|(_, since)| since)
@@ -88,28 +103,53 @@ impl Narrator {
         }
     }
 
+    /// Begins the episode of a person's operation at once, although it may have to wait in line.
+    pub(super) fn submit_beside(&mut self, operation: Operation, beside: NodeId) {
+        let mut in_line = self.callers.in_line.iter_mut();
+        if let Some(known) = in_line.find(|it| it.awaits_repeat && (&it.operation, it.beside) == (&operation, beside)) {
+            known.awaits_repeat = false;
+            return;
+        }
+        let episode = self.begin(Deed::Call(operation.clone()), true);
+        self.story.confine_call(episode, beside, &self.cluster);
+        self.callers.in_line.push(InLine {
+            operation,
+            beside,
+            episode,
+            awaits_repeat: false,
+        });
+    }
+
     fn begin_call(&mut self, client: u16, operation: Operation) {
-        let confined = &mut self.callers.confined;
-        let position = confined.iter().position(|(waiting, _)| *waiting == operation);
-        let beside = position.map(|position| confined.remove(position).1);
+        let episode = self
+            .episode_in_line(client, &operation)
+            .or_else(|| self.begin_episode(&operation));
+        if episode.is_some() && matches!(operation, Operation::Read(_)) {
+            self.callers.read = Some((client, self.now));
+        }
+        self.callers.open.insert(client, episode);
+    }
+
+    /// Returns the episode of an operation whose turn has come. An equal one can wait on another side.
+    fn episode_in_line(&mut self, client: u16, operation: &Operation) -> Option<u32> {
+        let equal = (self.callers.in_line.iter().enumerate()).filter(|(_, it)| it.operation == *operation);
+        let (position, _) = equal.min_by_key(|(_, it)| self.has_errand_beside(it.beside))?;
+        let InLine { episode, beside, .. } = self.callers.in_line.remove(position);
+        self.begin_errand(client, operation, Some(episode), beside);
+        Some(episode)
+    }
+
+    /// Begins the episode of a call that reaches all nodes, unless it belongs to a crowd.
+    fn begin_episode(&mut self, operation: &Operation) -> Option<u32> {
         let own = &mut self.callers.by_reader;
-        let position = (own.iter()).position(|deed| matches!(deed, Deed::Call(waiting) if *waiting == operation));
-        // Only a person calls on one side.
-        let is_by_reader = position.map(|position| own.remove(position)).is_some() || beside.is_some();
+        let position = (own.iter()).position(|deed| matches!(deed, Deed::Call(waiting) if waiting == operation));
+        let is_by_reader = position.map(|position| own.remove(position)).is_some();
         let (now, latest) = (self.now, &mut self.callers.latest);
         latest.push_back(now);
         let oldest = (latest.len() > CROWD).then(|| latest.pop_front()).flatten();
         let shortly = if self.callers.is_scripted { Duration(0) } else { SHORTLY };
         let is_told = is_by_reader || oldest.is_none_or(|oldest| now.since(oldest) > shortly);
-        if is_told && matches!(operation, Operation::Read(_)) {
-            self.callers.read = Some((client, now));
-        }
-        let episode = is_told.then(|| self.begin(Deed::Call(operation.clone()), is_by_reader));
-        if let Some((episode, beside)) = episode.zip(beside) {
-            self.story.confine_call(episode, beside, &self.cluster);
-            self.begin_errand(client, &operation, Some(episode), beside);
-        }
-        self.callers.open.insert(client, episode);
+        is_told.then(|| self.begin(Deed::Call(operation.clone()), is_by_reader))
     }
 
     /// Sums up the calls without an episode, if the load or the run has ended, or the last sum is long ago.

@@ -68,6 +68,12 @@ impl Narrator {
         self.lanes.talks.add(self.now, node, exchange);
     }
 
+    /// Reports whether an errand is open on the side of a node.
+    pub(super) fn has_errand_beside(&self, node: NodeId) -> bool {
+        let side = self.cluster.side_of(node);
+        self.errands.iter().any(|(_, errand)| side.contains(&errand.node))
+    }
+
     pub(super) fn end_errand(&mut self, client: u16, answer: Option<Answer>) {
         for (_, errand) in self.errands.extract_if(.., |(of, _)| *of == client) {
             self.lanes.talks.add(self.now, errand.node, Exchange::Ending(answer));
