@@ -467,6 +467,36 @@ fn the_items_of_the_last_visit_are_named_and_a_person_starts_over() {
 }
 
 #[test]
+fn a_node_misses_ten_pushes_and_a_slow_network_is_told_also_after_a_reload() {
+    drive(&format!("{SIMPLE}&nodes=3"), |page| {
+        first_screen(page);
+        set_pace(page, "quick");
+        page.click(".node.follower");
+        says(page, "[data-do=suggestion]", "Push 10 items");
+        page.click("[data-do=suggestion]");
+        story_of(page, "You pushed 36");
+        page.click(".node.crashed");
+        let story = story_of(page, "You started");
+        assert!(story.contains("all 10 items"), "{story}");
+
+        // The settings are those of the live cluster, whichever instant is shown.
+        page.click("[data-do=previous-sentence]");
+        says(page, ".pace-state", "An earlier instant");
+        page.click(".gear");
+        page.click_text("#settings-dialog button", "Very slow");
+        page.click_text("#settings-dialog button", "Close");
+        page.click("[data-do=back-to-now]");
+        let story = story_of(page, "You changed the network");
+        assert!(story.starts_with("Messages now take 1600 to"), "{story}");
+        page.reload();
+        says(page, ".sentence", "but the timeout is 300 ms.");
+        says(page, ".last-visit", "The queue returns with a leader.");
+        page.click("[data-do=suggestion]");
+        says(page, ".story-log", "The timeout is now");
+    });
+}
+
+#[test]
 fn quick_pushes_join_the_queue_in_the_order_of_the_clicks() {
     // With so much jitter, independent calls overtake each other.
     drive(&format!("{SIMPLE}&nodes=3&jitter=20"), |page| {

@@ -1,8 +1,8 @@
 //! The state of the cluster in words, in the top line.
 
 use leptos::prelude::*;
-use story::headline;
 use story::recovery::data_loss;
+use story::{Claim, Suggestion, headline};
 
 use crate::control::app::{App, app};
 use crate::state::questions::of_headline;
@@ -42,6 +42,18 @@ pub(super) fn is_first_screen(app: &App) -> bool {
     let cluster = app.shown();
     let is_whole = || cluster.members_only().all(|node| node.runs()) && data_loss(&cluster).is_none();
     !app.has_person_acted() && !app.shows_past() && is_whole()
+}
+
+/// Returns why the nodes elect no leader, if the page was opened with a network that is too slow.
+pub(super) fn slow_start(app: &App) -> Option<Claim> {
+    let Suggestion::LengthenTimers(round_trip_ms) = is_first_screen(app).then(|| app.suggestion())?? else {
+        return None;
+    };
+    let timeout_ms = app.signals.settings.get().election_ms.1;
+    Some(Claim::VotesTooLate {
+        round_trip_ms,
+        timeout_ms,
+    })
 }
 
 fn said(app: &App) -> Said {

@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use raft_core::NodeId;
 use story::Place;
 
-use super::headline::is_first_screen;
+use super::headline::{is_first_screen, slow_start};
 use crate::control::app::{App, app};
 use crate::control::language::translated;
 use crate::control::learn::learning::learning;
@@ -61,6 +61,9 @@ fn said(app: &App) -> Said {
     };
     if !app.shows_story() {
         return Said::default();
+    }
+    if let Some(why) = slow_start(app) {
+        return plain(why.to_string());
     }
     if is_first_screen(app) {
         return plain(match app.shown().members_only().count() {

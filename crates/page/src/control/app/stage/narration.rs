@@ -70,12 +70,13 @@ impl App {
         }
     }
 
-    /// Changes the settings for a person. On the stage, another network or other timers begin an episode.
+    /// Changes the settings for a person. On the stage, another network or other timers begin an episode of the live run.
     pub(crate) fn change_and_tell(&self, change: &dyn Fn(&mut Settings)) {
         let before = self.signals.settings.get_untracked().as_told();
         self.change_settings(change);
         for setting in self.signals.settings.get_untracked().as_told() {
-            if !before.contains(&setting) && self.shows_you() && !self.shows_past() {
+            if !before.contains(&setting) && self.shows_you() {
+                self.leave_replay();
                 self.tell(Deed::Set(setting));
             }
         }
