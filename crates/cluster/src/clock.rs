@@ -140,6 +140,11 @@ impl Clock {
         self.setting.rate == 0.0 || self.setting.until.is_some_and(|until| until <= self.now)
     }
 
+    /// Returns the instant at which time is paused, if it is.
+    pub fn paused_at(&self) -> Option<Instant> {
+        (self.setting.rate == 0.0).then_some(self.now)
+    }
+
     fn us_per_ms(&self) -> f64 {
         self.setting.rate * 1_000.0
     }

@@ -145,6 +145,17 @@ impl Story {
         self.count
     }
 
+    /// Notes that a node has carried out the last deeds only at this instant, because its clock was ahead. Time must have
+    /// stood since the deeds.
+    pub fn note_carried_out(&mut self, at: Instant) {
+        if let Some([only]) = self.episodes.last_mut().map(|last| &mut last.sentences[..])
+            && self.scene.is_some()
+            && only.at < at
+        {
+            (only.at, self.has_changed) = (at, true);
+        }
+    }
+
     /// Notes a fact of a node. Call this before the cluster stores the report.
     pub fn observe(&mut self, node: NodeId, at: Instant, fact: &NodeEvent) {
         self.news.add(node, at, fact, self.scene.is_some());

@@ -203,7 +203,8 @@ impl Host {
                 // Nothing can arrive during a turn, so the buffer can be reused.
                 self.arrivals.replace(arrivals);
                 let has_reported = matches!(next, Ok(NextTurn::At { .. })) && !run_loop.node.has_urgent_news();
-                if has_reported && let Some(sent_at) = self.roll_call.take() {
+                if has_reported && let Some(called) = self.roll_call.take() {
+                    let sent_at = run_loop.clock.paused_at().map_or(called, |paused| paused.max(called));
                     let messages = Vec::new();
                     (self.send)(Batch { sent_at, messages });
                 }

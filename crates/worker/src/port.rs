@@ -126,7 +126,8 @@ pub fn page_dozes(parcel: &JsValue) -> bool {
 }
 
 /// Makes a [`parcel`] a roll call. The node answers as soon as it has reported everything that it did up to the time of
-/// this parcel. The answer is a batch with that time and without messages.
+/// this parcel. The answer is a batch with that time and without messages. A node that was paused later answers with
+/// the time of its pause.
 pub fn note_roll_call(parcel: &Object) {
     parcel.unchecked_ref::<Parcel>().set_roll_call(true);
 }

@@ -93,3 +93,36 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
         assert_eq!(page.pop_all(1), [7, 42]);
     });
 }
+
+#[test]
+fn the_instant_of_a_cut_has_the_whole_wall_although_a_node_learns_of_it_late() {
+    // With these timers, the late node starts no election.
+    drive(
+        "?view=simple&election_min=2000&election_max=3000&heartbeat=20",
+        |page| {
+            first_screen(page);
+            page.value_of("create_queue 7");
+            page.find("[data-do=pop]:enabled");
+            page.eval(
+                "await ftqueue.timings();
+             const post = Worker.prototype.postMessage, workers = [], held = [];
+             // The recorder gets the first message, and then each node in turn.
+             const late = document.querySelector('.node.leader').dataset.node % 5 + 1;
+             Worker.prototype.postMessage = function (...message) {
+               if (!workers.includes(this)) workers.push(this);
+               if (this === workers[late]) held.push(message); else post.apply(this, message);
+             };
+             document.querySelector('[data-do=cut]').click();
+             for (const until = performance.now() + 40; performance.now() < until; );
+             Worker.prototype.postMessage = post;
+             held.forEach((message) => post.apply(workers[late], message));",
+            );
+            says(page, ".sentence", "The network is cut.");
+            let sides = "[...document.querySelectorAll('.episode button')].findLast((it) => it.textContent.includes('is cut')).click();
+            for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
+            return document.querySelector('.pace-state').textContent.includes('earlier')
+              && [...document.querySelectorAll('.side-size')].filter((it) => it.checkVisibility()).length;";
+            eventually(20.0, "both sides", || (page.eval(sides) == 2).then_some(()));
+        },
+    );
+}

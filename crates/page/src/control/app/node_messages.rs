@@ -29,6 +29,9 @@ impl App {
                 self.clock.borrow_mut().witness(wall_ms(), batch.sent_at);
                 if batch.messages.is_empty() {
                     self.fleet.borrow().note_reported(id, batch.sent_at);
+                    if self.you.waits_at_cut.get() {
+                        self.narration.story.borrow_mut().note_carried_out(batch.sent_at);
+                    }
                 }
                 let answers = |message: &FromNode| matches!(message, FromNode::Reply { .. } | FromNode::Leading { .. });
                 let serves = batch.messages.iter().any(answers);

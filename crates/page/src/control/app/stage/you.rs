@@ -113,6 +113,9 @@ impl App {
         } else if browser::processes().is_none() && !self.do_others_wait() {
             self.you.waits_at_cut.set(true);
             self.set_stopped(true);
+            // A node that was stopped late cuts its links at a later instant. Its answer moves the page's clock there, so
+            // that a push follows the whole cut.
+            self.fleet.borrow().call_roll(Instant::NEVER);
         }
     }
 
