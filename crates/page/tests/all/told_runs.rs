@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use cluster::codec;
-use raft_core::{Instant, NodeId, Role, Rule, Rules};
+use ftqueue::{Command, Operation};
+use raft_core::{Instant, NodeId, Payload, Role, Rule, Rules};
 use sim::{Scenario, ScenarioOptions};
 use story::cluster::Cluster;
 use story::lanes::Lanes;
 use story::{Claim, Deed, Episode, SENTENCES_MAX, Sentence, Story, ToldRun};
 use trace::protocol::{LearnRequest, LessonFile, LogsRun, Question, Request, ToRecorder};
-use trace::{Guarantee, SimulatedFault, UserAction};
+use trace::{ClientEvent, Guarantee, SimulatedFault, UserAction};
 use translation::{Catalogue, Translator};
 
 use crate::tab::{LIVE_NODES, Tab, live_run};
@@ -199,13 +200,13 @@ fn calls_in_line_behind_a_cut_are_told_at_once_and_keep_their_side_in_further_br
 
 #[test]
 fn a_call_of_the_live_run_ends_under_its_own_heading_in_a_branch() {
-    let push: ftqueue::Operation = "push 1 7".parse().unwrap();
+    let push: Operation = "push 1 7".parse().unwrap();
     let mut tab = tab();
     tab.send(ToRecorder::Confined(FORK, push.clone(), ONE));
     tab.send(ToRecorder::ClientEvents(vec![(
         FORK,
         0,
-        trace::ClientEvent::Invoked(push.clone()),
+        ClientEvent::Invoked(push.clone()),
     )]));
     look_at(&mut tab, FORK);
     tab.send(ToRecorder::Act(UserAction::Crash(NodeId(3))));
@@ -217,6 +218,31 @@ fn a_call_of_the_live_run_ends_under_its_own_heading_in_a_branch() {
         .last()
         .map(|it| it.claim.to_string());
     assert_eq!(ending.as_deref(), Some("“push 7” is done."));
+}
+
+#[test]
+fn a_committed_push_whose_answer_a_branch_has_lost_is_not_called_overwritten() {
+    let [create, push] = ["create_queue 7", "push 1 7"].map(|line| line.parse::<Operation>().unwrap());
+    let actions = [(2, UserAction::Submit(create)), (6, UserAction::Submit(push.clone()))];
+    let mut tab = Tab::watching(&live_run(12, &actions), 0);
+    tab.send(ToRecorder::Do(Request::SendStories(true)));
+    look_at(&mut tab, FORK);
+    let leader = tab.cluster().node(ONE).unwrap();
+    let Payload::Command(Command::Write { session, sequence, .. }) =
+        leader.entry(leader.last_committed()).unwrap().payload
+    else {
+        panic!("the push is not committed")
+    };
+    let began = Instant(600_000);
+    tab.send(ToRecorder::Confined(began, push.clone(), ONE));
+    let events = [ClientEvent::Invoked(push), ClientEvent::Sent(session, sequence)];
+    tab.send(ToRecorder::ClientEvents(events.map(|event| (began, 0, event)).to_vec()));
+    set_links(&mut tab, true);
+    let until = checked_story(&mut tab).until;
+    look_at(&mut tab, until);
+    set_links(&mut tab, false);
+    let story = text(&checked_story(&mut tab));
+    assert!(story.contains("You sent 7 again, but it counts once.") && !story.contains("overwrites"));
 }
 
 #[test]

@@ -12,6 +12,8 @@ use crate::quorum::Tally;
 
 /// Older calls than these go untold.
 const CALLS_MAX: usize = 64;
+/// How many entries before a repeat are searched for the first one.
+const REPEAT_DISTANCE_MAX: u64 = 1_000;
 /// From so many requests on, the story tells their number.
 const TRIES_TOLD_MIN: u32 = 3;
 
@@ -25,6 +27,8 @@ pub(super) struct Call {
     pub(super) beside: Option<NodeId>,
     /// How many requests the client has sent for it, as far as the story knows.
     pub(super) tries: u32,
+    /// Whether it began before the story.
+    is_resumed: bool,
     /// Its entry comes after this index.
     after: LogIndex,
     /// Equal writes that were in a log before it.
@@ -46,10 +50,22 @@ impl Call {
         let Some(node) = cluster.node(beside) else { return };
         (self.beside, self.after) = (Some(beside), node.last_committed());
         self.others.clear();
+        self.is_resumed = true;
         let found = self.equal(node).last();
         if let Some((index, id)) = found {
-            (self.entry, self.index) = (node.entry(index).map(|entry| (id, entry.term)), index);
+            self.take_entry(node, index, id);
         }
+    }
+
+    /// Notes that a node has its write at this index. A resumed call may only repeat it there.
+    fn take_entry(&mut self, node: &Node, found: LogIndex, id: WriteId) {
+        let back = if self.is_resumed { REPEAT_DISTANCE_MAX } else { 0 };
+        let mut earlier = (found.0.saturating_sub(back).max(1)..found.0).map(LogIndex);
+        self.index = earlier
+            .find(|index| node.entry(*index).and_then(write_id) == Some(id))
+            .unwrap_or(found);
+        self.entry = node.entry(self.index).map(|entry| (id, entry.term));
+        self.after = self.after.min(LogIndex(self.index.0 - 1));
     }
 
     /// Returns the node that takes it.
@@ -166,6 +182,8 @@ pub(super) struct Calls {
     open: Vec<Call>,
     /// The last write that has succeeded, also after the story has told its result.
     last_write: Option<Call>,
+    /// When a call last got its result.
+    pub(super) last_answered: Instant,
 }
 
 impl Calls {
@@ -177,6 +195,7 @@ impl Calls {
             operation,
             beside: None,
             tries: 0,
+            is_resumed: false,
             index: LogIndex::ZERO,
             after: cluster.commit_index(),
             others: Vec::new(),
@@ -197,6 +216,7 @@ impl Calls {
     }
 
     pub(super) fn answer(&mut self, episode: u32, at: Instant, result: Result<Answer, Failure>) {
+        self.last_answered = at;
         if let Some(call) = self.of(episode) {
             call.result = Some((at, result));
             if result.is_ok() && matches!(call.operation, Operation::Write(_)) {
@@ -299,8 +319,8 @@ impl Calls {
                 continue;
             };
             let found = call.equal(leader).next();
-            if let Some((index, id, entry)) = found.and_then(|(index, id)| Some((index, id, leader.entry(index)?))) {
-                (self.open[position].entry, self.open[position].index) = (Some((id, entry.term)), index);
+            if let Some((index, id)) = found {
+                self.open[position].take_entry(leader, index, id);
                 for later in &mut self.open[position + 1..] {
                     later.others.push(id);
                 }

@@ -33,7 +33,10 @@ impl<'a> Telling<'a> {
     pub(super) fn end(&mut self) -> bool {
         let cluster = self.cluster;
         let last = self.episode.sentences.iter().map(|sentence| sentence.at).max();
-        let silence = self.now.since(last.unwrap_or(self.scene.began));
+        // A call in line comes nearer to its turn with each answer.
+        let silence = self
+            .now
+            .since(last.unwrap_or(self.scene.began).max(self.calls.last_answered));
         self.scene.has_lacked_data |= lacks_data(cluster) && shortage(cluster).is_none();
         let timeouts = if self.scene.has_lacked_data {
             PATIENCE_TIMEOUTS_WITHOUT_DATA

@@ -122,6 +122,23 @@ fn slow_votes_are_named_and_the_suggested_timers_bring_a_leader() {
 }
 
 #[test]
+fn an_episode_waits_for_its_call_while_earlier_ones_are_answered() {
+    with_an_item(1, |stage, _| {
+        let (story, began) = (&mut stage.story, stage.world.now());
+        let line: Vec<u32> = (0..10)
+            .flat_map(push)
+            .map(|deed| story.begin(began, deed, &stage.cluster))
+            .collect();
+        for (turn, episode) in (1..10).zip(line) {
+            let now = began + Duration::from_millis(200 * turn);
+            story.answered(episode, now, &Ok(ftqueue::Answer::Pushed));
+            story.update(now, &stage.cluster, &Timing::default());
+            assert!(story.is_open(), "after {turn} answers");
+        }
+    });
+}
+
+#[test]
 fn a_split_vote_is_told() {
     let mut splits = 0;
     with_an_item(60, |stage, seed| {
