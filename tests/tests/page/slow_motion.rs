@@ -475,9 +475,10 @@ fn a_node_misses_ten_pushes_and_a_slow_network_is_told_also_after_a_reload() {
         says(page, "[data-do=suggestion]", "Push 10 items");
         page.click("[data-do=suggestion]");
         story_of(page, "You pushed 36");
-        page.click(".node.crashed");
-        let story = story_of(page, "You started");
-        assert!(story.contains("all 10 items"), "{story}");
+        let crashed = nodes(page, "crashed")[0];
+        page.click(&node(crashed));
+        story_of(page, "You started");
+        says(page, &format!("[data-copy='{crashed}'] .own-queue"), "36");
 
         // The settings are those of the live cluster, whichever instant is shown.
         page.click("[data-do=previous-sentence]");
@@ -518,6 +519,8 @@ fn quick_pushes_join_the_queue_in_the_order_of_the_clicks() {
         says(page, ".results", "8 items");
         page.click("[data-do=new-queue]");
         says(page, ".results", "queue 3 is new, and 8 is its label");
+        page.eval("for (const _ of [1, 2]) document.querySelector('[data-do=new-queue]').click()");
+        says(page, ".results", "queue 5 is new");
         assert_eq!(page.pop_all(1), [42, 7, 19, 5, 23, 88, 3, 61]);
     });
 }

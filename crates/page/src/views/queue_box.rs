@@ -25,6 +25,8 @@ const PLACES: usize = 5;
 thread_local! {
     /// How often a person has pressed *Push*.
     static PUSHES: Cell<usize> = const { Cell::new(0) };
+    /// The lowest label that *New queue* has not used. Its last queue may not exist yet.
+    static NEXT_LABEL: Cell<Label> = const { Cell::new(LABEL) };
     /// The items that wait while the queue is being created.
     static WAITING: RefCell<Vec<i64>> = const { RefCell::new(Vec::new()) };
 }
@@ -150,8 +152,11 @@ fn create_queue() {
         .iter()
         .map(|queue| queue.label)
         .collect();
-    let unused = (LABEL.0..=LABEL_MAX).map(Label).find(|label| !taken.contains(label));
+    let unused = (NEXT_LABEL.get().0..=LABEL_MAX)
+        .map(Label)
+        .find(|label| !taken.contains(label));
     let label = unused.unwrap_or(LABEL);
+    NEXT_LABEL.set(Label(label.0 + 1));
     app.enter(&format!("create_queue {label}"), Caller::Button, |_| {});
 }
 

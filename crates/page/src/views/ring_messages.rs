@@ -201,7 +201,21 @@ fn paint_words(sheet: &Sheet, cluster: &Cluster, flying: &[&Flight], lit: Option
             }
         }
     }
-    sheet.pills(&worded);
+    // On a slow network, many equal messages fly at once. The first of each sender speaks for the others.
+    let is_crowded = worded.len() > LABELS_MAX;
+    let mut pills: Vec<(&Flight, String)> = Vec::new();
+    for (flight, word) in worded {
+        if is_crowded
+            && pills
+                .iter()
+                .any(|(first, said)| first.id.from == flight.id.from && *said == word)
+        {
+            sheet.dot(flight, 0.8);
+        } else {
+            pills.push((flight, word));
+        }
+    }
+    sheet.pills(&pills);
 }
 
 impl Sheet<'_> {

@@ -28,6 +28,7 @@ pub(crate) fn Settings() -> impl IntoView {
             <LanguageChoice />
             <ClusterSettings />
             <h3 id="settings-timers" tabindex="-1">"Timers"</h3>
+            <p class="hint" hidden=flag(|app| !app.shows_past())>"Timers and network are those of the live cluster, whatever the page shows."</p>
             <Number name="election_min" />
             <Number name="election_max" />
             <Number name="heartbeat" />
