@@ -380,9 +380,9 @@ impl Settings {
     /// Sets timers that fit the delays of the links, and a round trip of at least so many milliseconds.
     pub fn fit_timers(&mut self, round_trip_ms: u64) {
         let trip = round_trip_ms.max(self.round_trip_ms());
-        let least = (trip + trip / 5 + 1).next_multiple_of(50).min(ELECTION_MAX_MS / 3);
+        let least = (trip + trip / 5 + 1).next_multiple_of(50).min(ELECTION_MAX_MS / 2);
         // With a narrower range, several timers run out before the first request arrives, and the votes often split.
-        (self.election_ms, self.heartbeat_ms) = ((least, 3 * least), least / 5);
+        (self.election_ms, self.heartbeat_ms) = ((least, ELECTION_MAX_MS.min(3 * least)), least / 5);
     }
 
     /// Reports whether a round trip can outlast every election timeout.
