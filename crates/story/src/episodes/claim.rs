@@ -6,7 +6,6 @@ use raft_core::{LogIndex, NodeId, Standing, Term};
 use serde::{Deserialize, Serialize};
 use trace::Guarantee;
 
-use super::deed::Setting;
 use crate::diagnosis::Shortage;
 
 /// Why a node refuses its vote.
@@ -40,6 +39,16 @@ pub enum Detour {
     InTime(Shortage),
     /// The write had to wait, and was committed after its own episode.
     Later,
+}
+
+/// New values for all links or all nodes. A pair is the shortest and the longest time, in milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the comment of each variant explains its fields")]
+pub enum Setting {
+    /// How long a message takes, and how many get lost.
+    Network { delay_ms: (u64, u64), loss_percent: u64 },
+    /// The election timeout, and the time between heartbeats.
+    Timers { timeout_ms: (u64, u64), heartbeat_ms: u64 },
 }
 
 /// A statement about the cluster at an instant. `Display` formats it in English, in at most 16 words.

@@ -3,9 +3,9 @@
 use cluster::protocol::AdminRequest;
 use ftqueue::Operation;
 use raft_core::{NodeId, Standing};
-use serde::{Deserialize, Serialize};
 use trace::UserAction;
 
+use super::claim::Setting;
 use super::wording::{name, named};
 use crate::cluster::Cluster;
 use crate::members::goals;
@@ -41,16 +41,6 @@ pub enum Deed {
     Set(Setting),
     /// Starts all members with the best log. Only [`super::Story::recover`] begins this deed.
     Recover,
-}
-
-/// New values for all links or all nodes. A pair is the shortest and the longest time, in milliseconds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(missing_docs, reason = "the comment of each variant explains its fields")]
-pub enum Setting {
-    /// How long a message takes, and how many get lost.
-    Network { delay_ms: (u64, u64), loss_percent: u64 },
-    /// The election timeout, and the time between heartbeats.
-    Timers { timeout_ms: (u64, u64), heartbeat_ms: u64 },
 }
 
 impl Deed {

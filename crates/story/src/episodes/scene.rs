@@ -4,8 +4,8 @@ use cluster::protocol::{AdminRequest, Storage};
 use raft_core::{Instant, LogIndex, NodeId, Role, Term, Timing};
 
 use super::calls::Calls;
-use super::claim::Claim;
-use super::deed::{Deed, Gesture, Setting};
+use super::claim::{Claim, Setting};
+use super::deed::{Deed, Gesture};
 use super::ledger::Ledger;
 use super::news::News;
 use super::{Episode, SENTENCES_MAX, Sentence};

@@ -6,8 +6,7 @@ use cluster::client::Failure;
 use ftqueue::{Answer, Operation, QueueError, Read, Write};
 use raft_core::{NodeId, Standing};
 
-use super::claim::{Caller, Claim, Detour, Objection};
-use super::deed::Setting;
+use super::claim::{Caller, Claim, Detour, Objection, Setting};
 use crate::diagnosis::Shortage;
 
 /// The most items or nodes that a sentence lists.
