@@ -115,9 +115,14 @@ fn the_instant_of_a_cut_has_the_whole_wall_although_a_node_learns_of_it_late() {
              document.querySelector('[data-do=cut]').click();
              for (const until = performance.now() + 40; performance.now() < until; );
              Worker.prototype.postMessage = post;
-             held.forEach((message) => post.apply(workers[late], message));",
+             held.forEach((message) => post.apply(workers[late], message));
+             // The answer to a roll call has only a time.
+             const answer = (node) => new Promise((done) => node.addEventListener('message', ({ data }) => (data.bytes ?? data).length < 10 && done()));
+             await Promise.all(workers.slice(1).map(answer));",
             );
             says(page, ".sentence", "The network is cut.");
+            // The recording has an instant only when all nodes have passed it.
+            page.click("[data-do=slow-skip]");
             let sides = "[...document.querySelectorAll('.episode button')].findLast((it) => it.textContent.includes('is cut')).click();
             for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
             return document.querySelector('.pace-state').textContent.includes('earlier')
