@@ -114,6 +114,8 @@ fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page: &Page) {
     page.click_text(".places button", "Time");
     page.click("[aria-label='Choose nothing']");
     eventually(5.0, "nothing is chosen", || {
-        page.text(".sheet").contains("Start Node 2").then_some(())
+        // The suggestion depends on whether that node has led.
+        let sheet = page.text(".sheet");
+        (sheet.contains("Start Node 2") || sheet.contains("What if Node 2 misses them?")).then_some(())
     });
 }
