@@ -36,8 +36,8 @@ pub fn of_state(node: NodeId) -> String {
     of_node("state", Some(node))
 }
 
-/// Returns the question about what a sentence says, at the instant of that sentence. No recorded value stands for the
-/// remaining sentences, such as those about links.
+/// Returns the question about what a sentence says, at the instant of that sentence. A sentence that only repeats an
+/// action, such as a cut, has no cause in the cluster, and no question.
 pub fn of_sentence(sentence: &Sentence) -> Option<String> {
     use Claim as C;
     let value = |value: &str, node: &NodeId| of_node(value, Some(*node));
@@ -60,12 +60,19 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         | C::StepsDown { .. }
         | C::StillBelieves { .. }
         | C::Follows { .. }
+        | C::Confirmed { .. }
         | C::GoesOn { .. }
         | C::Undisturbed { .. } => value("role", &sentence.claim.actor()?),
-        C::Refuses { candidate: node, .. } | C::Disturbed { leader: node, .. } => value("leads", node),
+        C::Refuses { candidate: node, .. } | C::Disturbed { leader: node, .. } | C::Redirects { node, .. } => {
+            value("leads", node)
+        }
         C::RaisedTerm { node, .. } | C::KeptTerm { node, .. } => value("term", node),
         C::Lags { node, .. } => value("commit index", node),
         C::Written { leader, index, .. } | C::Lost { leader, index } => value(&format!("entry {index}"), leader),
+        C::LogEnds { node, index }
+        | C::Drops { node, index }
+        | C::Overwrites { node, index, .. }
+        | C::GetsSnapshot { node, index } => value(&format!("entry {index}"), node),
         C::CaughtUp { nodes, index, .. } => value(&format!("entry {index}"), nodes.first()?),
         C::Committed { leader, index, .. } => value(&format!("committed entry {index}"), leader),
         C::NothingLost { qid, items, nodes, .. } => of_item(*items.first()?, *qid, Some(*nodes.first()?)),
@@ -79,7 +86,21 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
             CLUSTER.to_owned()
         }
         C::Violated { .. } => "verdict".to_owned(),
-        _ => return None,
+        C::CutOff { .. }
+        | C::Links { .. }
+        | C::Split { .. }
+        | C::Set(_)
+        | C::HandsOver { .. }
+        | C::PlansLeave { .. }
+        | C::Recovered => return None,
+        // No single recorded value stands for these.
+        C::AnsweredMany { .. }
+        | C::BothMajorities { .. }
+        | C::Declines { .. }
+        | C::Unfinished
+        | C::MajorityRule { .. }
+        | C::Stretched { .. }
+        | C::Unseen => return None,
     };
     Some(format!("{AT_INSTANT}{}, {question}", sentence.at))
 }

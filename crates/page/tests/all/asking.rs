@@ -256,6 +256,11 @@ fn on_sentence(sentence: &Sentence) -> Option<Click> {
             (format!("Why does {node} "), String::new())
         }
         Claim::Written { leader, index, .. } => (format!("Why does {leader} have entry {index}?"), String::new()),
+        Claim::LogEnds { node, index } => (format!("Why does {node} lack entry {index}?"), String::new()),
+        Claim::Drops { node, index } | Claim::Overwrites { node, index, .. } => {
+            (format!("Why does {node} have entry {index}?"), String::new())
+        }
+        Claim::GetsSnapshot { node, index } => (format!("Why does {node} have entry {index}?"), "snapshot".to_owned()),
         Claim::CaughtUp { nodes, index, .. } => (format!("Why does {} have entry {index}?", nodes[0]), String::new()),
         Claim::Committed { leader, index, .. } => (
             format!("Why does {leader} know that entry {index} is committed?"),
@@ -325,6 +330,26 @@ fn every_drawn_value_gets_an_answer_that_agrees_with_it() {
     ];
     let missing: Vec<_> = expected.iter().filter(|kind| !kinds.contains(**kind)).collect();
     assert!(missing.is_empty(), "{missing:?} are not in {kinds:?}");
+}
+
+#[test]
+fn the_sentences_about_a_log_that_catches_up_can_be_asked() {
+    let mut missing = vec!["LogEnds", "Drops", "GetsSnapshot"];
+    for seed in 0..60 {
+        let mut asker = Asker::of(&with_faults(seed));
+        let told: ToldRun = codec::decode(&asker.tab.story.take().unwrap()).unwrap();
+        let sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
+        let clicks = sentences.filter_map(on_sentence);
+        clicks
+            .filter(|click| missing.contains(&&*click.kind))
+            .for_each(|click| asker.ask(click));
+        assert_eq!(asker.errors, [""; 0]);
+        missing.retain(|kind| !asker.kinds.contains(*kind));
+        if missing.is_empty() {
+            return;
+        }
+    }
+    panic!("nobody could ask about {missing:?}");
 }
 
 #[test]

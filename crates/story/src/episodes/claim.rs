@@ -134,14 +134,18 @@ pub enum Claim {
     Follows { node: NodeId, leader: NodeId },
     /// The node acts as a learner, because it may have lost its disk.
     Rejoins { node: NodeId },
-    /// The node refuses an append, because its log ends before the previous entry.
-    LogEnds { node: NodeId },
-    /// The node drops entries that conflict with the leader's.
-    Drops { node: NodeId },
+    /// The node refuses an append, because its log ends before the previous entry. It lacks `index` and all later ones.
+    LogEnds { node: NodeId, index: LogIndex },
+    /// The node drops entries that conflict with the leader's, from `index` on.
+    Drops { node: NodeId, index: LogIndex },
     /// The node drops such entries, and one of them has a write that waits for its answer or has just got it.
-    Overwrites { node: NodeId, write: Write },
-    /// The node installs a snapshot.
-    GetsSnapshot { node: NodeId },
+    Overwrites {
+        node: NodeId,
+        index: LogIndex,
+        write: Write,
+    },
+    /// The node installs a snapshot that ends at `index`.
+    GetsSnapshot { node: NodeId, index: LogIndex },
     /// These nodes lacked committed entries, and now have the log up to `index`. The first one lacked `missed` of them.
     /// These have so many different `pushes`; the number is 0 if the story could not count them.
     CaughtUp {
@@ -301,13 +305,13 @@ impl Claim {
             | C::KeptTerm { node, .. }
             | C::Follows { node, .. }
             | C::Rejoins { node }
-            | C::LogEnds { node }
-            | C::Drops { node }
+            | C::LogEnds { node, .. }
+            | C::Drops { node, .. }
             | C::Overwrites { node, .. }
             | C::LeaderSplitOff { leader: node, .. }
             | C::CannotCommit { leader: node, .. }
             | C::Redirects { node, .. }
-            | C::GetsSnapshot { node }
+            | C::GetsSnapshot { node, .. }
             | C::Written { leader: node, .. }
             | C::Confirmed { leader: node }
             | C::Learns { node, .. }

@@ -255,9 +255,12 @@ impl Telling<'_> {
             }
             // What becomes of a person's write needs the place more.
             Event::AppendRefused {
-                reason: AppendRefusal::Gap { .. },
+                reason: AppendRefusal::Gap { last_index, .. },
                 ..
-            } if is_started && !self.calls.has_earlier(self.episode.number) => Claim::LogEnds { node: id },
+            } if is_started && !self.calls.has_earlier(self.episode.number) => Claim::LogEnds {
+                node: id,
+                index: last_index.next(),
+            },
             Event::Truncated {
                 from,
                 our_term,
@@ -265,10 +268,17 @@ impl Telling<'_> {
                 ..
             } if our_term != leader_term => match self.calls.write_at(from, our_term).cloned() {
                 _ if self.told(&|told| matches!(told, Claim::Drops { .. } | Claim::Overwrites { .. })) > 0 => return,
-                Some(write) => Claim::Overwrites { node: id, write },
-                None => Claim::Drops { node: id },
+                Some(write) => Claim::Overwrites {
+                    node: id,
+                    index: from,
+                    write,
+                },
+                None => Claim::Drops { node: id, index: from },
             },
-            Event::SnapshotInstalled { .. } => Claim::GetsSnapshot { node: id },
+            Event::SnapshotInstalled {
+                last_included_index: index,
+                ..
+            } => Claim::GetsSnapshot { node: id, index },
             _ => return,
         };
         let rank = if matches!(claim, Claim::Overwrites { .. }) {

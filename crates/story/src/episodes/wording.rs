@@ -124,13 +124,15 @@ fn text(claim: &Claim) -> String {
         C::KeptTerm { node, term } => format!("{node} has won no pre-vote, so its term is still {}.", term.0),
         C::Follows { node, leader } => format!("{node} hears from {leader}, and follows it as the leader."),
         C::Rejoins { node } => format!("Until it has caught up, {node} is only a learner."),
-        C::LogEnds { node } => format!("{node} answers where its log ends. So the leader finds the gap."),
-        C::Drops { node } => format!("{node} drops the end of its log, because the leader has other entries there."),
-        C::Overwrites { node, write } => {
+        C::LogEnds { node, .. } => format!("{node} answers where its log ends. So the leader finds the gap."),
+        C::Drops { node, .. } => {
+            format!("{node} drops the end of its log, because the leader has other entries there.")
+        }
+        C::Overwrites { node, write, .. } => {
             let what = subject(write);
             format!("{node} overwrites {what}, because the leader has other entries there.")
         }
-        C::GetsSnapshot { node } => format!("{node} is so far behind that it gets a snapshot."),
+        C::GetsSnapshot { node, .. } => format!("{node} is so far behind that it gets a snapshot."),
         C::CaughtUp {
             nodes, missed, pushes, ..
         } => match (&nodes[..], pushes, missed) {

@@ -144,14 +144,14 @@ impl Oracle<'_> {
                 self.turns(*node, |before, now| before.leader != now.leader && now.leader == Some(*leader)) || self.decides_on_resuming(*node, |event| matches!(event, Event::BecameFollower { leader: known, .. } if *known == Some(*leader)))
             }
             C::Rejoins { node } => self.is(*node, |node| node.is_rejoining),
-            C::LogEnds { node } => self.decides(*node, |event| matches!(event, Event::AppendRefused { reason: raft_core::AppendRefusal::Gap { .. }, .. })),
-            C::Drops { node } => self.changes(*node, |before, now| {
+            C::LogEnds { node, index } => self.decides(*node, |event| matches!(event, Event::AppendRefused { reason: raft_core::AppendRefusal::Gap { last_index, .. }, .. } if last_index.next() == *index)),
+            C::Drops { node, .. } => self.changes(*node, |before, now| {
                 let differs = |(index, old): (LogIndex, &Entry<Command>)| now.entry(index).is_some_and(|new| new != old);
                 before.entries().any(differs) }) || self.decides_on_resuming(*node, |event| matches!(event, Event::Truncated { .. })),
-            C::Overwrites { node, write } => self.changes(*node, |before, now| {
+            C::Overwrites { node, write, .. } => self.changes(*node, |before, now| {
                 before.entries().any(|(index, old)| written(old) == Some(write) && now.entry(index).is_some_and(|new| new != old))
             }),
-            C::GetsSnapshot { node } => self.turns(*node, |before, now| now.snapshot_index > before.commit_index),
+            C::GetsSnapshot { node, index } => self.turns(*node, |before, now| now.snapshot_index >= *index && *index > before.commit_index),
             C::CaughtUp { nodes, index, missed, pushes } => (*pushes == 0 || self.has_pushes(index.0 - missed, *index, *pushes)) && self.ever(nodes[0], |state| state.status.last_index.0 + missed == index.0) && nodes.iter().all(|id| {
                 let lacked = |(at, state): &(Instant, Option<std::rc::Rc<State>>)| {
                     *at <= self.at && state.as_ref().is_none_or(|state| state.status.last_index < *index)
