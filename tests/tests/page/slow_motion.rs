@@ -521,6 +521,10 @@ fn quick_pushes_join_the_queue_in_the_order_of_the_clicks() {
         says(page, ".results", "queue 3 is new, and 8 is its label");
         page.eval("for (const _ of [1, 2]) document.querySelector('[data-do=new-queue]').click()");
         says(page, ".results", "queue 5 is new");
+        // These clicks are meant for the new queue, which has no id yet.
+        page.eval("for (const it of ['new-queue', 'push', 'push', 'pop', 'size']) document.querySelector(`[data-do=${it}]`).click()");
+        says(page, ".results", "1 item");
+        assert_eq!(page.pop_all(6), [36]);
         assert_eq!(page.pop_all(1), [42, 7, 19, 5, 23, 88, 3, 61]);
     });
 }

@@ -25,10 +25,10 @@ const PLACES: usize = 5;
 thread_local! {
     /// How often a person has pressed *Push*.
     static PUSHES: Cell<usize> = const { Cell::new(0) };
-    /// The lowest label that *New queue* has not used. Its last queue may not exist yet.
+    /// The lowest label that the buttons have not used. Their last queue may not exist yet.
     static NEXT_LABEL: Cell<Label> = const { Cell::new(LABEL) };
-    /// The items that wait while the queue is being created.
-    static WAITING: RefCell<Vec<i64>> = const { RefCell::new(Vec::new()) };
+    /// The queues that the buttons are creating, the newest last, each with the commands that wait for its id.
+    static AWAITED: RefCell<Vec<(Label, Vec<ShortCommand>)>> = const { RefCell::new(Vec::new()) };
 }
 
 /// Calls `look` with the queue that the simple layout shows.
@@ -138,10 +138,7 @@ pub(super) fn MoreOperations() -> impl IntoView {
 }
 
 fn ask_size() {
-    app().leave_replay();
-    if let Some(qid) = shown_qid(&app()) {
-        app().enter(&format!("qsize {qid}"), Caller::Button, |_| {});
-    }
+    run(ShortCommand::Use("qsize"));
 }
 
 /// Creates a queue with a label that no other has.
@@ -155,20 +152,41 @@ fn create_queue() {
     let unused = (NEXT_LABEL.get().0..=LABEL_MAX)
         .map(Label)
         .find(|label| !taken.contains(label));
-    let label = unused.unwrap_or(LABEL);
-    NEXT_LABEL.set(Label(label.0 + 1));
-    app.enter(&format!("create_queue {label}"), Caller::Button, |_| {});
+    create(unused.unwrap_or(LABEL), Caller::Button, Vec::new());
+}
+
+/// Creates a queue, shows it, and sends these commands to it.
+fn create(label: Label, caller: Caller, commands: Vec<ShortCommand>) {
+    let (app, line) = (app(), format!("create_queue {label}"));
+    NEXT_LABEL.set(Label(NEXT_LABEL.get().0.max(label.0 + 1)));
+    if app.shows_past() && app.shows_story() {
+        // A branch gives no answers to the page, but it keeps the order of the calls, and numbers its queues in turn.
+        let count = app.shown().nodes().map(|node| node.queues.count).max();
+        let qid = QueueId(count.unwrap_or(0) + 1);
+        app.narration.queue.set(Some(qid));
+        app.enter(&line, Caller::Button, |_| {});
+        return commands.into_iter().for_each(|command| send(qid, command));
+    }
+    AWAITED.with_borrow_mut(|awaited| awaited.push((label, commands)));
+    app.enter(&line, caller, move |outcome| {
+        let commands = AWAITED.with_borrow_mut(|awaited| {
+            let position = awaited.iter().position(|(other, _)| *other == label);
+            position.map(|position| awaited.remove(position).1).unwrap_or_default()
+        });
+        let Some(qid) = outcome.value.and_then(|qid| u64::try_from(qid).ok()).map(QueueId) else {
+            let pushes = commands.iter().filter(|it| matches!(it, ShortCommand::Push(_)));
+            return PUSHES.set(PUSHES.get().saturating_sub(pushes.count()));
+        };
+        self::app().note_created(qid);
+        commands.into_iter().for_each(|command| send(qid, command));
+    });
 }
 
 /// Runs a line that a person has typed. In the simple layout, it may leave out the id of the shown queue.
 pub(super) fn enter(line: &str) {
     let app = app();
     match short_command(line).filter(|_| app.is_simple()) {
-        Some(ShortCommand::Push(item)) => push_item(item),
-        Some(ShortCommand::Use(name)) => {
-            let qid = shown_qid(&app).unwrap_or(QueueId(1));
-            app.enter(&format!("{name} {qid}"), Caller::Person, |_| {});
-        }
+        Some(command) => run(command),
         None => app.enter(line, Caller::Person, |_| {}),
     }
 }
@@ -183,46 +201,33 @@ fn shown_qid(app: &App) -> Option<QueueId> {
 
 /// Pushes the next item.
 pub(super) fn push() {
-    push_item(offered(PUSHES.replace(PUSHES.get() + 1)));
+    run(ShortCommand::Push(offered(PUSHES.replace(PUSHES.get() + 1))));
 }
 
-/// Pushes an item. Creates a queue first if there is none.
-fn push_item(item: i64) {
+/// Sends a command to the queue that is being created, or else to the shown one. A push creates a queue if there is none.
+fn run(command: ShortCommand) {
     let app = app();
     app.leave_replay();
     app.touch();
-    let is_creating = WAITING.with_borrow(|waiting| !waiting.is_empty());
     // The answer to a person can come before the report of the leader.
     let created = app.narration.created.get().filter(|_| !app.shows_past());
-    if let Some(qid) = shown_qid(&app).or(created).filter(|_| !is_creating) {
-        return send_push(qid, item);
-    }
-    if app.shows_past() && app.shows_story() {
-        // A branch gives no answers to the page, but it keeps the order of the calls, and numbers its queues in turn.
-        let count = app.shown().nodes().map(|node| node.queues.count).max();
-        app.enter(&format!("create_queue {LABEL}"), Caller::Button, |_| {});
-        return send_push(QueueId(count.unwrap_or(0) + 1), item);
-    }
-    WAITING.with_borrow_mut(|waiting| waiting.push(item));
-    if is_creating {
-        return;
-    }
-    // A person has asked for the push. The story tells the creation only if that has to wait.
-    let caller = if app.shown().leader().is_some() && app.shown().sides().is_empty() {
-        Caller::Script
-    } else {
-        Caller::Person
-    };
-    app.enter(&format!("create_queue {LABEL}"), caller, |outcome| {
-        let items = WAITING.take();
-        match outcome.value.and_then(|qid| u64::try_from(qid).ok()) {
-            Some(qid) => {
-                self::app().note_created(QueueId(qid));
-                items.into_iter().for_each(|item| send_push(QueueId(qid), item));
-            }
-            None => PUSHES.set(PUSHES.get().saturating_sub(items.len())),
-        }
+    let existing = created.or(shown_qid(&app));
+    let can_commit = matches!(headline(&app.shown()), Headline::Leads { .. }) && app.shown().sides().is_empty();
+    let waits = AWAITED.with_borrow_mut(|awaited| {
+        let newest = awaited.last_mut().filter(|_| !app.shows_past());
+        // Behind a cut, the new queue may never come, and the other side must not wait for it.
+        let newest = newest.filter(|_| can_commit || existing.is_none());
+        newest.map(|(_, commands)| commands.push(command)).is_some()
     });
+    match (existing, command) {
+        // A new action takes over at once.
+        _ if waits && can_commit && !app.signals.stopped.get_untracked() => app.skip_slow_motion(),
+        _ if waits => {}
+        // A person has asked for the push. The story tells the creation only if that has to wait.
+        (None, ShortCommand::Push(_)) if can_commit => create(LABEL, Caller::Script, vec![command]),
+        (None, ShortCommand::Push(_)) => create(LABEL, Caller::Person, vec![command]),
+        _ => send(existing.unwrap_or(QueueId(1)), command),
+    }
 }
 
 /// Calls `then` as soon as a push needs only one entry: the queue exists, and the client has a session. Both take a majority.
@@ -265,14 +270,15 @@ fn when_commit_is_known(answered: Instant, then: fn()) {
     }
 }
 
-fn send_push(qid: QueueId, item: i64) {
-    app().enter(&format!("push {qid} {item}"), Caller::Button, |_| {});
+fn send(qid: QueueId, command: ShortCommand) {
+    let line = match command {
+        ShortCommand::Push(item) => format!("push {qid} {item}"),
+        ShortCommand::Use(name) => format!("{name} {qid}"),
+    };
+    app().enter(&line, Caller::Button, |_| {});
 }
 
 /// Takes the oldest item.
 pub(super) fn pop() {
-    app().leave_replay();
-    if let Some(qid) = shown_qid(&app()) {
-        app().enter(&format!("pop {qid}"), Caller::Button, |_| {});
-    }
+    run(ShortCommand::Use("pop"));
 }

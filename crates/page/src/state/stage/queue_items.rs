@@ -52,8 +52,8 @@ pub fn items(queue: &QueueSummary, boxes: usize) -> Vec<Shown> {
     known.take(at_start).chain([more]).chain(end).collect()
 }
 
-/// A line that a person has typed beside *Push*, without the id of a queue.
-#[derive(Debug, PartialEq, Eq)]
+/// The command of a button, or a line that a person has typed beside *Push*, without the id of a queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ShortCommand {
     /// `42` or `push 42`.
     Push(i64),
