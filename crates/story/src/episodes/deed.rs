@@ -1,7 +1,7 @@
 //! What a person does, and its names.
 
 use cluster::protocol::AdminRequest;
-use ftqueue::Operation;
+use ftqueue::{Operation, Read};
 use raft_core::{NodeId, Standing};
 use trace::UserAction;
 
@@ -178,6 +178,7 @@ impl Gesture {
                 let name = name(operation);
                 match operation {
                     Operation::Write(write) => write_words::episode(write, name),
+                    Operation::Read(Read::Qsize { .. }) => own(&name, "You asked for the size"),
                     Operation::Read(_) => own(&name, "You asked a question"),
                 }
             }

@@ -183,6 +183,9 @@ fn text(claim: &Claim) -> String {
                 (None, _) => format!("The new queue exists {place}."),
             }
         }
+        C::OnlyReads {
+            operation: Operation::Read(Read::Qsize { .. }),
+        } => "Asking for the size changes nothing, so no node has to store it.".to_owned(),
         C::OnlyReads { operation } => format!("“{}” changes nothing, so no node has to store it.", name(operation)),
         C::Confirmed { leader } => format!("A majority confirms that {leader} is still the leader, so it may answer."),
         C::Answered {
@@ -385,6 +388,9 @@ fn outcome(operation: &Operation, result: &Result<Answer, Failure>) -> String {
     match result {
         Ok(Answer::Pushed) => format!("“{name}” is done."),
         Ok(Answer::Qid(_)) if matches!(operation, Operation::Write(_)) => "The new queue is ready.".to_owned(),
+        Ok(Answer::Size(0)) => "The answer: the queue is empty.".to_owned(),
+        Ok(Answer::Size(1)) => "The answer: the queue has 1 item.".to_owned(),
+        Ok(Answer::Size(size)) => format!("The answer: the queue has {size} items."),
         Ok(answer) => format!("The answer to “{name}” is {answer}."),
         Err(Failure::Queue(QueueError::Full)) => format!("“{name}” fails: a limit is reached."),
         Err(Failure::Queue(error)) => format!("“{name}” fails: {error}."),
