@@ -289,6 +289,16 @@ impl Calls {
         })
     }
 
+    /// Reports whether the leader has another entry in the place of a call's first one.
+    pub(super) fn has_lost_entry(&self, cluster: &Cluster) -> bool {
+        self.open.iter().any(|call| {
+            let theirs = cluster.leader().and_then(|leader| leader.entry(call.index));
+            call.entry
+                .zip(theirs)
+                .is_some_and(|((_, term), theirs)| theirs.term != term)
+        })
+    }
+
     /// Returns the last call without a result.
     pub(super) fn waiting(&self) -> Option<&Call> {
         self.open.iter().rfind(|call| call.result.is_none())
@@ -297,7 +307,13 @@ impl Calls {
     /// Removes the calls with a result, except for that of the episode `own`. Returns one statement about them.
     pub(super) fn take_answers(&mut self, own: Option<u32>, cluster: &Cluster) -> Option<Claim> {
         let has_ended = |call: &mut Call| call.result.is_some() && Some(call.episode) != own;
-        let ended: Vec<Call> = self.open.extract_if(.., has_ended).collect();
+        let mut ended: Vec<Call> = self.open.extract_if(.., has_ended).collect();
+        // A sum would hide the only write that was lost and sent again. The others have ended under their own headings.
+        let is_resent = |call: &Call| call.detour(cluster) == Some(Detour::SentAgain);
+        let is_news = |call: &Call| !call.has_ending || is_resent(call) || matches!(call.result, Some((_, Err(_))));
+        if ended.iter().any(is_resent) && ended.iter().filter(|call| is_news(call)).count() == 1 {
+            ended.retain(is_news);
+        }
         match &ended[..] {
             [] => None,
             [call] => call.answer(cluster),

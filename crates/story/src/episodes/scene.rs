@@ -284,7 +284,13 @@ impl Telling<'_> {
     pub(super) fn has_room(&self, rank: Rank) -> bool {
         let sentences = &self.episode.sentences;
         let has_winner = sentences.iter().any(|told| matches!(told.claim, Claim::Wins { .. }));
+        let has_overwritten = sentences
+            .iter()
+            .any(|told| matches!(told.claim, Claim::Overwrites { .. } | Claim::Drops { .. }));
+        let awaits_overwrite =
+            self.scene.gesture.repairs && !has_overwritten && self.calls.has_lost_entry(self.cluster);
         let expected = [
+            (Rank::Turn, awaits_overwrite),
             (Rank::Turn, !has_winner && self.needs_election()),
             (Rank::Answer, self.calls.has_earlier(self.episode.number)),
             (Rank::Last, true),
