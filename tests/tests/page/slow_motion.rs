@@ -512,15 +512,22 @@ fn quick_pushes_join_the_queue_in_the_order_of_the_clicks() {
         story_of(page, "You pushed 61");
         page.type_into(".cmd input", "create_queue 2\u{e007}");
         story_of(page, "new queue");
+        says(page, ".results", "queue 2 is new, and 2 is its label");
         page.click(".queue-box [value='1']");
+        page.resize(360, 640);
+        says(page, ".queue-items", "1000");
+        let is_cut =
+            "return [...document.querySelectorAll('.queue-items i')].some((it) => it.scrollWidth > it.clientWidth)";
+        assert_eq!(page.eval(is_cut), false);
+        page.resize(1440, 900);
         page.type_into(".cmd input", "pop\u{e007}");
         assert!(story_of(page, "the first item").contains("You get 1000."));
         page.click("[data-do=size]");
         says(page, ".results", "8 items");
         page.click("[data-do=new-queue]");
-        says(page, ".results", "queue 3 is new, and 8 is its label");
+        says(page, ".results", "queue 3");
         page.eval("for (const _ of [1, 2]) document.querySelector('[data-do=new-queue]').click()");
-        says(page, ".results", "queue 5 is new");
+        says(page, ".results", "queue 5");
         // These clicks are meant for the new queue, which has no id yet.
         page.eval("for (const it of ['new-queue', 'push', 'push', 'pop', 'size']) document.querySelector(`[data-do=${it}]`).click()");
         says(page, ".results", "1 item");

@@ -13,7 +13,7 @@ use leptos::prelude::*;
 
 use super::keys;
 use super::load::Load;
-use super::queue_box::{MoreOperations, PushPop, QueueBox};
+use super::queue_box::{self, MoreOperations, PushPop, QueueBox};
 use super::run_calls::RunCalls;
 use super::widgets::{self, act, flag, text};
 use crate::control::app::{App, Caller, app};
@@ -171,7 +171,7 @@ pub(crate) fn Console() -> impl IntoView {
 /// Runs commands one after the other: each starts when the one before it has its result.
 fn run_all(commands: Vec<String>) {
     if let [command] = &commands[..] {
-        return super::queue_box::enter(command);
+        return queue_box::enter(command);
     }
     NEXT.with_borrow_mut(|next| next.extend(commands));
     if !ARE_RUNNING.replace(true) {
@@ -354,11 +354,11 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
     }
 }
 
-/// Returns an answer to `create_queue` that tells the id from the label.
+/// Returns an answer to `create_queue` that tells the id from the label, if a person has chosen that label.
 fn explain_creation(line: &ResultLine) -> Option<String> {
     let qid = line.outcome.as_ref()?.value?;
     match command_line::parse(&line.line) {
-        Ok(Operation::Write(Write::CreateQueue { label })) => {
+        Ok(Operation::Write(Write::CreateQueue { label })) if !queue_box::is_own_label(label) => {
             Some(format!("queue {qid} is new, and {label} is its label"))
         }
         _ => None,

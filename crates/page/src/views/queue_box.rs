@@ -27,7 +27,7 @@ thread_local! {
     static PUSHES: Cell<usize> = const { Cell::new(0) };
     /// The lowest label that the buttons have not used. Their last queue may not exist yet.
     static NEXT_LABEL: Cell<Label> = const { Cell::new(LABEL) };
-    /// The queues that the buttons are creating, the newest last, each with the commands that wait for its id.
+    /// The new queues whose commands must wait for the answer, the newest last, each with these commands.
     static AWAITED: RefCell<Vec<(Label, Vec<ShortCommand>)>> = const { RefCell::new(Vec::new()) };
 }
 
@@ -155,6 +155,11 @@ fn create_queue() {
     create(unused.unwrap_or(LABEL), Caller::Button, Vec::new());
 }
 
+/// Reports whether a button has chosen this label.
+pub(super) fn is_own_label(label: Label) -> bool {
+    (LABEL.0..NEXT_LABEL.get().0).contains(&label.0)
+}
+
 /// Creates a queue, shows it, and sends these commands to it.
 fn create(label: Label, caller: Caller, commands: Vec<ShortCommand>) {
     let (app, line) = (app(), format!("create_queue {label}"));
@@ -167,7 +172,10 @@ fn create(label: Label, caller: Caller, commands: Vec<ShortCommand>) {
         app.enter(&line, Caller::Button, |_| {});
         return commands.into_iter().for_each(|command| send(qid, command));
     }
-    AWAITED.with_borrow_mut(|awaited| awaited.push((label, commands)));
+    // Later clicks stand in line behind a button's call. But on servers, another client can take the next id.
+    if caller != Caller::Button || browser::processes().is_some() {
+        AWAITED.with_borrow_mut(|awaited| awaited.push((label, commands)));
+    }
     app.enter(&line, caller, move |outcome| {
         let commands = AWAITED.with_borrow_mut(|awaited| {
             let position = awaited.iter().position(|(other, _)| *other == label);
@@ -211,17 +219,19 @@ fn run(command: ShortCommand) {
     app.touch();
     // The answer to a person can come before the report of the leader.
     let created = app.narration.created.get().filter(|_| !app.shows_past());
-    let existing = created.or(shown_qid(&app));
+    let at = if app.shows_past() {
+        app.shown_at()
+    } else {
+        Instant::NEVER
+    };
+    let coming = queue_items::coming_queue(&app.shown(), app.shown_story().episodes(), at, created, is_own_label);
+    let existing = coming.or(created).or(shown_qid(&app));
     let can_commit = matches!(headline(&app.shown()), Headline::Leads { .. }) && app.shown().sides().is_empty();
     let waits = AWAITED.with_borrow_mut(|awaited| {
         let newest = awaited.last_mut().filter(|_| !app.shows_past());
-        // Behind a cut, the new queue may never come, and the other side must not wait for it.
-        let newest = newest.filter(|_| can_commit || existing.is_none());
         newest.map(|(_, commands)| commands.push(command)).is_some()
     });
     match (existing, command) {
-        // A new action takes over at once.
-        _ if waits && can_commit && !app.signals.stopped.get_untracked() => app.skip_slow_motion(),
         _ if waits => {}
         // A person has asked for the push. The story tells the creation only if that has to wait.
         (None, ShortCommand::Push(_)) if can_commit => create(LABEL, Caller::Script, vec![command]),

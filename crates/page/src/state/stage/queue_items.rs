@@ -1,9 +1,10 @@
 //! Which queue the simple layout shows, and which of its items.
 
 use cluster::protocol::QueueSummary;
-use ftqueue::{Label, QueueId};
-use raft_core::Role;
+use ftqueue::{Answer, Label, Operation, QueueId, Write};
+use raft_core::{Instant, Role};
 use story::cluster::{Cluster, Node};
+use story::{Claim, Episode, Sentence};
 
 /// An item of a queue, or the place of those that are left out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,6 +32,31 @@ pub fn shown_queue(cluster: &Cluster, wanted: Option<QueueId>, hidden: Label) ->
     let queues = queues(cluster);
     let wanted = queues.iter().find(|queue| Some(queue.qid) == wanted);
     wanted.or_else(|| queues.iter().find(|queue| queue.label != hidden))
+}
+
+/// Returns the id that the newest of a person's own queues will get, if its creation has no answer at this instant.
+/// Queues are numbered in turn. `unreported` is one that an answer has named before any report.
+pub fn coming_queue(
+    cluster: &Cluster,
+    episodes: &[Episode],
+    at: Instant,
+    unreported: Option<QueueId>,
+    is_own: fn(Label) -> bool,
+) -> Option<QueueId> {
+    let calls = episodes.iter().rev().filter(|it| it.began <= at && it.call.is_some());
+    let is_ending =
+        |told: &Sentence| told.at <= at && matches!(told.claim, Claim::Done { .. } | Claim::Answered { .. });
+    let open = calls.take_while(|episode| !episode.sentences.iter().any(is_ending));
+    let is_missing = |label| is_own(label) && queues(cluster).iter().all(|queue| queue.label != label);
+    let creates =
+        |it: &&Episode| matches!(it.call, Some(Operation::Write(Write::CreateQueue { label })) if is_missing(label));
+    let coming = open.filter(creates).count() as u64;
+    let is_told = |qid: &QueueId| {
+        let mut all = episodes.iter().flat_map(|episode| &episode.sentences);
+        all.any(|told| matches!(told.claim, Claim::Answered { result, .. } if result == Ok(Answer::Qid(*qid))))
+    };
+    let reported = source(cluster).map_or(0, |node| node.queues.count);
+    (coming > 0).then(|| QueueId(unreported.filter(is_told).map_or(reported, |qid| qid.0) + coming))
 }
 
 /// Returns the items of a queue for so many places, at least three. If not all fit, it keeps both ends, because items

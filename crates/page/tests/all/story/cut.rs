@@ -1,8 +1,10 @@
 //! Calls on the two sides of a cut.
 
-use raft_core::{Duration, NodeId};
+use ftqueue::QueueId;
+use page::state::stage::queue_items::coming_queue;
+use raft_core::{Duration, Instant, NodeId};
 use story::client_talks::Exchange;
-use story::{Claim, Suggestion};
+use story::{Claim, Deed, Suggestion};
 
 use super::reading::{last_action, push, with_an_item};
 use super::slow_motion::REST;
@@ -87,6 +89,43 @@ fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
         );
         assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
         check_texts(&stage.texts);
+    });
+}
+
+#[test]
+fn the_overwrite_is_also_told_if_the_repair_comes_before_the_second_push_is_done() {
+    with_an_item(30, |stage, seed| {
+        let (old, other) = cut(stage);
+        push_beside(stage, old, 7);
+        stage.run(Duration::from_millis(30));
+        push_beside(stage, other, 19);
+        stage.run_until(Duration(5 * REST.0), |stage| {
+            stage.cluster.leader_beside(other).is_some()
+        });
+        stage.run(Duration::from_millis(seed));
+        stage.act(repair(&stage.cluster));
+        let story = told(stage);
+        assert!(
+            story.contains("overwrites 7") && story.contains("You sent it again."),
+            "seed {seed}: {story}"
+        );
+        assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
+    });
+}
+
+#[test]
+fn a_click_is_meant_for_a_queue_that_is_still_being_created() {
+    with_an_item(1, |stage, _| {
+        let coming =
+            |stage: &Stage, at| coming_queue(&stage.cluster, stage.story.episodes(), at, None, |label| label.0 > 7);
+        assert_eq!(coming(stage, Instant::NEVER), None);
+        for (line, qid) in [("create_queue 8", 2), ("push 2 5", 2), ("create_queue 9", 3)] {
+            stage.act([Deed::Call(line.parse().unwrap())]);
+            assert_eq!(coming(stage, Instant::NEVER), Some(QueueId(qid)), "{line}");
+        }
+        assert_eq!(coming(stage, Instant(0)), None);
+        told(stage);
+        assert_eq!(coming(stage, Instant::NEVER), None);
     });
 }
 
