@@ -73,7 +73,8 @@ fn has_drawn(page: &Page, word: &str) -> bool {
 
 /// Pushes, crashes the leader, crashes the next one in the middle of a push, loses the majority and brings it back.
 ///
-/// With `reads`, the first two episodes have the pace of a reader.
+/// With `reads`, the first two episodes have the pace of a reader. On a busy machine the nodes can elect another leader
+/// between two steps, so each step finds its node by the role.
 fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
     first_screen(page);
     if !reads {
@@ -82,17 +83,20 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
     press("[data-do=push]");
     assert!(story_of(page, "42").contains("42 joins the queue"));
 
-    let first = nodes(page, "leader")[0];
     page.eval(
         "window.said = [];
          const note = () => said.push(['.sentence p', '.sentence mark', '.seat.lit .node', '.log-row.lit b'].map((it) => document.querySelector(it)?.textContent ?? ''));
          new MutationObserver(() => setTimeout(note)).observe(document.querySelector('.sentence'), { childList: true, characterData: true, subtree: true });",
     );
-    press(&node(first));
+    press(".node.leader");
     let story = story_of(page, "You crashed the leader");
-    let second = nodes(page, "leader")[0];
-    let won = format!("Node {second} gets 3 of 5 votes");
-    assert!(story.contains(&won), "{story}");
+    let first = nodes(page, "crashed")[0];
+    let mut wins = (1..=5).map(|id| (id, format!("Node {id} gets 3 of 5 votes")));
+    let (second, won) = wins.find(|(_, won)| story.contains(won)).expect(&story);
+    eventually(10.0, "the winner in the ring, or a later election", || {
+        let is_replaced = page.text(".episode:last-of-type").contains("wins the election");
+        (nodes(page, "leader") == [second] || is_replaced).then_some(())
+    });
     assert!(story.ends_with("Nothing is lost: 42 is on four nodes."), "{story}");
     if reads {
         // Each sentence has stood below the ring, with its node lit in all three places.
@@ -116,15 +120,14 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
     });
 
     // Time stands as soon as the leader shows the entry, so the crash comes before the commit on any machine.
-    page.eval(&format!(
-        "const log = document.querySelector('[data-copy=\"{second}\"] .entries');
-         const watch = new MutationObserver(() => {{
-           if (log.lastElementChild.textContent !== '7') return;
+    page.eval(
+        "const watch = new MutationObserver(() => {
+           if (document.querySelector('.log-row.leads .entries')?.lastElementChild?.textContent !== '7') return;
            watch.disconnect();
            document.querySelector('[data-do=slow-pause]').click();
-         }});
-         watch.observe(log, {{ childList: true }});"
-    ));
+         });
+         watch.observe(document.querySelector('.log-rows'), { childList: true, subtree: true });",
+    );
     // A busy machine can draw no frame for longer than a push takes.
     page.eval(
         "const request = requestAnimationFrame;
@@ -134,8 +137,8 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
     );
     press("[data-do=push]");
     says(page, "[data-do=slow-pause]", "Go on");
-    has_items(page, second, "42");
-    press(&node(second));
+    has_items(page, nodes(page, "leader")[0], "42");
+    press(".node.leader");
     press("[data-do=slow-pause]");
     let story = story_of(page, "You crashed the leader");
     let endings = ["You sent 7 again", "already had 7", "lacked 7", "“push 7” is done"];
@@ -151,8 +154,11 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
     let is_folded = page.eval("return innerWidth < 900") == true && log.starts_with('+');
     assert!(log.contains("42") || is_folded, "{log}");
 
-    let third = nodes(page, "follower")[0];
-    press(&node(third));
+    let crashed = nodes(page, "crashed");
+    press(".node.follower");
+    let third = eventually(10.0, "a third crash", || {
+        nodes(page, "crashed").into_iter().find(|id| !crashed.contains(id))
+    });
     assert!(story_of(page, &format!("Node {third}")).contains("no majority"));
     says(page, ".headline", "No majority");
 
@@ -178,6 +184,7 @@ fn a_first_visit_by_keyboard() {
             // Tab leaves the page after its last control, so the way leads back if the target is earlier.
             let way = format!(
                 "const target = document.querySelector({selector:?});
+                 if (!target) return null;
                  if (target === document.activeElement) return 'there';
                  return document.activeElement.compareDocumentPosition(target) & Node.DOCUMENT_POSITION_FOLLOWING ? 'on' : 'back';"
             );
@@ -185,7 +192,8 @@ fn a_first_visit_by_keyboard() {
                 match page.eval(&way).as_str() {
                     Some("there") => return Some(()),
                     Some("on") => page.press(TAB),
-                    _ => page.press_with_shift(TAB),
+                    Some(_) => page.press_with_shift(TAB),
+                    None => {}
                 }
                 None
             });
@@ -572,8 +580,7 @@ fn an_idle_page_draws_no_frames_and_still_tells_an_election() {
         eventually(SECONDS_MAX, "a second without a frame", || {
             (page.eval(frames) == 0).then_some(())
         });
-        let leader = nodes(page, "leader")[0];
-        page.eval(&format!("document.querySelector({:?}).click()", node(leader)));
+        page.eval("document.querySelector('.node.leader').click()");
         let story = story_of(page, "You crashed the leader");
         assert!(story.contains("becomes leader"), "{story}");
     });
