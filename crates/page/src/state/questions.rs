@@ -69,10 +69,10 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         C::RaisedTerm { node, .. } | C::KeptTerm { node, .. } => value("term", node),
         C::Lags { node, .. } => value("commit index", node),
         C::Written { leader, index, .. } | C::Lost { leader, index } => value(&format!("entry {index}"), leader),
-        C::LogEnds { node, index }
-        | C::Drops { node, index }
-        | C::Overwrites { node, index, .. }
-        | C::GetsSnapshot { node, index } => value(&format!("entry {index}"), node),
+        C::Drops { node, index } | C::Overwrites { node, index, .. } => {
+            value(&format!("overwritten entry {index}"), node)
+        }
+        C::LogEnds { node, index } | C::GetsSnapshot { node, index } => value(&format!("entry {index}"), node),
         C::CaughtUp { nodes, index, .. } => value(&format!("entry {index}"), nodes.first()?),
         C::Committed { leader, index, .. } => value(&format!("committed entry {index}"), leader),
         C::NothingLost { qid, items, nodes, .. } => of_item(*items.first()?, *qid, Some(*nodes.first()?)),

@@ -257,9 +257,11 @@ fn on_sentence(sentence: &Sentence) -> Option<Click> {
         }
         Claim::Written { leader, index, .. } => (format!("Why does {leader} have entry {index}?"), String::new()),
         Claim::LogEnds { node, index } => (format!("Why does {node} lack entry {index}?"), String::new()),
-        Claim::Drops { node, index } | Claim::Overwrites { node, index, .. } => {
-            (format!("Why does {node} have entry {index}?"), String::new())
-        }
+        Claim::Drops { node, index } => (format!("Why did {node} overwrite "), format!("entry {index},")),
+        Claim::Overwrites { node, index, write } => (
+            format!("Why did {node} overwrite “{}”?", write.short()),
+            format!("entry {index},"),
+        ),
         Claim::GetsSnapshot { node, index } => (format!("Why does {node} have entry {index}?"), "snapshot".to_owned()),
         Claim::CaughtUp { nodes, index, .. } => (format!("Why does {} have entry {index}?", nodes[0]), String::new()),
         Claim::Committed { leader, index, .. } => (

@@ -75,6 +75,7 @@ pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Resul
         Topic::Timer(node) => chain.timer(node, at),
         Topic::CommitIndex(node) => chain.commit_index(node, at),
         Topic::Entry(node, index) => chain.entry(node, index, at),
+        Topic::Overwritten(node, index) => chain.overwritten_entry(node, index, at),
         Topic::Committed(Some(node), index) => chain.filled_entry(node, index, at),
         Topic::Committed(None, index) => chain.commitment(None, index, at),
         Topic::NextIndex(leader, follower) => chain.next_index(leader, follower, at),

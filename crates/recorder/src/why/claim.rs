@@ -1,7 +1,7 @@
 //! The steps of an explanation, as data.
 
 use cluster::protocol::{AdminRequest, Arriving, Reply};
-use ftqueue::Operation;
+use ftqueue::{Operation, Write};
 use raft_core::{Duration, FollowReason, Instant, LogIndex, NodeId, Role, Term, TransferReason};
 use story::Shortage;
 use story::quorum::Tally;
@@ -103,6 +103,8 @@ pub enum Claim {
     Copied(NodeId, LogIndex, NodeId),
     /// The node deleted its entries from this one on, because they conflicted with a leader's.
     Deleted(NodeId, LogIndex),
+    /// The node gave up an entry for those of a leader, with this write of a client if it had one.
+    Overwrote(NodeId, LogIndex, Option<Write>),
     /// The node has replaced an entry by a snapshot.
     InSnapshot(NodeId, LogIndex),
     /// The node installed a snapshot up to an entry, from another node.

@@ -22,7 +22,7 @@ pub(super) fn in_words(recording: &Recording, topic: &Topic, at: Instant, reason
     let disk = || Some(recording.disk_at(recording.run_shown(), topic.node()?, at)?.starts_as);
     let is_durable = matches!(
         topic,
-        Topic::Term(_) | Topic::Vote(_) | Topic::Entry(..) | Topic::Committed(..)
+        Topic::Term(_) | Topic::Vote(_) | Topic::Entry(..) | Topic::Overwritten(..) | Topic::Committed(..)
     );
     let node = running.or_else(|| is_durable.then(disk).flatten());
     let (previous_change, next_change) = changes::around(recording, topic, at);
@@ -73,6 +73,8 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
         (Topic::State(_), Claim::Paused(_)) => return format!("Why is {id} paused?"),
         (Topic::State(_), Claim::IsNoVoter(_, NonVoter::Outside)) => return format!("Why is {id} not a member?"),
         (Topic::State(_), Claim::IsNoVoter(..)) => return format!("Why is {id} a learner?"),
+        (_, Claim::Overwrote(.., Some(write))) => return format!("Why did {id} overwrite “{}”?", write.short()),
+        (_, Claim::Overwrote(_, index, None)) => return format!("Why did {id} overwrite entry {index}?"),
         (_, Claim::KnewCommit(_, index)) => return format!("Why is entry {index} committed on {id}?"),
         _ => {}
     }
@@ -100,8 +102,10 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
         },
         Topic::Timer(_) => format!("Why does the timer of {id} end at {}?", trace::seconds(view.deadline)),
         Topic::CommitIndex(_) => format!("Why is the commit index of {id} at {}?", view.commit_index),
-        Topic::Entry(_, index) if index <= view.last_index() => format!("Why does {id} have entry {index}?"),
-        Topic::Entry(_, index) => format!("Why does {id} lack entry {index}?"),
+        Topic::Entry(_, index) | Topic::Overwritten(_, index) if index <= view.last_index() => {
+            format!("Why does {id} have entry {index}?")
+        }
+        Topic::Entry(_, index) | Topic::Overwritten(_, index) => format!("Why does {id} lack entry {index}?"),
         Topic::Committed(_, index) if index <= view.commit_index => {
             format!("Why does {id} know that entry {index} is committed?")
         }
@@ -144,7 +148,7 @@ fn further(topic: &Topic, node: Option<&Node>) -> Vec<FurtherQuestion> {
     let mut all: Vec<(String, Topic)> = Vec::new();
     let mut offer = |label: &str, topic: Topic| all.push((label.to_owned(), topic));
     match (topic, topic.node()) {
-        (Topic::Entry(id, index) | Topic::Committed(Some(id), index), _) => {
+        (Topic::Entry(id, index) | Topic::Overwritten(id, index) | Topic::Committed(Some(id), index), _) => {
             offer("Why in this log?", Topic::Entry(*id, *index));
             offer("Committed?", Topic::Committed(Some(*id), *index));
             offer("Commit index", Topic::CommitIndex(*id));

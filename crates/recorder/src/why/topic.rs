@@ -9,7 +9,7 @@ use ftqueue::{Operation, QueueId};
 use raft_core::{Instant, LogIndex, NodeId};
 
 /// One question of each kind.
-pub const EXAMPLES: [&str; 17] = [
+pub const EXAMPLES: [&str; 18] = [
     "state of the cluster",
     "state of node 2",
     "role of node 2",
@@ -20,6 +20,7 @@ pub const EXAMPLES: [&str; 17] = [
     "commit index of node 2",
     "entry 7 on node 2",
     "entry 7 is committed",
+    "entry 7 is overwritten on node 2",
     "nextIndex of node 1 for node 2",
     "item 42 in queue 1 on node 2",
     "verdict",
@@ -52,6 +53,8 @@ pub enum Topic {
     CommitIndex(NodeId),
     /// Whether a node has an entry.
     Entry(NodeId, LogIndex),
+    /// Why a node has just replaced an entry. If it has not, the same as [`Topic::Entry`].
+    Overwritten(NodeId, LogIndex),
     /// Whether a node knows that an entry is committed; without a node, the leader.
     Committed(Option<NodeId>, LogIndex),
     /// The `nextIndex` of the first node for the second.
@@ -89,6 +92,7 @@ impl Topic {
             | Topic::Timer(node)
             | Topic::CommitIndex(node)
             | Topic::Entry(node, _)
+            | Topic::Overwritten(node, _)
             | Topic::NextIndex(node, _)
             | Topic::Item(node, ..) => Some(node),
             Topic::Committed(node, _) => node,
@@ -177,6 +181,7 @@ impl FromStr for Topic {
         Ok(match words.after("entry")?.first().copied().map(LogIndex) {
             Some(LogIndex::ZERO) => return Err("The first entry has the index 1.".to_owned()),
             Some(index) if is_about_commit => Topic::Committed(node().ok(), index),
+            Some(index) if words.has(&["overwrite", "overwrites", "overwritten"]) => Topic::Overwritten(node()?, index),
             Some(index) => Topic::Entry(node()?, index),
             None if nodes.is_empty() && words.has(&["cluster"]) => Topic::Cluster,
             None if words.has(&["nextindex", "next"]) => Topic::NextIndex(node()?, *nodes.get(1).ok_or_else(unknown)?),
@@ -205,6 +210,7 @@ impl fmt::Display for Topic {
             Topic::Timer(NodeId(node)) => write!(f, "timer of node {node}"),
             Topic::CommitIndex(NodeId(node)) => write!(f, "commit index of node {node}"),
             Topic::Entry(NodeId(node), index) => write!(f, "entry {index} on node {node}"),
+            Topic::Overwritten(NodeId(node), index) => write!(f, "entry {index} is overwritten on node {node}"),
             Topic::Committed(None, index) => write!(f, "entry {index} is committed"),
             Topic::Committed(Some(NodeId(node)), index) => write!(f, "entry {index} is committed on node {node}"),
             Topic::NextIndex(NodeId(leader), NodeId(other)) => write!(f, "nextIndex of node {leader} for node {other}"),

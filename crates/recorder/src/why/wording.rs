@@ -127,6 +127,17 @@ impl Display for Claim {
                 f,
                 "{node} first deleted its own entries from {from} on, because they conflicted with the leader’s."
             ),
+            Claim::Overwrote(node, index, Some(write)) => write!(
+                f,
+                "{node} overwrote “{}” in entry {index}, because the leader has other entries there.",
+                write.short()
+            ),
+            Claim::Overwrote(node, index, None) => {
+                write!(
+                    f,
+                    "{node} overwrote entry {index}, because the leader has other entries there."
+                )
+            }
             Claim::InSnapshot(node, index) => write!(f, "{node} has entry {index} only as a part of its snapshot."),
             Claim::InstalledSnapshot(node, index, leader) => {
                 write!(f, "{leader} sent {node} a snapshot of all entries up to {index}.")

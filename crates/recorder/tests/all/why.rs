@@ -51,6 +51,7 @@ fn topics(truth: &Truth, id: NodeId, at: Instant) -> Vec<Topic> {
         let index = index.max(LogIndex(1));
         topics.extend([
             Topic::Entry(id, index),
+            Topic::Overwritten(id, index),
             Topic::Committed(Some(id), index),
             Topic::Committed(None, index),
         ]);

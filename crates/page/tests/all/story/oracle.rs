@@ -145,11 +145,10 @@ impl Oracle<'_> {
             }
             C::Rejoins { node } => self.is(*node, |node| node.is_rejoining),
             C::LogEnds { node, index } => self.decides(*node, |event| matches!(event, Event::AppendRefused { reason: raft_core::AppendRefusal::Gap { last_index, .. }, .. } if last_index.next() == *index)),
-            C::Drops { node, .. } => self.changes(*node, |before, now| {
-                let differs = |(index, old): (LogIndex, &Entry<Command>)| now.entry(index).is_some_and(|new| new != old);
-                before.entries().any(differs) }) || self.decides_on_resuming(*node, |event| matches!(event, Event::Truncated { .. })),
-            C::Overwrites { node, write, .. } => self.changes(*node, |before, now| {
-                before.entries().any(|(index, old)| written(old) == Some(write) && now.entry(index).is_some_and(|new| new != old))
+            C::Drops { node, index } => self.changes(*node, |before, now| before.entry(*index).zip(now.entry(*index)).is_some_and(|(old, new)| old != new))
+                || self.decides_on_resuming(*node, |event| matches!(event, Event::Truncated { from, .. } if from == index)),
+            C::Overwrites { node, index, write } => self.changes(*node, |before, now| {
+                before.entry(*index).zip(now.entry(*index)).is_some_and(|(old, new)| written(old) == Some(write) && new != old)
             }),
             C::GetsSnapshot { node, index } => self.turns(*node, |before, now| now.snapshot_index >= *index && *index > before.commit_index),
             C::CaughtUp { nodes, index, missed, pushes } => (*pushes == 0 || self.has_pushes(index.0 - missed, *index, *pushes)) && self.ever(nodes[0], |state| state.status.last_index.0 + missed == index.0) && nodes.iter().all(|id| {

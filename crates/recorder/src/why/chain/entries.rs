@@ -51,6 +51,30 @@ impl Chain<'_> {
         }
     }
 
+    /// Explains why a node has just given up an entry: where it came from, and why the leader has another one.
+    pub(super) fn overwritten_entry(&mut self, id: NodeId, index: LogIndex, at: Instant) {
+        let drops =
+            |event: &Event| matches!(*event, Event::Truncated { from, last, .. } if (from..=last).contains(&index));
+        let Some(step) = self.past(id).last_step(at, drops) else {
+            return self.entry(id, index, at);
+        };
+        let before = Instant(step.at().0.saturating_sub(1));
+        let old = self.node(id, before);
+        let write = old.as_ref().and_then(|node| match &node.view().entry(index)?.payload {
+            Payload::Command(Command::Write { write, .. }) => Some(write.clone()),
+            _ => None,
+        });
+        let position = step.find(|event| drops(event).then_some(()));
+        let append = position.and_then(|(position, ())| step.message(position));
+        self.add_step(&step, append, Claim::Overwrote(id, index, write));
+        if let Some(old) = &old {
+            self.origin_in(old, index, before);
+        }
+        if let Some(append) = append {
+            self.victory(append.flight.message.from, step.node.view().term, append.flight.sent);
+        }
+    }
+
     /// Explains how an entry of a term came into a node's log.
     fn origin(&mut self, id: NodeId, index: LogIndex, term: Term, at: Instant) {
         let Some(step) = self.durable_step(id, at, |node| has_entry(node, index, term)) else {

@@ -272,6 +272,16 @@ impl Truth {
                 let term = |at| self.node(*id, at)?.view().entry(*from).map(|entry| entry.term);
                 term(before(at)).is_some_and(|old| term(at) != Some(old))
             }
+            Claim::Overwrote(id, index, write) => {
+                let entry = |at| self.node(*id, at)?.view().entry(*index).cloned();
+                entry(before(at)).is_some_and(|old| {
+                    let written = match &old.payload {
+                        Payload::Command(Command::Write { write, .. }) => Some(write),
+                        _ => None,
+                    };
+                    written == write.as_ref() && entry(at).is_none_or(|new| new.term != old.term)
+                })
+            }
             Claim::Copied(id, index, leader) => {
                 let term = |at| {
                     self.node(*id, at)

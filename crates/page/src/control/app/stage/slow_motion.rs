@@ -230,7 +230,7 @@ impl Surroundings for App {
     }
 
     fn is_covered(&self) -> bool {
-        learning().shows_gallery.get_untracked() || browser::find("#settings-dialog[open]").is_some()
+        learning().shows_gallery.get_untracked() || browser::find("#settings-dialog[open], [data-asks]").is_some()
     }
 
     fn is_hidden(&self) -> bool {

@@ -82,7 +82,7 @@ pub trait Surroundings {
     fn is_simple(&self) -> bool;
     /// Reports whether the page shows the story.
     fn shows_story(&self) -> bool;
-    /// Reports whether *Learn* or *Settings* cover the stage.
+    /// Reports whether *Learn* or *Settings* cover the stage, or *Why?* waits for a click on it.
     fn is_covered(&self) -> bool;
     /// Reports whether the browser hides the page.
     fn is_hidden(&self) -> bool;
