@@ -598,6 +598,10 @@ fn the_workbench_is_not_slowed_and_keeps_the_last_consequence_in_view() {
         eventually(20.0, "the timeline stays at the election", || {
             (!follows()).then_some(())
         });
+        // While time runs, it would follow for less than a second, which can lie between two frames.
+        page.click_named("Pause");
+        page.find("[aria-label=Play]");
+        assert!(!follows());
         page.click(&node(leader));
         eventually(10.0, "the timeline shows the next action", || follows().then_some(()));
     });
