@@ -95,12 +95,23 @@ pub struct Episode {
     pub heading: String,
     /// The operation, if the deed was a call.
     pub call: Option<Operation>,
+    /// The node on whose side that call began. Without one, it reaches all nodes.
+    pub beside: Option<NodeId>,
     /// The instant of the deed, or of the first timeout of an election.
     pub began: Instant,
     /// `None` while the consequence goes on.
     pub ended: Option<Instant>,
     /// At most [`SENTENCES_MAX`]. An episode that the next deed closed at once can have none.
     pub sentences: Vec<Sentence>,
+}
+
+impl Episode {
+    /// Reports whether it is that of a call which has begun by an instant, and has no result by then.
+    pub fn has_open_call(&self, at: Instant) -> bool {
+        let is_ending =
+            |told: &Sentence| told.at <= at && matches!(told.claim, Claim::Done { .. } | Claim::Answered { .. });
+        self.call.is_some() && self.began <= at && !self.sentences.iter().any(is_ending)
+    }
 }
 
 /// A claim with the instant at which it is true.
@@ -396,6 +407,7 @@ impl Story {
             title,
             heading: String::new(),
             call: None,
+            beside: None,
             began,
             ended,
             sentences: Vec::new(),

@@ -131,3 +131,21 @@ fn the_instant_of_a_cut_has_the_whole_wall_although_a_node_learns_of_it_late() {
         },
     );
 }
+
+#[test]
+fn each_side_of_a_cut_pushes_into_its_own_new_queue() {
+    drive("?view=simple&nodes=3", |page| {
+        first_screen(page);
+        set_pace(page, "off");
+        page.click("[data-do=cut]");
+        says(page, ".side-size.few", "1 of 3");
+        page.eval(
+            "const [queue, push] = ['[data-do=new-queue]', '[data-do=push]'];
+             for (const it of [queue, push, '.you', push, queue, push]) document.querySelector(it).click();",
+        );
+        says(page, ".queue-items", "19");
+        page.click("[data-do=repair]");
+        says(page, ".results", "push 3 42");
+        assert_eq!([1, 2, 3].map(|qid| page.pop_all(qid)), [[7], [19], [42]]);
+    });
+}

@@ -58,7 +58,7 @@ use crate::state::selection::{Selection, SideTab};
 use crate::state::settings::Settings;
 use crate::state::stage::player::Motion;
 use frames::Frames;
-pub(crate) use operations::Caller;
+pub(crate) use operations::{Caller, Entered};
 pub(crate) use recording::{copy_link, link, run_in};
 use rollback::RollbackState;
 use stage::narration::Narration;

@@ -1,7 +1,8 @@
 //! The clients of the page. They bring operations to the cluster, and send them again after crashes and elections.
 //!
 //! Call [`Clients::submit`] for an operation. After each event, call [`Clients::poll`], send the requests that it
-//! returns and deliver the answers. Call it again at [`Clients::deadline`]. Call [`Clients::set_sides`] when links change.
+//! returns and deliver the answers. Call it again after answers, and at [`Clients::deadline`].
+//! Call [`Clients::set_sides`] when links change.
 
 use std::collections::VecDeque;
 
@@ -205,6 +206,18 @@ impl Clients {
         Some((answer, returned))
     }
 
+    /// Replaces the operation of the call that began an episode, if it waits and has another one. Returns its errand then.
+    pub(crate) fn amend(&mut self, episode: u32, operation: &Operation) -> Option<Errand> {
+        let is_its = |job: &&mut Job| job.errand.is_some_and(|errand| errand.episode == episode);
+        let job = self
+            .waiting
+            .iter_mut()
+            .find(is_its)
+            .filter(|job| job.operation != *operation)?;
+        job.operation = operation.clone();
+        job.errand
+    }
+
     /// Returns how long no operation has got a result, at most since the given time, in wall milliseconds.
     pub(crate) fn quiet_ms(&self, since_wall_ms: f64) -> f64 {
         browser::wall_ms() - since_wall_ms.max(self.returned_wall_ms)
@@ -323,7 +336,9 @@ impl Clients {
                 ));
             }
         }
-        while !self.waiting.is_empty() && self.start_next_job(now) {}
+        // The id of a new queue may amend the calls behind it, so these start with the next poll.
+        let has_id = (work.answers.iter()).any(|(_, it)| matches!(it.done.result, Ok(ftqueue::Answer::Qid(_))));
+        while !has_id && !self.waiting.is_empty() && self.start_next_job(now) {}
         for (slot, number) in self.slots.iter_mut().zip(0..) {
             for (node, request, body) in slot.client.take_requests() {
                 if let Request::Write { session, sequence, .. } = body {

@@ -141,6 +141,13 @@ impl Results {
         number
     }
 
+    /// Replaces the command of the operation `number`. Its result will show the new one.
+    pub fn amend(&mut self, number: u64, line: &str) {
+        if let Some(known) = self.lines.iter_mut().rfind(|known| known.number == number) {
+            Arc::make_mut(known).line = shortened(line, LETTERS_MAX);
+        }
+    }
+
     /// Stores the result of the operation `number`.
     pub fn finish(&mut self, number: u64, outcome: ResultOutcome) {
         if let Ok(position) = self.lines.binary_search_by_key(&number, |line| line.number) {

@@ -9,7 +9,7 @@ use raft_core::{Duration, Instant, NodeId};
 use story::{Headline, Suggestion, headline};
 
 use super::widgets::{self, Item, act, flag, item, list, text};
-use crate::control::app::{App, Caller, app};
+use crate::control::app::{App, Caller, Entered, app};
 use crate::control::learn::learning::learning;
 use crate::control::{browser, load};
 use crate::state::questions;
@@ -27,8 +27,10 @@ thread_local! {
     static PUSHES: Cell<usize> = const { Cell::new(0) };
     /// The lowest label that the buttons have not used. Their last queue may not exist yet.
     static NEXT_LABEL: Cell<Label> = const { Cell::new(LABEL) };
-    /// The new queues whose commands must wait for the answer, the newest last, each with these commands.
-    static AWAITED: RefCell<Vec<(Label, Vec<ShortCommand>)>> = const { RefCell::new(Vec::new()) };
+    /// The commands that wait while a push creates the first queue.
+    static AWAITING_FIRST: RefCell<Vec<ShortCommand>> = const { RefCell::new(Vec::new()) };
+    /// The commands in line behind the creation of their queue, each with its label. They have only its likely id.
+    static PROVISIONAL: RefCell<Vec<(Label, ShortCommand, Entered)>> = const { RefCell::new(Vec::new()) };
 }
 
 /// Calls `look` with the queue that the simple layout shows.
@@ -152,7 +154,7 @@ fn create_queue() {
     let unused = (NEXT_LABEL.get().0..=LABEL_MAX)
         .map(Label)
         .find(|label| !taken.contains(label));
-    create(unused.unwrap_or(LABEL), Caller::Button, Vec::new());
+    create(unused.unwrap_or(LABEL), Caller::Button, None);
 }
 
 /// Reports whether a button has chosen this label.
@@ -160,8 +162,8 @@ pub(super) fn is_own_label(label: Label) -> bool {
     (LABEL.0..NEXT_LABEL.get().0).contains(&label.0)
 }
 
-/// Creates a queue, shows it, and sends these commands to it.
-fn create(label: Label, caller: Caller, commands: Vec<ShortCommand>) {
+/// Creates a queue, shows it, and sends the push that has asked for it.
+fn create(label: Label, caller: Caller, push: Option<ShortCommand>) {
     let (app, line) = (app(), format!("create_queue {label}"));
     NEXT_LABEL.set(Label(NEXT_LABEL.get().0.max(label.0 + 1)));
     if app.shows_past() && app.shows_story() {
@@ -170,23 +172,21 @@ fn create(label: Label, caller: Caller, commands: Vec<ShortCommand>) {
         let qid = QueueId(count.unwrap_or(0) + 1);
         app.narration.queue.set(Some(qid));
         app.enter(&line, Caller::Button, |_| {});
-        return commands.into_iter().for_each(|command| send(qid, command));
+        return push.into_iter().for_each(|command| send(qid, command, None));
     }
-    // Later clicks stand in line behind a button's call. But on servers, another client can take the next id.
-    if caller != Caller::Button || browser::processes().is_some() {
-        AWAITED.with_borrow_mut(|awaited| awaited.push((label, commands)));
-    }
+    AWAITING_FIRST.with_borrow_mut(|commands| commands.extend(push));
     app.enter(&line, caller, move |outcome| {
-        let commands = AWAITED.with_borrow_mut(|awaited| {
-            let position = awaited.iter().position(|(other, _)| *other == label);
-            position.map(|position| awaited.remove(position).1).unwrap_or_default()
-        });
+        let commands = push.map(|_| AWAITING_FIRST.take()).unwrap_or_default();
+        let in_line: Vec<_> = PROVISIONAL.with_borrow_mut(|all| all.extract_if(.., |(of, ..)| *of == label).collect());
         let Some(qid) = outcome.value.and_then(|qid| u64::try_from(qid).ok()).map(QueueId) else {
             let pushes = commands.iter().filter(|it| matches!(it, ShortCommand::Push(_)));
             return PUSHES.set(PUSHES.get().saturating_sub(pushes.count()));
         };
         self::app().note_created(qid);
-        commands.into_iter().for_each(|command| send(qid, command));
+        for (_, command, entered) in in_line {
+            self::app().amend(entered, &command.line(qid));
+        }
+        commands.into_iter().for_each(|command| send(qid, command, None));
     });
 }
 
@@ -195,7 +195,7 @@ pub(super) fn enter(line: &str) {
     let app = app();
     match short_command(line).filter(|_| app.is_simple()) {
         Some(command) => run(command),
-        None => app.enter(line, Caller::Person, |_| {}),
+        None => drop(app.enter(line, Caller::Person, |_| {})),
     }
 }
 
@@ -224,19 +224,18 @@ fn run(command: ShortCommand) {
     } else {
         Instant::NEVER
     };
-    let coming = queue_items::coming_queue(&app.shown(), app.shown_story().episodes(), at, created, is_own_label);
-    let existing = coming.or(created).or(shown_qid(&app));
+    let place = (at, app.your_node());
+    let coming = queue_items::coming_queue(&app.shown(), app.shown_story().episodes(), place, created, is_own_label);
+    let (new_label, likely_qid) = coming.unzip();
+    let existing = likely_qid.or(created).or(shown_qid(&app));
     let can_commit = matches!(headline(&app.shown()), Headline::Leads { .. }) && app.shown().sides().is_empty();
-    let waits = AWAITED.with_borrow_mut(|awaited| {
-        let newest = awaited.last_mut().filter(|_| !app.shows_past());
-        newest.map(|(_, commands)| commands.push(command)).is_some()
-    });
+    let waits = !app.shows_past() && !AWAITING_FIRST.with_borrow(Vec::is_empty);
     match (existing, command) {
-        _ if waits => {}
+        _ if waits => AWAITING_FIRST.with_borrow_mut(|commands| commands.push(command)),
         // A person has asked for the push. The story tells the creation only if that has to wait.
-        (None, ShortCommand::Push(_)) if can_commit => create(LABEL, Caller::Script, vec![command]),
-        (None, ShortCommand::Push(_)) => create(LABEL, Caller::Person, vec![command]),
-        _ => send(existing.unwrap_or(QueueId(1)), command),
+        (None, ShortCommand::Push(_)) if can_commit => create(LABEL, Caller::Script, Some(command)),
+        (None, ShortCommand::Push(_)) => create(LABEL, Caller::Person, Some(command)),
+        _ => send(existing.unwrap_or(QueueId(1)), command, new_label),
     }
 }
 
@@ -280,12 +279,12 @@ fn when_commit_is_known(answered: Instant, then: fn()) {
     }
 }
 
-fn send(qid: QueueId, command: ShortCommand) {
-    let line = match command {
-        ShortCommand::Push(item) => format!("push {qid} {item}"),
-        ShortCommand::Use(name) => format!("{name} {qid}"),
-    };
-    app().enter(&line, Caller::Button, |_| {});
+/// Sends a command. `new_label` is that of the queue if it is still being created.
+fn send(qid: QueueId, command: ShortCommand, new_label: Option<Label>) {
+    let entered = app().enter(&command.line(qid), Caller::Button, |_| {});
+    if let Some((label, entered)) = new_label.zip(entered) {
+        PROVISIONAL.with_borrow_mut(|all| all.push((label, command, entered)));
+    }
 }
 
 /// Takes the oldest item.

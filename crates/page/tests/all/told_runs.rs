@@ -221,6 +221,38 @@ fn a_call_of_the_live_run_ends_under_its_own_heading_in_a_branch() {
 }
 
 #[test]
+fn a_branch_continues_the_clicks_that_wait_in_line_but_not_those_that_were_given_up() {
+    let push = |item: i64| format!("push 1 {item}").parse::<Operation>().unwrap();
+    let (mut tab, mut live, cluster) = (tab(), Story::default(), Cluster::new(LIVE_NODES));
+    let earlier = Instant(FORK.0 - 1_000);
+    for item in [3, 7] {
+        tab.send(ToRecorder::Confined(earlier, push(item), ONE));
+    }
+    let events = [ClientEvent::Invoked(push(3)), ClientEvent::Cancelled];
+    tab.send(ToRecorder::ClientEvents(
+        events.map(|event| (earlier, 0, event)).to_vec(),
+    ));
+    for item in [7, 19, 5] {
+        tab.send(ToRecorder::Confined(FORK, push(item), ONE));
+        let episode = live.begin(FORK, Deed::Call(push(item)), &cluster);
+        live.confine_call(episode, ONE, &cluster);
+    }
+    tab.send(ToRecorder::ClientEvents(vec![(FORK, 0, ClientEvent::Invoked(push(7)))]));
+    look_at(&mut tab, FORK);
+    tab.send(ToRecorder::Act(UserAction::Crash(NodeId(3))));
+    let whole = checked_story(&mut tab).after(&live, &Lanes::default());
+    look_at(&mut tab, whole.until);
+    assert_eq!(tab.cluster().node(ONE).unwrap().queues.queues[0].items, [7, 19, 5]);
+    let episodes = whole.story.episodes();
+    let expected = ["You pushed 7", "You pushed 19", "You pushed 5", "You crashed Node 3"];
+    assert_eq!(headings(episodes), expected);
+    assert!(
+        !episodes.iter().any(|it| it.has_open_call(whole.until)),
+        "{episodes:#?}"
+    );
+}
+
+#[test]
 fn a_committed_push_whose_answer_a_branch_has_lost_is_not_called_overwritten() {
     let [create, push] = ["create_queue 7", "push 1 7"].map(|line| line.parse::<Operation>().unwrap());
     let actions = [(2, UserAction::Submit(create)), (6, UserAction::Submit(push.clone()))];
@@ -272,6 +304,20 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
         (talk(&told).tries, talk(&told).message),
         (0, Some(("done".to_owned(), false)))
     );
+    let mut sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
+    let overwrite = sentences
+        .find(|it| matches!(it.claim, Claim::Overwrites { .. }))
+        .unwrap();
+    let answer = tab
+        .why(&page::state::questions::of_sentence(overwrite).unwrap())
+        .unwrap();
+    assert_eq!(answer.title, "Why did Node 1 overwrite “push 1 7”?");
+    for cause in ["A client called “push 1 7”", " won term ", " was cut"] {
+        assert!(
+            answer.causes.iter().any(|it| it.text.contains(cause)),
+            "{cause}: {answer:#?}"
+        );
+    }
     let story = text(&told);
     assert!(story.contains("overwrites 7") && story.contains("You sent it again."));
     assert!(story.trim_end().ends_with("7 is on three nodes."));

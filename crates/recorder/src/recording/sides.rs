@@ -1,10 +1,12 @@
 //! Lets a branch continue the cuts of a scenario, and the calls of a person on their sides of a cut.
 
+use std::collections::BTreeMap;
+
 use ftqueue::Operation;
 use netem::LinkSettings;
 use raft_core::{Instant, NodeId};
 use trace::protocol::LIVE;
-use trace::{OpenCall, SimulatedFault, UserAction};
+use trace::{ClientEvent, OpenCall, SimulatedFault, UserAction};
 
 use super::Recording;
 use crate::run::Run;
@@ -47,9 +49,40 @@ impl Recording {
         let submit = |(operation, beside): (Operation, Option<NodeId>)| {
             Some(UserAction::Simulate(SimulatedFault::SubmitBeside(beside?, operation)))
         };
-        let in_line = parent.queued_operations(at).into_iter().filter_map(submit);
+        let in_line = if parent.id == LIVE {
+            self.live_line(parent, at)
+        } else {
+            parent.queued_operations(at)
+        };
+        let in_line = in_line.into_iter().filter_map(submit);
         // Of equal calls, the later one has the client with the higher number.
         calls.iter().rev().filter_map(confine).chain(in_line).collect()
+    }
+
+    /// Returns the operations of a person that waited behind an open call of the live run, each with its node.
+    fn live_line(&self, live: &Run, at: Instant) -> Vec<(Operation, Option<NodeId>)> {
+        let mut line: Vec<_> = self.confined.iter().filter(|(then, ..)| *then <= at).collect();
+        // When the person has clicked, for each client that has such a call.
+        let mut open = BTreeMap::new();
+        for (when, client, event) in live.client_events().filter(|(when, ..)| *when <= at) {
+            match event {
+                ClientEvent::Invoked(begun) => {
+                    let position = (line.iter()).position(|(then, operation, _)| *then <= when && *operation == begun);
+                    open.extend(position.map(|position| (client, line.remove(position).0)));
+                }
+                ClientEvent::Sent(..) => {}
+                ClientEvent::Returned(_) => drop(open.remove(&client)),
+                // A person gives up all calls at once.
+                ClientEvent::Cancelled | ClientEvent::GaveUp => {
+                    open.remove(&client);
+                    line.retain(|(then, ..)| *then > when);
+                }
+            }
+        }
+        line.retain(|(then, ..)| open.values().any(|ahead| ahead <= then));
+        line.into_iter()
+            .map(|(_, operation, id)| (operation.clone(), Some(*id)))
+            .collect()
     }
 }
 

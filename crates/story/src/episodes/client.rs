@@ -12,6 +12,9 @@ impl Story {
     pub fn confine_call(&mut self, episode: u32, beside: NodeId, cluster: &Cluster) {
         let Some(call) = self.calls.of(episode) else { return };
         call.beside = Some(beside);
+        if let Some(episode) = self.episodes.last_mut() {
+            episode.beside = Some(beside);
+        }
         if !self.tried.called_beside.contains(&beside) {
             self.tried.called_beside.push(beside);
         }
@@ -24,6 +27,16 @@ impl Story {
             } else {
                 format!("You pushed {item} on the large side")
             };
+        }
+    }
+
+    /// Replaces the operation of a call that has not been sent yet.
+    pub fn amend_call(&mut self, episode: u32, operation: &Operation) {
+        if let Some(call) = self.calls.of(episode) {
+            call.operation = operation.clone();
+        }
+        if let Some(episode) = self.episodes.iter_mut().rfind(|it| it.number == episode) {
+            episode.call = Some(operation.clone());
         }
     }
 

@@ -39,6 +39,8 @@ pub struct Happenings {
     pub confined: Vec<(Operation, NodeId)>,
     /// The calls on one side of a cut that a branch continues, each with its client and a node of that side.
     pub continued: Vec<(u16, Operation, NodeId)>,
+    /// The operations that were submitted on one side of a cut before any deed of this instant.
+    pub in_line: Vec<(Operation, NodeId)>,
     /// For each node, the nodes that it cannot send to. `None` if the nodes cut their own links.
     pub cuts: Option<Vec<(NodeId, Vec<NodeId>)>>,
     /// What the reader of the story has done at this instant. The call of an operation can begin later.
@@ -126,11 +128,15 @@ impl Narrator {
             calls,
             confined,
             continued,
+            in_line,
             cuts,
             by_reader,
         } = happenings;
         for (client, operation, beside) in continued {
             self.continue_call(client, operation, beside);
+        }
+        for (operation, beside) in in_line {
+            self.submit_beside(operation, beside);
         }
         let is_recovery = deeds.contains(&Deed::Recover);
         if is_recovery {

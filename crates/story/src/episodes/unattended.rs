@@ -7,7 +7,7 @@ use super::claim::{Caller, Claim};
 use super::deed::Deed;
 use super::ledger::Ledger;
 use super::wording::name;
-use super::{Episode, SENTENCES_MAX, Sentence, Story};
+use super::{Episode, SENTENCES_MAX, Story};
 use crate::cluster::Cluster;
 
 impl Story {
@@ -79,6 +79,7 @@ impl Story {
         if let Some(at) = shared_until {
             story.episodes.clone_from(&self.episodes);
             story.roll_back(at);
+            story.drop_calls_in_line(at, &others);
             story.end_calls_as_in(&others);
         }
         story.count = story.episodes.last().map_or(0, |last| last.number);
@@ -90,9 +91,20 @@ impl Story {
         story
     }
 
+    /// Drops the episodes of the calls that waited in line at the start of a branch, because it tells them again.
+    fn drop_calls_in_line(&mut self, at: Instant, branch: &[Episode]) {
+        for again in branch.iter().filter(|episode| episode.began == at) {
+            let is_same = |it: &Episode| it.has_open_call(at) && (&it.call, it.beside) == (&again.call, again.beside);
+            if let Some(position) = self.episodes.iter().rposition(is_same)
+                && self.episodes[..position].iter().any(|ahead| ahead.has_open_call(at))
+            {
+                self.episodes.remove(position);
+            }
+        }
+    }
+
     /// Gives the calls that were open at the start of a branch the results that it tells.
     fn end_calls_as_in(&mut self, branch: &[Episode]) {
-        let is_ending = |told: &Sentence| matches!(told.claim, Claim::Answered { .. } | Claim::Done { .. });
         for told in branch.iter().flat_map(|episode| &episode.sentences) {
             let Claim::Answered { operation, .. } = &told.claim else {
                 continue;
@@ -102,7 +114,7 @@ impl Story {
             if !branch.iter().any(|own| is_its(own) && own.began <= told.at)
                 && let Some(episode) = self.episodes.iter_mut().rfind(|episode| is_its(episode))
                 && episode.sentences.len() < SENTENCES_MAX
-                && !episode.sentences.iter().any(is_ending)
+                && episode.has_open_call(Instant::NEVER)
             {
                 episode.sentences.push(told.clone());
             }

@@ -7,6 +7,7 @@ use cluster::command_line;
 use cluster::protocol::ToNode;
 use ftqueue::{Answer, Operation, QueueError, Read, Write};
 use raft_core::Instant;
+use trace::protocol::ToRecorder;
 use trace::{SimulatedFault, UserAction};
 
 use super::{App, app};
@@ -25,11 +26,24 @@ pub(crate) enum Caller {
     Script,
 }
 
+/// A call of a person on the live cluster.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Entered {
+    episode: u32,
+    /// Its number among the results.
+    number: u64,
+}
+
 impl App {
     /// Runs a command. Its line appears among the results at once, and its result follows; `then` receives it too.
     ///
     /// While the past is shown, the operation runs in a branch.
-    pub(crate) fn enter(self: &Rc<Self>, line: &str, caller: Caller, then: impl FnOnce(ResultOutcome) + 'static) {
+    pub(crate) fn enter(
+        self: &Rc<Self>,
+        line: &str,
+        caller: Caller,
+        then: impl FnOnce(ResultOutcome) + 'static,
+    ) -> Option<Entered> {
         self.leave_replay();
         let line = line.trim().to_owned();
         let number = self.results.borrow_mut().start(&line);
@@ -55,19 +69,34 @@ impl App {
                 let episode = (caller != Caller::Script).then(|| self.tell_call(&operation));
                 let errand = episode.and_then(|episode| self.errand(episode, &operation));
                 self.leave_cut();
-                self.send_operation(operation.clone(), caller, errand, move |returned| {
+                self.send_operation(operation, caller, errand, move |returned| {
                     let (app, mut outcome) = (super::app(), outcome_of(&returned));
                     if let Err(Failure::Queue(error)) = &returned.done.result {
-                        outcome.text = app.explain(&operation, error).unwrap_or(outcome.text);
+                        outcome.text = app.explain(&returned.done.operation, error).unwrap_or(outcome.text);
                     }
                     if let Some(episode) = episode {
                         app.tell_result(episode, &returned.done.result);
                     }
                     finish(outcome);
                 });
+                return episode.map(|episode| Entered { episode, number });
             }
             Err(why) => finish(ResultOutcome::immediate(false, why)),
         }
+        None
+    }
+
+    /// Replaces the command of a call, if it still waits in line.
+    pub(crate) fn amend(&self, Entered { episode, number }: Entered, line: &str) {
+        let Ok(operation) = command_line::parse(line) else {
+            return;
+        };
+        let Some(errand) = self.clients.borrow_mut().amend(episode, &operation) else {
+            return;
+        };
+        self.results.borrow_mut().amend(number, line);
+        self.narration.story.borrow_mut().amend_call(episode, &operation);
+        self.send_to_recorder(&ToRecorder::Confined(self.now(), operation, errand.beside));
     }
 
     /// Submits an operation to the live cluster, at its own speed. `then` receives the result.

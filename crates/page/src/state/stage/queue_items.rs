@@ -2,9 +2,9 @@
 
 use cluster::protocol::QueueSummary;
 use ftqueue::{Answer, Label, Operation, QueueId, Write};
-use raft_core::{Instant, Role};
+use raft_core::{Instant, NodeId, Role};
 use story::cluster::{Cluster, Node};
-use story::{Claim, Episode, Sentence};
+use story::{Claim, Episode};
 
 /// An item of a queue, or the place of those that are left out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,29 +34,35 @@ pub fn shown_queue(cluster: &Cluster, wanted: Option<QueueId>, hidden: Label) ->
     wanted.or_else(|| queues.iter().find(|queue| queue.label != hidden))
 }
 
-/// Returns the id that the newest of a person's own queues will get, if its creation has no answer at this instant.
-/// Queues are numbered in turn. `unreported` is one that an answer has named before any report.
+/// Returns the label and the likely id of the newest of a person's own queues, if its creation waits on the side of a node at
+/// this instant. Queues are numbered in turn. `unreported` is one that an answer has named before any report.
 pub fn coming_queue(
     cluster: &Cluster,
     episodes: &[Episode],
-    at: Instant,
+    (at, beside): (Instant, NodeId),
     unreported: Option<QueueId>,
     is_own: fn(Label) -> bool,
-) -> Option<QueueId> {
-    let calls = episodes.iter().rev().filter(|it| it.began <= at && it.call.is_some());
-    let is_ending =
-        |told: &Sentence| told.at <= at && matches!(told.claim, Claim::Done { .. } | Claim::Answered { .. });
-    let open = calls.take_while(|episode| !episode.sentences.iter().any(is_ending));
+) -> Option<(Label, QueueId)> {
+    let side = cluster.side_of(beside);
+    let is_here = |it: &&Episode| it.began <= at && it.call.is_some() && it.beside.is_none_or(|id| side.contains(&id));
+    let open = episodes
+        .iter()
+        .rev()
+        .filter(is_here)
+        .take_while(|it| it.has_open_call(at));
     let is_missing = |label| is_own(label) && queues(cluster).iter().all(|queue| queue.label != label);
-    let creates =
-        |it: &&Episode| matches!(it.call, Some(Operation::Write(Write::CreateQueue { label })) if is_missing(label));
-    let coming = open.filter(creates).count() as u64;
+    let mut labels = open.filter_map(|it| match it.call {
+        Some(Operation::Write(Write::CreateQueue { label })) if is_missing(label) => Some(label),
+        _ => None,
+    });
+    let newest = labels.next()?;
     let is_told = |qid: &QueueId| {
         let mut all = episodes.iter().flat_map(|episode| &episode.sentences);
         all.any(|told| matches!(told.claim, Claim::Answered { result, .. } if result == Ok(Answer::Qid(*qid))))
     };
     let reported = source(cluster).map_or(0, |node| node.queues.count);
-    (coming > 0).then(|| QueueId(unreported.filter(is_told).map_or(reported, |qid| qid.0) + coming))
+    let last = unreported.filter(is_told).map_or(reported, |qid| qid.0);
+    Some((newest, QueueId(last + labels.count() as u64 + 1)))
 }
 
 /// Returns the items of a queue for so many places, at least three. If not all fit, it keeps both ends, because items
@@ -85,6 +91,16 @@ pub enum ShortCommand {
     Push(i64),
     /// The name of an operation that needs only a queue, such as `pop`.
     Use(&'static str),
+}
+
+impl ShortCommand {
+    /// Returns the whole command for a queue.
+    pub fn line(self, qid: QueueId) -> String {
+        match self {
+            ShortCommand::Push(item) => format!("push {qid} {item}"),
+            ShortCommand::Use(name) => format!("{name} {qid}"),
+        }
+    }
 }
 
 /// Returns what a line means for the shown queue, unless it is a whole command or none.

@@ -116,8 +116,10 @@ fn the_overwrite_is_also_told_if_the_repair_comes_before_the_second_push_is_done
 #[test]
 fn a_click_is_meant_for_a_queue_that_is_still_being_created() {
     with_an_item(1, |stage, _| {
-        let coming =
-            |stage: &Stage, at| coming_queue(&stage.cluster, stage.story.episodes(), at, None, |label| label.0 > 7);
+        let coming_beside = |stage: &Stage, place| {
+            coming_queue(&stage.cluster, stage.story.episodes(), place, None, |label| label.0 > 7).map(|(_, qid)| qid)
+        };
+        let coming = |stage: &Stage, at| coming_beside(stage, (at, NodeId(1)));
         assert_eq!(coming(stage, Instant::NEVER), None);
         for (line, qid) in [("create_queue 8", 2), ("push 2 5", 2), ("create_queue 9", 3)] {
             stage.act([Deed::Call(line.parse().unwrap())]);
@@ -126,6 +128,12 @@ fn a_click_is_meant_for_a_queue_that_is_still_being_created() {
         assert_eq!(coming(stage, Instant(0)), None);
         told(stage);
         assert_eq!(coming(stage, Instant::NEVER), None);
+
+        let (old, other) = cut(stage);
+        stage.beside = Some(old);
+        stage.act([Deed::Call("create_queue 10".parse().unwrap())]);
+        let on_each_side = [old, other].map(|id| coming_beside(stage, (Instant::NEVER, id)));
+        assert_eq!(on_each_side, [Some(QueueId(4)), None]);
     });
 }
 
