@@ -13,6 +13,7 @@ const FILES: &[&str] = &[
     "accessible",
     "alterations",
     "controls",
+    "cut",
     "elections",
     "explanations",
     "extensions",

@@ -33,6 +33,23 @@ pub(crate) fn says(page: &Page, selector: &str, text: &str) {
     });
 }
 
+/// Does something, and waits until an element has had a text since. That text may come and go between two looks.
+#[track_caller]
+pub(crate) fn says_in_passing(page: &Page, selector: &str, text: &str, act: impl FnOnce()) {
+    page.eval(&format!(
+        "const element = document.querySelector({selector:?});
+         window.hasSaid = false;
+         new MutationObserver((_, watch) => {{
+           window.hasSaid = element.textContent.includes({text:?});
+           if (hasSaid) watch.disconnect();
+         }}).observe(element, {{ childList: true, characterData: true, subtree: true }});"
+    ));
+    act();
+    eventually(20.0, &format!("“{text}” in {selector}"), || {
+        (page.eval("return hasSaid") == true).then_some(())
+    });
+}
+
 /// Returns the selector of the button that unfolds a card of the gallery.
 pub(crate) fn fold_of(card: &str) -> String {
     format!(".station:has([data-lesson={card}]) .station-more")

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use tests::{Page, as_first_visitor, drive, eventually};
 
-use crate::learning::says;
+use crate::learning::{says, says_in_passing};
 
 const SIZES: [(u32, u32); 7] = [
     (1920, 1080),
@@ -122,6 +122,7 @@ fn the_first_screen_is_calm_and_the_workbench_is_one_click_away() {
             for (query, expected) in [
                 ("?embed=logs", "workbench"),
                 (&link, "workbench"),
+                ("?nodes=3#open=saved-run", "simple"),
                 ("?nodes=1", "simple"),
             ] {
                 page.go(query);
@@ -256,8 +257,7 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
             !page.text(".episode-titles").contains("42"),
             "the timeline answers the question"
         );
-        walk.press("Show answer");
-        says(page, ".sentence", "stores 42");
+        says_in_passing(page, ".sentence", "stores 42", || walk.press("Show answer"));
         walk.stands();
         page.find(".seat.lit .node.leader");
         page.find(".log-row.leads .entries .lit");
@@ -331,16 +331,7 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
         page.find(".lesson .goal");
         walk.check("5 of 5");
         page.click("[data-do=pace] [value=on]");
-        // A sentence can come and go between two looks.
-        page.eval(
-            "const sentence = document.querySelector('.sentence');
-             window.told = '';
-             new MutationObserver(() => { told += sentence.textContent; }).observe(sentence, { childList: true, subtree: true, characterData: true });",
-        );
-        page.click(".node.leader");
-        eventually(20.0, "the sentence about the crash", || {
-            page.eval("return told").as_str()?.contains("has crashed").then_some(())
-        });
+        says_in_passing(page, ".sentence", "has crashed", || page.click(".node.leader"));
         assert_eq!(Walk::rectangles(page), walk.rectangles);
         page.resize(360, 640);
         assert!(!flaws(page).iter().any(|flaw| flaw.starts_with("small")));

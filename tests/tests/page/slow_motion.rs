@@ -3,7 +3,7 @@
 
 use tests::{Page, Site, drive, drive_patiently, eventually};
 
-use crate::learning::says;
+use crate::learning::{says, says_in_passing};
 use crate::simple_layout::first_screen;
 
 /// The longest time for a consequence in slow motion, in seconds.
@@ -322,8 +322,7 @@ fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
         set_pace(page, "quick");
         page.eval("await ftqueue.timings()");
         collect_words(page);
-        page.click(".episode-titles button");
-        says(page, ".pace-state", "A replay");
+        says_in_passing(page, ".pace-state", "A replay", || page.click(".episode-titles button"));
         eventually(SECONDS_MAX, "the end of the replay", || (!is_slow(page)).then_some(()));
         for word in ["pre-vote?", "would vote", "vote for me?", "yes"] {
             assert!(
@@ -397,8 +396,9 @@ fn a_reader_pauses_turns_by_sentence_and_goes_on_after_a_replay() {
 
         // A replay of the open episode ends at the present, which is still paused and slow.
         set_pace(page, "quick");
-        page.click_text(".episode-titles button", "push 42");
-        says(page, ".pace-state", "A replay");
+        says_in_passing(page, ".pace-state", "A replay", || {
+            page.click_text(".episode-titles button", "push 42")
+        });
         stands();
         assert!(is_slow(page));
         page.click("[data-do=slow-pause]");
@@ -434,9 +434,8 @@ fn a_branch_plays_with_its_story_and_leaves_the_live_cluster_alone() {
         let height = ring();
         page.click(".episode button");
         says(page, ".pace-state", "An earlier instant");
-        page.click(".node.leader");
-        says(page, ".pace-state", "What would have happened");
-        says(page, "[data-do=slow-pause]", "Pause");
+        says_in_passing(page, "[data-do=slow-pause]", "Pause", || page.click(".node.leader"));
+        says(page, ".pace-state", "Branch: what would have happened");
         assert_eq!(ring(), height);
         assert!(story_of(page, "You crashed the leader").contains("has crashed"));
         says(page, "[data-do=slow-pause]", "Replay");
