@@ -53,7 +53,7 @@ try {
 
 // The layout: see `control/layout.rs`. A shared run and a single panel are meant for the workbench.
 const query = new URLSearchParams(location.search);
-const hasRun = /^#(%20)*(run|open)(=|%3D)/.test(location.hash);
+const hasRun = /^#(%20)*run(=|%3D)/.test(location.hash);
 document.documentElement.dataset.view = [query.get("view"), (hasRun || query.has("embed")) && "workbench", storedLayout, "simple"]
   .find((name) => name === "simple" || name === "workbench");
 
