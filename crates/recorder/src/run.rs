@@ -60,6 +60,8 @@ pub(crate) struct Run {
     pub(crate) is_acted_on: bool,
     /// The number of its first actions that no person has made, but a lesson, a search or the recorder.
     pub(crate) prepared_acts: usize,
+    /// How many of its first actions only continue what the earlier run had begun.
+    pub(crate) inherited_acts: usize,
     /// The run that it continues from, and at which instant.
     pub(crate) branched_from: Option<(RunId, Instant)>,
     /// The recorded node inputs and the checkers.
@@ -146,6 +148,7 @@ impl Run {
             is_own: false,
             is_acted_on: false,
             prepared_acts: 0,
+            inherited_acts: 0,
             branched_from: None,
             checked_run: CheckedRun::new(members, bytes_max),
             event_index,

@@ -106,6 +106,11 @@ pub struct Episode {
 }
 
 impl Episode {
+    /// Reports whether it only collects the result of a call whose own episode is in an earlier story.
+    pub(crate) fn is_stand_in(&self) -> bool {
+        self.call.is_some() && self.heading.is_empty()
+    }
+
     /// Reports whether it is that of a call which has begun by an instant, and has no result by then.
     pub fn has_open_call(&self, at: Instant) -> bool {
         let is_ending =
@@ -288,7 +293,7 @@ impl Story {
                     Claim::Waits { .. } | Claim::Stranded { .. } | Claim::CannotCommit { .. }
                 )
             };
-            let has_waited = episode.sentences.iter().any(waits);
+            let has_waited = call.was_stranded || episode.sentences.iter().any(waits);
             let mut is_usual = keeps_leader && !has_waited && !call.has_older_entry(cluster);
             if let Claim::Answered { detour, .. } = &mut claim
                 && !is_call

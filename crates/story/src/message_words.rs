@@ -116,9 +116,16 @@ fn append(sender: &Node, first: LogIndex, last: LogIndex) -> Meaning {
         (1, Some(Payload::NoOp)) => "I lead".to_owned(),
         (1, Some(Payload::Configuration(_))) => "new members".to_owned(),
         (1, Some(Payload::Command(Command::Write { write, .. }))) => write_words::on_message(write),
-        _ if first == last => "store an entry".to_owned(),
-        _ => format!("store {} entries", last.0 - first.0 + 1),
+        _ => of_entries(first, last),
     })
+}
+
+/// Returns the words on a message that carries these entries, whatever they contain.
+pub fn of_entries(first: LogIndex, last: LogIndex) -> String {
+    if first == last {
+        return "store an entry".to_owned();
+    }
+    format!("store {} entries", last.0 - first.0 + 1)
 }
 
 /// Counts the entries from `first` to `last` that are no bookkeeping, but stops at two. An entry that the node no longer

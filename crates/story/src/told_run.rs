@@ -50,7 +50,7 @@ pub struct RunStory {
 impl ToldRun {
     /// Puts the shared part of the live run's story and lanes in front.
     pub fn after(self, live: &Story, live_lanes: &Lanes) -> RunStory {
-        let own = self.episodes.len() as u32;
+        let own = self.episodes.iter().filter(|it| !it.is_stand_in()).count() as u32;
         let story = live.continued(self.shared_until, self.episodes);
         RunStory {
             run: self.run,

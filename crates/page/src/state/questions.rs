@@ -1,6 +1,6 @@
 //! Writes the questions that the values on the page stand for. The recorder parses them.
 
-use ftqueue::QueueId;
+use ftqueue::{QueueId, Write};
 use raft_core::{Instant, LogIndex, NodeId};
 use story::cluster::{Cluster, Node};
 use story::{Claim, Headline, Sentence};
@@ -74,13 +74,19 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         }
         C::LogEnds { node, index } | C::GetsSnapshot { node, index } => value(&format!("entry {index}"), node),
         C::CaughtUp { nodes, index, .. } => value(&format!("entry {index}"), nodes.first()?),
-        C::Committed { leader, index, .. } => value(&format!("committed entry {index}"), leader),
+        C::Committed { leader, index, .. } | C::CannotCommit { leader, index, .. } => {
+            value(&format!("committed entry {index}"), leader)
+        }
         C::NothingLost { qid, items, nodes, .. } => of_item(*items.first()?, *qid, Some(*nodes.first()?)),
+        C::Done {
+            write: Write::Push { qid, item },
+            nodes,
+            ..
+        } => of_item(*item, *qid, nodes.first().copied()),
         C::Done { write, .. } => call("last", write.to_string())?,
         C::Answered { operation, .. } | C::Retried { operation, .. } | C::OnlyReads { operation } => {
             call("last", operation.to_string())?
         }
-        C::CannotCommit { write, .. } => call("unanswered", write.to_string())?,
         C::Waits { operation, .. } | C::Stranded { operation, .. } => call("unanswered", operation.to_string())?,
         C::LeaderSplitOff { .. } | C::NoMajority(_) | C::LacksData { .. } | C::NoLeaderYet | C::VotesTooLate { .. } => {
             CLUSTER.to_owned()

@@ -272,6 +272,10 @@ fn on_sentence(sentence: &Sentence) -> Option<Click> {
             format!("Why is item {} on {}?", items.first()?, nodes.first()?),
             String::new(),
         ),
+        Claim::Done {
+            write: ftqueue::Write::Push { item, .. },
+            ..
+        } => (format!("Why is item {item} "), item.to_string()),
         Claim::Done { write, .. } => ("this call".to_owned(), write.short()),
         Claim::Answered { operation, .. } => ("this call".to_owned(), operation.short()),
         Claim::Waits { operation, .. } => ("Why has this call no answer?".to_owned(), operation.short()),

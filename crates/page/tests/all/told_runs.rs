@@ -253,6 +253,34 @@ fn a_branch_continues_the_clicks_that_wait_in_line_but_not_those_that_were_given
 }
 
 #[test]
+fn the_calls_of_both_sides_keep_their_order_in_a_branch_and_each_gets_its_ending() {
+    let push = |item: i64| format!("push 1 {item}").parse::<Operation>().unwrap();
+    let (mut tab, mut live, cluster) = (tab(), Story::default(), Cluster::new(LIVE_NODES));
+    for (item, beside) in [(42, ONE), (7, ONE), (19, NodeId(2))] {
+        tab.send(ToRecorder::Confined(FORK, push(item), beside));
+        let episode = live.begin(FORK, Deed::Call(push(item)), &cluster);
+        live.confine_call(episode, beside, &cluster);
+    }
+    let begun = [(0, 42), (1, 19)].map(|(client, item)| (FORK, client, ClientEvent::Invoked(push(item))));
+    tab.send(ToRecorder::ClientEvents(begun.to_vec()));
+    look_at(&mut tab, FORK);
+    tab.send(ToRecorder::Act(UserAction::Crash(ONE)));
+    let whole = checked_story(&mut tab).after(&live, &Lanes::default());
+    let episodes = whole.story.episodes();
+    let expected = [
+        "You pushed 42",
+        "You pushed 7",
+        "You pushed 19",
+        "You crashed the leader",
+    ];
+    assert_eq!((headings(episodes), whole.first_own), (expected.to_vec(), 4));
+    assert!(
+        !episodes.iter().any(|it| it.has_open_call(whole.until)),
+        "{episodes:#?}"
+    );
+}
+
+#[test]
 fn a_committed_push_whose_answer_a_branch_has_lost_is_not_called_overwritten() {
     let [create, push] = ["create_queue 7", "push 1 7"].map(|line| line.parse::<Operation>().unwrap());
     let actions = [(2, UserAction::Submit(create)), (6, UserAction::Submit(push.clone()))];
@@ -286,6 +314,13 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
     tab.send(ToRecorder::Act(UserAction::Simulate(push)));
     let told = checked_story(&mut tab);
     assert!(text(&told).contains("It cannot commit 7."));
+    let mut sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
+    let stuck = sentences
+        .find(|it| matches!(it.claim, Claim::CannotCommit { .. }))
+        .unwrap();
+    let answer = tab.why(&page::state::questions::of_sentence(stuck).unwrap()).unwrap();
+    assert!(answer.title.ends_with("not committed on Node 1?"), "{answer:#?}");
+    assert_eq!(answer.causes[0].text, "Too few nodes hear from Node 1.");
     let talk = |told: &ToldRun| {
         told.lanes
             .talks

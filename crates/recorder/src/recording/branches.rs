@@ -149,6 +149,7 @@ impl Recording {
             rebuilt.branched_from = run.branched_from;
             run.hand_to_person();
             (rebuilt.is_acted_on, rebuilt.prepared_acts) = (true, run.prepared_acts);
+            rebuilt.inherited_acts = run.inherited_acts;
             *run = rebuilt;
         }
         self.view.is_stale = true;
@@ -173,6 +174,7 @@ impl Recording {
         run.extend(at);
         let cuts = cuts_of_scenario(parent, at);
         cuts.iter().chain(&confinements).for_each(|act| run.act(act));
+        run.inherited_acts = cuts.len() + confinements.len();
         self.next_run += 1;
         self.runs.insert(branch, run);
         Some(branch)

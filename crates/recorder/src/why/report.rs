@@ -53,6 +53,7 @@ fn cause(link: &Link) -> Cause {
                 Claim::Learned(..),
             ) => format!("committed up to {leader_commit}"),
             (MessageSummary::Heartbeat { .. }, _) => "heartbeat".to_owned(),
+            (MessageSummary::Append { first, last, .. }, _) => story::message_words::of_entries(first, last),
             (summary, _) => trace::message_words::in_election(&summary).map_or_else(|| summary.label(), str::to_owned),
         },
     });

@@ -60,6 +60,7 @@ impl Telling<'_> {
                     Claim::CannotCommit {
                         leader: id,
                         write,
+                        index,
                         count,
                         all,
                     },

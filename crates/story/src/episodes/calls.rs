@@ -25,6 +25,8 @@ pub(super) struct Call {
     pub(super) operation: Operation,
     /// The node on whose side it began. Without one, it reaches all nodes.
     pub(super) beside: Option<NodeId>,
+    /// Whether that side had no majority then.
+    pub(super) was_stranded: bool,
     /// How many requests the client has sent for it, as far as the story knows.
     pub(super) tries: u32,
     /// Whether it began before the story.
@@ -45,10 +47,16 @@ pub(super) struct Call {
 }
 
 impl Call {
-    /// Makes it a call that began earlier, on the side of this node. An equal write that a node there has not committed is its own.
+    /// Lets it reach only the side of a node.
+    pub(super) fn confine(&mut self, beside: NodeId, cluster: &Cluster) {
+        self.beside = Some(beside);
+        self.was_stranded = self.stranded_with(cluster).is_some();
+    }
+
+    /// Makes it a call that was sent earlier. An equal write that this node has not committed is its own.
     pub(super) fn resume(&mut self, beside: NodeId, cluster: &Cluster) {
         let Some(node) = cluster.node(beside) else { return };
-        (self.beside, self.after) = (Some(beside), node.last_committed());
+        self.after = node.last_committed();
         self.others.clear();
         self.is_resumed = true;
         let found = self.equal(node).last();
@@ -194,6 +202,7 @@ impl Calls {
             caller: Caller::Reader,
             operation,
             beside: None,
+            was_stranded: false,
             tries: 0,
             is_resumed: false,
             index: LogIndex::ZERO,

@@ -169,10 +169,11 @@ pub enum Claim {
         copies: usize,
         all: usize,
     },
-    /// The leader has the write, but exchanges messages with only `count` of `all` voters, itself included.
+    /// The leader has the write at `index`, but exchanges messages with only `count` of `all` voters, itself included.
     CannotCommit {
         leader: NodeId,
         write: Write,
+        index: LogIndex,
         count: usize,
         all: usize,
     },

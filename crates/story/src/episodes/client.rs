@@ -11,7 +11,7 @@ impl Story {
     /// Notes that the call which has just begun this episode reaches only the side of a node.
     pub fn confine_call(&mut self, episode: u32, beside: NodeId, cluster: &Cluster) {
         let Some(call) = self.calls.of(episode) else { return };
-        call.beside = Some(beside);
+        call.confine(beside, cluster);
         if let Some(episode) = self.episodes.last_mut() {
             episode.beside = Some(beside);
         }

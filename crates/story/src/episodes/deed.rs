@@ -178,7 +178,7 @@ impl Gesture {
                 let name = name(operation);
                 match operation {
                     Operation::Write(write) => write_words::episode(write, name),
-                    Operation::Read(Read::Qsize { .. }) => own(&name, "You asked for the size"),
+                    Operation::Read(Read::Qsize { .. }) => own("size", "You asked for the size"),
                     Operation::Read(_) => own(&name, "You asked a question"),
                 }
             }

@@ -39,7 +39,7 @@ pub struct Happenings {
     pub confined: Vec<(Operation, NodeId)>,
     /// The calls on one side of a cut that a branch continues, each with its client and a node of that side.
     pub continued: Vec<(u16, Operation, NodeId)>,
-    /// The operations that were submitted on one side of a cut before any deed of this instant.
+    /// The operations that wait in line behind those calls, each with a node of its side.
     pub in_line: Vec<(Operation, NodeId)>,
     /// For each node, the nodes that it cannot send to. `None` if the nodes cut their own links.
     pub cuts: Option<Vec<(NodeId, Vec<NodeId>)>>,
@@ -136,7 +136,7 @@ impl Narrator {
             self.continue_call(client, operation, beside);
         }
         for (operation, beside) in in_line {
-            self.submit_beside(operation, beside);
+            self.submit_beside(operation, beside, true);
         }
         let is_recovery = deeds.contains(&Deed::Recover);
         if is_recovery {
@@ -160,7 +160,7 @@ impl Narrator {
             self.carry_out(&deed, tape);
         }
         for (operation, beside) in confined {
-            self.submit_beside(operation, beside);
+            self.submit_beside(operation, beside, false);
         }
         let submitted = by_reader.into_iter().filter(|deed| matches!(deed, Deed::Call(_)));
         self.callers.by_reader.extend(submitted);

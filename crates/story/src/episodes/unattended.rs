@@ -30,15 +30,22 @@ impl Story {
         number
     }
 
-    /// Adds a call that waits on the side of a node, and whose episode is in an earlier story. Returns the number for its
-    /// result, unless an episode is open.
-    pub(super) fn continue_call(&mut self, operation: Operation, beside: NodeId, cluster: &Cluster) -> Option<u32> {
+    /// Adds a call that waits on the side of a node, and whose episode is in an earlier story. An episode without a heading
+    /// stands in for that one. Returns its number, unless an episode is open.
+    pub(super) fn continue_call(
+        &mut self,
+        at: Instant,
+        operation: &Operation,
+        beside: NodeId,
+        cluster: &Cluster,
+    ) -> Option<u32> {
         if self.is_open() {
             return None;
         }
-        self.count += 1;
-        self.calls.add(self.count, operation, cluster);
-        self.calls.of(self.count)?.resume(beside, cluster);
+        self.add_closed(at, "", "");
+        self.episodes.last_mut()?.call = Some(operation.clone());
+        self.calls.add(self.count, operation.clone(), cluster);
+        self.calls.of(self.count)?.confine(beside, cluster);
         Some(self.count)
     }
 
@@ -79,11 +86,13 @@ impl Story {
         if let Some(at) = shared_until {
             story.episodes.clone_from(&self.episodes);
             story.roll_back(at);
-            story.drop_calls_in_line(at, &others);
-            story.end_calls_as_in(&others);
         }
         story.count = story.episodes.last().map_or(0, |last| last.number);
         for episode in others {
+            if episode.is_stand_in() {
+                story.end_call_as_in(episode);
+                continue;
+            }
             story.count += 1;
             let number = story.count;
             story.episodes.push(Episode { number, ..episode });
@@ -91,33 +100,13 @@ impl Story {
         story
     }
 
-    /// Drops the episodes of the calls that waited in line at the start of a branch, because it tells them again.
-    fn drop_calls_in_line(&mut self, at: Instant, branch: &[Episode]) {
-        for again in branch.iter().filter(|episode| episode.began == at) {
-            let is_same = |it: &Episode| it.has_open_call(at) && (&it.call, it.beside) == (&again.call, again.beside);
-            if let Some(position) = self.episodes.iter().rposition(is_same)
-                && self.episodes[..position].iter().any(|ahead| ahead.has_open_call(at))
-            {
-                self.episodes.remove(position);
-            }
-        }
-    }
-
-    /// Gives the calls that were open at the start of a branch the results that it tells.
-    fn end_calls_as_in(&mut self, branch: &[Episode]) {
-        for told in branch.iter().flat_map(|episode| &episode.sentences) {
-            let Claim::Answered { operation, .. } = &told.claim else {
-                continue;
-            };
-            let is_its = |episode: &Episode| episode.call.as_ref() == Some(operation);
-            // The result of an equal call of the branch could be another one.
-            if !branch.iter().any(|own| is_its(own) && own.began <= told.at)
-                && let Some(episode) = self.episodes.iter_mut().rfind(|episode| is_its(episode))
-                && episode.sentences.len() < SENTENCES_MAX
-                && episode.has_open_call(Instant::NEVER)
-            {
-                episode.sentences.push(told.clone());
-            }
+    /// Gives a call that was open at the start of a branch the result that it has there.
+    fn end_call_as_in(&mut self, stand_in: Episode) {
+        let is_its = |it: &&mut Episode| {
+            it.call == stand_in.call && it.has_open_call(Instant::NEVER) && it.sentences.len() < SENTENCES_MAX
+        };
+        if let Some(episode) = self.episodes.iter_mut().find(is_its) {
+            episode.sentences.extend(stand_in.sentences);
         }
     }
 

@@ -160,6 +160,7 @@ fn text(claim: &Claim) -> String {
             write,
             count,
             all,
+            ..
         } => {
             let what = subject(write);
             format!("{leader} reaches only {count} of {all} nodes. It cannot commit {what}.")

@@ -11,6 +11,7 @@ use crate::control::browser;
 use crate::control::learn::learning::learning;
 use crate::state::questions;
 use crate::state::stage::log_table::{self, Cell, Content, Detail, log_table};
+use crate::views::asking;
 use crate::views::canvas;
 use crate::views::queue_box::{item_views, with_queue};
 use crate::views::ring_geometry::DRAWN_MAX;
@@ -31,6 +32,8 @@ type Table = Memo<log_table::LogTable>;
 pub(crate) fn LogTable() -> impl IntoView {
     let is_shown = |app: &App| app.is_simple() && app.signals.shown_members.get() <= DRAWN_MAX;
     let detail = Memo::new(|_| match &*learning().lesson.read() {
+        // An answer names entries by their indexes.
+        None if asking::questions().is_open.get() => Detail::Indexes,
         None => Detail::Plain,
         Some(view) if view.lights.area == Some(Area::Terms) => Detail::Terms,
         Some(_) => Detail::Indexes,

@@ -97,7 +97,7 @@ fn offers_present(app: &App) -> bool {
 fn state(app: &App) -> String {
     let is_what_if = app.other_story().is_some_and(|other| other.is_what_if);
     match app.slowed() {
-        _ if is_what_if => "What would have happened".to_owned(),
+        _ if is_what_if => "Branch: what would have happened".to_owned(),
         _ if is_branch(app) && app.shows_lesson() => String::new(),
         _ if is_branch(app) => "A recorded run".to_owned(),
         Some(_) if app.shows_past() => "A replay".to_owned(),

@@ -114,6 +114,24 @@ fn the_overwrite_is_also_told_if_the_repair_comes_before_the_second_push_is_done
 }
 
 #[test]
+fn a_push_on_the_small_side_is_done_later_even_if_the_next_click_cut_its_episode_short() {
+    with_an_item(5, |stage, seed| {
+        let (old, _) = cut(stage);
+        told(stage);
+        push_beside(stage, old, 19);
+        let short = last_action(&stage.story).number;
+        stage.act(repair(&stage.cluster));
+        told(stage);
+        let ending = stage.story.episode(short).unwrap().sentences.last().unwrap();
+        assert_eq!(
+            ending.claim.to_string(),
+            "Later, 19 is committed. Your push is done.",
+            "seed {seed}"
+        );
+    });
+}
+
+#[test]
 fn a_click_is_meant_for_a_queue_that_is_still_being_created() {
     with_an_item(1, |stage, _| {
         let coming_beside = |stage: &Stage, place| {

@@ -176,7 +176,7 @@ impl Oracle<'_> {
                     && before.configuration.voters().filter(has).count() >= *copies
                     && 2 * copies > *all
             }),
-            C::CannotCommit { leader, write, count, all } => self.has(*leader, |own| {
+            C::CannotCommit { leader, write, index, count, all } => self.has(*leader, |own| own.entry(*index).and_then(written) == Some(write)) && self.has(*leader, |own| {
                 leads(&own.status)
                     && own.entries().any(|(index, entry)| index > own.status.commit_index && written(entry) == Some(write))
                     && self.are_too_few(&own.status.configuration, (*count, *all), &|id| self.is_linked(*leader, id))

@@ -48,14 +48,6 @@ impl Replay {
             coming.entry(at).or_default().deeds.push(Deed::Recover);
         }
         let acts = run.branch.iter().flat_map(|branch| &branch.acts);
-        // A branch first takes over the calls of the earlier run.
-        let is_call = |act: &UserAction| {
-            matches!(
-                act,
-                UserAction::Simulate(SimulatedFault::SubmitBeside(..) | SimulatedFault::Confine(..))
-            )
-        };
-        let first_deed = acts.clone().take_while(|(_, act)| is_call(act)).count();
         for (position, (at, act)) in acts.enumerate().filter(|(_, (at, _))| is_inside(at)) {
             let happenings = coming.entry(*at).or_default();
             if run.is_by_person(position) {
@@ -63,7 +55,7 @@ impl Replay {
             }
             match act {
                 UserAction::Admin(request) => happenings.deeds.push(Deed::Admin(request.clone())),
-                UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) if position < first_deed => {
+                UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) if position < run.inherited_acts => {
                     happenings.in_line.push((operation.clone(), *id));
                 }
                 UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) => {

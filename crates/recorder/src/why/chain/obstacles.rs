@@ -263,7 +263,17 @@ impl Chain<'_> {
         let Some((awaited, copies)) = awaited.filter(|(_, copies)| !is_majority(copies)) else {
             return self.origin_in(leader, index, at);
         };
-        self.add(at, Claim::LacksCopies(id, awaited, tally(&copies)));
+        // Before the first flush, the count of the copies would hide that there will never be enough.
+        let cluster = self.cluster(at);
+        if copies.is_empty()
+            && cluster
+                .node(id)
+                .is_some_and(|node| !diagnosis::reaches_majority(&cluster, node))
+        {
+            self.add(at, Claim::OutOfReach(id));
+        } else {
+            self.add(at, Claim::LacksCopies(id, awaited, tally(&copies)));
+        }
         let term = view.entry(awaited).map_or(view.term, |entry| entry.term);
         for voter in voters.iter().copied().filter(|voter| !copies.contains(voter)) {
             match self.node(voter, at) {

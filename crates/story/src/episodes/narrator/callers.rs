@@ -98,20 +98,28 @@ impl Narrator {
     pub(super) fn continue_call(&mut self, client: u16, operation: Operation, beside: NodeId) {
         if !self.callers.open.contains_key(&client) {
             self.begin_errand(client, &operation, None, beside);
-            let number = self.story.continue_call(operation, beside, &self.cluster);
+            let number = self.story.continue_call(self.now, &operation, beside, &self.cluster);
+            if let Some(call) = number.and_then(|number| self.story.calls.of(number)) {
+                call.resume(beside, &self.cluster);
+            }
             self.callers.open.insert(client, number);
         }
     }
 
-    /// Begins the episode of a person's operation at once, although it may have to wait in line.
-    pub(super) fn submit_beside(&mut self, operation: Operation, beside: NodeId) {
+    /// Begins the episode of a person's operation at once, although it may have to wait in line. One that `is_inherited`
+    /// has waited before this branch, and has an episode already.
+    pub(super) fn submit_beside(&mut self, operation: Operation, beside: NodeId, is_inherited: bool) {
         let mut in_line = self.callers.in_line.iter_mut();
         if let Some(known) = in_line.find(|it| it.awaits_repeat && (&it.operation, it.beside) == (&operation, beside)) {
             known.awaits_repeat = false;
             return;
         }
-        let episode = self.begin(Deed::Call(operation.clone()), true);
-        self.story.confine_call(episode, beside, &self.cluster);
+        let stand_in = is_inherited.then(|| self.story.continue_call(self.now, &operation, beside, &self.cluster));
+        let episode = stand_in.flatten().unwrap_or_else(|| {
+            let episode = self.begin(Deed::Call(operation.clone()), true);
+            self.story.confine_call(episode, beside, &self.cluster);
+            episode
+        });
         self.callers.in_line.push(InLine {
             operation,
             beside,
