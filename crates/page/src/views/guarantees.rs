@@ -112,7 +112,7 @@ pub(super) fn what_happened(panel: &Panel) -> String {
         Some((Guarantee::RecoveredWhole, ..)) => {
             "A node restarted and had forgotten something that it must keep: its vote, its term or entries.".to_owned()
         }
-        Some((_, means, _)) => format!("This promise was broken: {means}"),
+        Some((_, means, _)) => format!("This guarantee is violated: {means}"),
         None => String::new(),
     }
 }

@@ -269,7 +269,9 @@ fn when_commit_is_known(answered: Instant, then: fn()) {
     let is_known = {
         let cluster = app.shown();
         let mut working = cluster.members_only().filter(|node| node.is_up() && !node.paused);
-        working.all(|node| node.last_committed() == cluster.commit_index())
+        // The answer can come before the leader's report of the commit.
+        let last = cluster.leader().map(|leader| leader.last_index());
+        working.all(|node| Some(node.last_committed()) == last)
     };
     if is_known || app.is_time_stopped() || app.shows_past() || app.now() > answered + heartbeat + heartbeat {
         then();
