@@ -347,7 +347,7 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
         .why(&page::state::questions::of_sentence(overwrite).unwrap())
         .unwrap();
     assert_eq!(answer.title, "Why did Node 1 overwrite “push 1 7”?");
-    for cause in ["A client called “push 1 7”", " won term ", " was cut"] {
+    for cause in ["You sent “push 1 7”", " won term ", " was cut"] {
         assert!(
             answer.causes.iter().any(|it| it.text.contains(cause)),
             "{cause}: {answer:#?}"

@@ -23,6 +23,17 @@ impl Recording {
         self.confined.push((at, operation, beside));
     }
 
+    /// Reports whether the person has called an operation on the stage by an instant of the shown run.
+    pub(crate) fn is_called_by_person(&self, operation: &Operation, at: Instant) -> bool {
+        self.lineage(self.run_shown(), at).any(|(run, until)| {
+            let mut live = self.confined.iter().filter(|_| run.id == LIVE);
+            let mut acts = run.branch.iter().flat_map(|branch| &branch.acts).enumerate();
+            let is_it = |act: &UserAction| matches!(act, UserAction::Simulate(SimulatedFault::SubmitBeside(_, own)) if own == operation);
+            live.any(|(then, own, _)| *then <= until && own == operation)
+                || acts.any(|(position, (then, act))| *then <= until && is_it(act) && run.is_by_person(position))
+        })
+    }
+
     /// Returns the actions with which a branch of a run keeps these calls on their sides, and those in line behind them.
     pub(super) fn confinements(&self, parent: &Run, at: Instant, calls: &[OpenCall]) -> Vec<UserAction> {
         let live = self.confined.iter().filter(|_| parent.id == LIVE);

@@ -35,7 +35,7 @@ pub(super) fn in_words(recording: &Recording, topic: &Topic, at: Instant, reason
         title: title(topic, node.as_ref(), &reasons.links[0].claim),
         run: recording.run_shown().id,
         at,
-        causes: reasons.links.iter().map(cause).collect(),
+        causes: reasons.links.iter().map(|link| cause(recording, link)).collect(),
         parts: parts.collect(),
         previous_change,
         next_change,
@@ -43,7 +43,7 @@ pub(super) fn in_words(recording: &Recording, topic: &Topic, at: Instant, reason
     }
 }
 
-fn cause(link: &Link) -> Cause {
+fn cause(recording: &Recording, link: &Link) -> Cause {
     let message = link.message.map(|message| CauseMessage {
         to: message.to,
         flight: message.flight,
@@ -59,7 +59,12 @@ fn cause(link: &Link) -> Cause {
     });
     Cause {
         at: link.at,
-        text: link.to_string(),
+        text: match &link.claim {
+            Claim::Called(operation) if recording.is_called_by_person(operation, link.at) => {
+                format!("You sent “{}”.", operation.short())
+            }
+            _ => link.to_string(),
+        },
         term: link.term,
         message,
     }

@@ -124,6 +124,17 @@ impl Content {
     }
 }
 
+/// Returns the sign of a node's entry in the table, if that alone says what the entry does.
+pub fn sign(node: &Node, index: LogIndex) -> Option<String> {
+    match &node.entry(index)?.payload {
+        Payload::NoOp => (Content::of(node, index, Detail::Plain)? == Content::NoOp).then(|| "★".to_owned()),
+        Payload::Command(Command::Write { write, .. }) => {
+            Some(write_words::sign(write)).filter(|sign| !sign.is_empty())
+        }
+        _ => None,
+    }
+}
+
 fn text_width(letters: usize) -> u32 {
     (letters as u32 * LETTER_WIDTH + PADDING_WIDTH).max(TEXT_WIDTH_MIN)
 }

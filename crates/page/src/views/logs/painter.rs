@@ -10,6 +10,7 @@ use web_sys::CanvasRenderingContext2d;
 use super::{LEFT, Span, TOP};
 use crate::control::language::translated;
 use crate::state::entry::{is_in_snapshot, short, write_of};
+use crate::state::stage::log_table;
 use crate::views::canvas::{Palette, dashes};
 use crate::views::log_terms::{self, cell_height, cell_px, column_px, row_px};
 
@@ -189,6 +190,10 @@ impl Painter<'_> {
                 self.context.set_global_alpha(PALE);
                 self.context.fill();
                 self.context.set_global_alpha(1.0);
+                if LogIndex(index) > node.last_committed() {
+                    self.context.set_stroke_style_str(colour);
+                    self.context.stroke();
+                }
             } else {
                 let _ = self
                     .context
@@ -217,7 +222,7 @@ impl Painter<'_> {
             let text = if log_terms::are_shown() {
                 entry.term.0.to_string()
             } else {
-                translated(&short(entry))
+                log_table::sign(node, LogIndex(index)).unwrap_or_else(|| translated(&short(entry)))
             };
             let small = is_repeat || text.chars().count() > LETTERS;
             if small {
