@@ -1,4 +1,4 @@
-//! Tells what follows from each action of a person, in at most six sentences, for a reader who does not know Raft.
+//! Tells what follows from each action of a person, in a few sentences, for a reader who does not know Raft.
 //!
 //! An action begins an [`Episode`]. Its sentences are added as they come true, and never change. Each is a typed
 //! [`Claim`], so tests can hold it against the true state of a simulated cluster. There are two kinds:
@@ -9,7 +9,7 @@
 //! An episode does not follow a script for its deed. It tells whatever matters until the cluster has settled, has no
 //! majority, or takes too long. So a new deed can close it at any time: calls and changes of the members that are still
 //! open pass to the next episode, and a call still gets an ending in its own.
-//! Details give way when the six sentences would not suffice for the outcome (`scene`).
+//! Details give way when six sentences would not suffice for the outcome (`scene`).
 //!
 //! A [`Reader`] goes through the sentences one at a time. A [`Narrator`] feeds the story of a recorded run.
 
@@ -54,7 +54,7 @@ pub use suggestion::Suggestion;
 use suggestion::Tried;
 pub use wording::name as call_name;
 
-/// The most sentences of an episode.
+/// The most sentences of an episode, apart from its surprises.
 pub const SENTENCES_MAX: usize = 6;
 /// Older episodes than these are dropped.
 const EPISODES_MAX: usize = 200;
@@ -101,11 +101,16 @@ pub struct Episode {
     pub began: Instant,
     /// `None` while the consequence goes on.
     pub ended: Option<Instant>,
-    /// At most [`SENTENCES_MAX`]. An episode that the next deed closed at once can have none.
+    /// At most [`SENTENCES_MAX`] and two surprises. An episode that the next deed closed at once can have none.
     pub sentences: Vec<Sentence>,
 }
 
 impl Episode {
+    /// Counts its sentences, apart from the surprises.
+    pub fn places_taken(&self) -> usize {
+        self.sentences.iter().filter(|told| !told.claim.is_surprise()).count()
+    }
+
     /// Reports whether it only collects the result of a call whose own episode is in an earlier story.
     pub(crate) fn is_stand_in(&self) -> bool {
         self.call.is_some() && self.heading.is_empty()
@@ -280,7 +285,7 @@ impl Story {
         let is_call = scene.is_some_and(|scene| matches!(scene.gesture.first, Deed::Call(_)));
         let keeps_leader = scene.is_some_and(|scene| scene.keeps_leader(cluster));
         let earlier = self.episodes.iter_mut().rev().skip(usize::from(scene.is_some()));
-        for episode in earlier.filter(|episode| episode.sentences.len() < SENTENCES_MAX) {
+        for episode in earlier.filter(|episode| episode.places_taken() < SENTENCES_MAX) {
             let Some(call) = self.calls.of(episode.number) else {
                 continue;
             };

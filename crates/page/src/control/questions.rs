@@ -10,7 +10,7 @@ use wasm_bindgen_futures::JsFuture;
 
 use super::app::app;
 use super::{announcer, browser};
-use crate::state::questions::{in_story_order, without_instant};
+use crate::state::questions::{NO_CAUSE, in_story_order, without_instant};
 
 /// The state of *Why?*. Call [`Questions::ask`], and draw `answer` or `refusal` while `is_open`.
 #[derive(Clone, Copy, Default)]
@@ -41,6 +41,10 @@ impl Questions {
         self.is_open.set(true);
         self.is_waiting.set(true);
         self.end_visit();
+        if question == NO_CAUSE {
+            let why = "This sentence tells an action or a setting. To learn what follows from it, ask about a node or an entry.";
+            return self.receive(Err(why.to_owned()));
+        }
         let answer = JsFuture::from(app().ask_about_shown(Question::Why(question, false)));
         browser::spawn(async move {
             let answer = answer.await.map_err(|why| browser::error_text(&why));

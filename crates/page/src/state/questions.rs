@@ -1,9 +1,9 @@
 //! Writes the questions that the values on the page stand for. The recorder parses them.
 
-use ftqueue::{QueueId, Write};
+use ftqueue::{Answer, QueueId, Write};
 use raft_core::{Instant, LogIndex, NodeId};
 use story::cluster::{Cluster, Node};
-use story::{Claim, Headline, Sentence};
+use story::{Claim, Detour, Headline, Sentence};
 use trace::protocol::Explanation;
 
 use super::results::ResultLine;
@@ -13,6 +13,8 @@ use super::stage::queue_items;
 pub const LEADER: &str = "LEADER";
 /// Stands for the number of the node whose queues the page shows as those of the cluster.
 const SOURCE: &str = "SOURCE";
+/// Stands for the question about a sentence that has none.
+pub const NO_CAUSE: &str = "NO CAUSE";
 /// Begins a question that is about another instant than the shown one. The instant and a comma follow.
 const AT_INSTANT: &str = "at instant ";
 /// The question about the cluster as a whole.
@@ -77,7 +79,19 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         C::Committed { leader, index, .. } | C::CannotCommit { leader, index, .. } => {
             value(&format!("committed entry {index}"), leader)
         }
-        C::NothingLost { qid, items, nodes, .. } => of_item(*items.first()?, *qid, Some(*nodes.first()?)),
+        C::NothingLost { leader, .. } => value("nothing is lost", leader),
+        C::Answered {
+            operation,
+            detour: Some(Detour::Survived | Detour::SentAgain | Detour::Repeated),
+            ..
+        } => call("detour of the", operation.to_string())?,
+        C::Done {
+            write: Write::Pop { qid },
+            answer: Answer::Item(item),
+            nodes,
+            ..
+        } => of_item(*item, *qid, nodes.first().copied()),
+        C::AnsweredMany { .. } => "last call".to_owned(),
         C::Done {
             write: Write::Push { qid, item },
             nodes,
@@ -88,9 +102,12 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
             call("last", operation.to_string())?
         }
         C::Waits { operation, .. } | C::Stranded { operation, .. } => call("unanswered", operation.to_string())?,
-        C::LeaderSplitOff { .. } | C::NoMajority(_) | C::LacksData { .. } | C::NoLeaderYet | C::VotesTooLate { .. } => {
-            CLUSTER.to_owned()
-        }
+        C::LeaderSplitOff { .. }
+        | C::MajorityRule { .. }
+        | C::NoMajority(_)
+        | C::LacksData { .. }
+        | C::NoLeaderYet
+        | C::VotesTooLate { .. } => CLUSTER.to_owned(),
         C::Violated { .. } => "verdict".to_owned(),
         C::CutOff { .. }
         | C::Links { .. }
@@ -100,13 +117,7 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         | C::PlansLeave { .. }
         | C::Recovered => return None,
         // No single recorded value stands for these.
-        C::AnsweredMany { .. }
-        | C::BothMajorities { .. }
-        | C::Declines { .. }
-        | C::Unfinished
-        | C::MajorityRule { .. }
-        | C::Stretched { .. }
-        | C::Unseen => return None,
+        C::BothMajorities { .. } | C::Declines { .. } | C::Unfinished | C::Stretched { .. } | C::Unseen => return None,
     };
     Some(format!("{AT_INSTANT}{}, {question}", sentence.at))
 }

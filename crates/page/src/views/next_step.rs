@@ -46,7 +46,7 @@ fn carry_out(suggestion: Suggestion) {
     let transfer = |id: NodeId| UserAction::Admin(AdminRequest::TransferLeadership(Some(id)));
     match suggestion {
         Suggestion::Push => queue_box::push(),
-        Suggestion::PushMany(_) => (0..Suggestion::MANY).for_each(|_| queue_box::push()),
+        Suggestion::PushMany(_, count) => (0..count).for_each(|_| queue_box::push()),
         Suggestion::Pop => queue_box::pop(),
         Suggestion::CrashLeader(id) | Suggestion::Crash(id) => app.act(UserAction::Crash(id)),
         Suggestion::Start(id) => app.act(UserAction::Start(id)),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use cluster::codec;
 use cluster::protocol::{LogPatch, Recovery, Report, Storage};
+use ftqueue::{Operation, QueueId};
 use page::state::captions::{CaptionClaim, caption_claim};
 use page::state::questions::{self, completed, in_story_order, without_instant};
 use page::state::stage::log_table::{Detail, log_table};
@@ -11,7 +12,7 @@ use page::state::stage::queue_items::{self, Shown};
 use raft_core::{Features, Instant, LogIndex, NodeId, Role};
 use sim::{Scenario, ScenarioOptions};
 use story::cluster::{Cluster, Node};
-use story::{Claim, Headline, Sentence, ToldRun, headline};
+use story::{Claim, Detour, Headline, Sentence, ToldRun, headline};
 use trace::UserAction;
 use trace::protocol::{Explanation, Request, ToRecorder};
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape};
@@ -246,6 +247,13 @@ fn on_items(cluster: &Cluster) -> Vec<Click> {
 }
 
 fn on_sentence(sentence: &Sentence) -> Option<Click> {
+    let name = |call: &Operation| {
+        if call.qid() == Some(QueueId(1)) {
+            story::call_name(call)
+        } else {
+            call.short()
+        }
+    };
     let (title, answer) = match &sentence.claim {
         Claim::Gone { nodes, .. } | Claim::Paused { nodes, .. } => (format!(" {} ", nodes[0]), String::new()),
         Claim::Wins { leader, term, .. } | Claim::Elected { leader, term, .. } => {
@@ -259,7 +267,7 @@ fn on_sentence(sentence: &Sentence) -> Option<Click> {
         Claim::LogEnds { node, index } => (format!("Why does {node} lack entry {index}?"), String::new()),
         Claim::Drops { node, index } => (format!("Why did {node} overwrite "), format!("entry {index},")),
         Claim::Overwrites { node, index, write } => (
-            format!("Why did {node} overwrite “{}”?", write.short()),
+            format!("Why did {node} overwrite “{}”?", name(&Operation::Write(write.clone()))),
             format!("entry {index},"),
         ),
         Claim::GetsSnapshot { node, index } => (format!("Why does {node} have entry {index}?"), "snapshot".to_owned()),
@@ -268,17 +276,30 @@ fn on_sentence(sentence: &Sentence) -> Option<Click> {
             format!("Why does {leader} know that entry {index} is committed?"),
             String::new(),
         ),
-        Claim::NothingLost { items, nodes, .. } => (
-            format!("Why is item {} on {}?", items.first()?, nodes.first()?),
-            String::new(),
-        ),
+        Claim::NothingLost { leader, .. } => ("Why is nothing lost?".to_owned(), format!("{leader} has every")),
+        Claim::Answered {
+            detour: Some(Detour::Survived),
+            ..
+        } => ("already have".to_owned(), "before it was elected".to_owned()),
+        Claim::Answered {
+            detour: Some(Detour::SentAgain),
+            ..
+        } => (" lack “".to_owned(), "elected without".to_owned()),
+        Claim::Answered {
+            detour: Some(Detour::Repeated),
+            ..
+        } => ("a repeat".to_owned(), "same request".to_owned()),
         Claim::Done {
             write: ftqueue::Write::Push { item, .. },
             ..
+        }
+        | Claim::Done {
+            answer: ftqueue::Answer::Item(item),
+            ..
         } => (format!("Why is item {item} "), item.to_string()),
-        Claim::Done { write, .. } => ("this call".to_owned(), write.short()),
-        Claim::Answered { operation, .. } => ("this call".to_owned(), operation.short()),
-        Claim::Waits { operation, .. } => ("Why has this call no answer?".to_owned(), operation.short()),
+        Claim::Done { write, .. } => ("this call".to_owned(), name(&Operation::Write(write.clone()))),
+        Claim::Answered { operation, .. } => ("this call".to_owned(), name(operation)),
+        Claim::Waits { operation, .. } => ("Why has this call no answer?".to_owned(), name(operation)),
         Claim::NoMajority(_) => ("Why is there no majority?".to_owned(), sentence.claim.to_string()),
         Claim::LeaderSplitOff { .. } => (String::new(), String::new()),
         claim => (

@@ -36,7 +36,7 @@ pub(crate) fn checked_story(tab: &mut Tab) -> ToldRun {
     let told: ToldRun = codec::decode(&tab.story.take().expect("a story")).unwrap();
     println!("{}", text(&told));
     for episode in &told.episodes {
-        assert!(episode.sentences.len() <= SENTENCES_MAX, "{episode:?}");
+        assert!(episode.places_taken() <= SENTENCES_MAX, "{episode:?}");
         assert!(episode.ended.is_some_and(|ended| ended <= told.until), "{episode:?}");
         for sentence in &episode.sentences {
             look_at(tab, sentence.at);
@@ -346,8 +346,8 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
     let answer = tab
         .why(&page::state::questions::of_sentence(overwrite).unwrap())
         .unwrap();
-    assert_eq!(answer.title, "Why did Node 1 overwrite “push 1 7”?");
-    for cause in ["You sent “push 1 7”", " won term ", " was cut"] {
+    assert_eq!(answer.title, "Why did Node 1 overwrite “push 7”?");
+    for cause in ["You sent “push 7”", " won term ", " was cut"] {
         assert!(
             answer.causes.iter().any(|it| it.text.contains(cause)),
             "{cause}: {answer:#?}"

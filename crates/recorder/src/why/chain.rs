@@ -2,6 +2,7 @@
 
 mod alterations;
 mod calls;
+mod detours;
 mod entries;
 mod items;
 mod obstacles;
@@ -80,6 +81,8 @@ pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Resul
         Topic::Committed(None, index) => chain.commitment(None, index, at),
         Topic::NextIndex(leader, follower) => chain.next_index(leader, follower, at),
         Topic::Item(node, queue, item) => chain.item(node, queue, item, at),
+        Topic::NothingLost(node) => chain.nothing_lost(node, at),
+        Topic::Detour(ref operation) => chain.detour(operation, at)?,
         Topic::Verdict => chain.verdict(at),
         Topic::Call(which, ref operation) => chain.call(which, operation.as_ref(), at)?,
     }

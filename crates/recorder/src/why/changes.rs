@@ -18,7 +18,7 @@ pub(super) fn around(recording: &Recording, topic: &Topic, at: Instant) -> Chang
     let index = &recording.run_shown().event_index;
     let id = match topic {
         Topic::Verdict => return nearest(recording.verdict().violation.map(|first| first.at), at),
-        Topic::Cluster | Topic::Call(..) => return (None, None),
+        Topic::Cluster | Topic::Call(..) | Topic::Detour(_) | Topic::NothingLost(_) => return (None, None),
         _ => topic.node().or(index.leader(at).map(|(_, leader)| leader)),
     };
     let Some(id) = id else { return (None, None) };
@@ -75,9 +75,14 @@ fn value(topic: &Topic, node: &Node) -> (u64, u64) {
             progress.map_or((0, 0), |progress| (view.term.0, progress.next_index.0))
         }
         Topic::Item(_, queue, item) => (Wanted(queue, item).is_on(node).into(), 0),
-        Topic::Cluster | Topic::State(_) | Topic::Role(_) | Topic::Leads(_) | Topic::Verdict | Topic::Call(..) => {
-            (0, 0)
-        }
+        Topic::Cluster
+        | Topic::State(_)
+        | Topic::Role(_)
+        | Topic::Leads(_)
+        | Topic::Verdict
+        | Topic::Call(..)
+        | Topic::Detour(_)
+        | Topic::NothingLost(_) => (0, 0),
     }
 }
 

@@ -105,6 +105,16 @@ pub enum Claim {
     Deleted(NodeId, LogIndex),
     /// The node gave up an entry for those of a leader, with this write of a client if it had one.
     Overwrote(NodeId, LogIndex, Option<Write>),
+    /// The node has the last entry that any node knows to be committed.
+    HasAllCommits(NodeId, LogIndex),
+    /// The leader won a term, and its voters compared its log with their own.
+    HadGoodLog(NodeId, Term),
+    /// The leader has this entry from an earlier term.
+    Inherited(NodeId, LogIndex),
+    /// The leader was elected without the entry in which another node stored a write.
+    Missed(NodeId, LogIndex, NodeId),
+    /// In the node's log, the second entry repeats the request of the first.
+    Repeats(NodeId, LogIndex, LogIndex),
     /// The node has replaced an entry by a snapshot.
     InSnapshot(NodeId, LogIndex),
     /// The node installed a snapshot up to an entry, from another node.

@@ -2,6 +2,7 @@
 
 use cluster::node::Node;
 use cluster::protocol::MessageSummary;
+use ftqueue::Operation;
 use raft_core::{Instant, NodeId, Role};
 use serde_json::{Value, json};
 use trace::NonVoter;
@@ -12,6 +13,7 @@ use super::changes;
 use super::claim::{Claim, Link};
 use super::past::Past;
 use super::topic::{Topic, WhichCall};
+use super::wording::name;
 use crate::recording::Recording;
 
 /// The most followers for which a question about `nextIndex` is offered.
@@ -61,7 +63,7 @@ fn cause(recording: &Recording, link: &Link) -> Cause {
         at: link.at,
         text: match &link.claim {
             Claim::Called(operation) if recording.is_called_by_person(operation, link.at) => {
-                format!("You sent “{}”.", operation.short())
+                format!("You sent “{}”.", name(operation))
             }
             _ => link.to_string(),
         },
@@ -79,8 +81,14 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
         (Topic::State(_), Claim::Paused(_)) => return format!("Why is {id} paused?"),
         (Topic::State(_), Claim::IsNoVoter(_, NonVoter::Outside)) => return format!("Why is {id} not a member?"),
         (Topic::State(_), Claim::IsNoVoter(..)) => return format!("Why is {id} a learner?"),
-        (_, Claim::Overwrote(.., Some(write))) => return format!("Why did {id} overwrite “{}”?", write.short()),
+        (_, Claim::Overwrote(.., Some(write))) => {
+            return format!("Why did {id} overwrite “{}”?", name(&Operation::Write(write.clone())));
+        }
         (_, Claim::Overwrote(_, index, None)) => return format!("Why did {id} overwrite entry {index}?"),
+        (Topic::NothingLost(_), Claim::HasAllCommits(..)) => return "Why is nothing lost?".to_owned(),
+        (Topic::NothingLost(_), Claim::KnowsNoCommit(_)) => {
+            return format!("Why is the commit index of {id} at {}?", 0);
+        }
         (_, Claim::KnewCommit(_, index)) => return format!("Why is entry {index} committed on {id}?"),
         _ => {}
     }
@@ -122,7 +130,8 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
         },
         Topic::Item(_, queue, item) if Wanted(queue, item).is_on(node) => format!("Why is item {item} on {id}?"),
         Topic::Item(_, _, item) => format!("Why is item {item} not on {id}?"),
-        Topic::Cluster | Topic::Verdict | Topic::Call(..) => title_without_node(topic, answer),
+        Topic::NothingLost(_) => format!("Why does {id} lack a committed entry?"),
+        Topic::Cluster | Topic::Verdict | Topic::Call(..) | Topic::Detour(_) => title_without_node(topic, answer),
     }
 }
 
@@ -135,7 +144,12 @@ fn title_without_node(topic: &Topic, answer: &Claim) -> String {
             "Why is there no leader?".to_owned()
         }
         (Topic::Cluster, _) => "Why is the cluster in this state?".to_owned(),
-        (Topic::Call(..), _) => "Why has this call no answer?".to_owned(),
+        (Topic::Detour(call), Claim::Missed(leader, ..)) => format!("Why did {leader} lack “{}”?", name(call)),
+        (Topic::Detour(call), Claim::Inherited(leader, _)) => {
+            format!("Why did {leader} already have “{}”?", name(call))
+        }
+        (Topic::Detour(call), Claim::Repeats(..)) => format!("Why is “{}” a repeat?", name(call)),
+        (Topic::Call(..) | Topic::Detour(_), _) => "Why has this call no answer?".to_owned(),
         (
             Topic::Committed(_, index),
             Claim::Committed(..)
@@ -178,6 +192,10 @@ fn further(topic: &Topic, node: Option<&Node>) -> Vec<FurtherQuestion> {
                 }
             }
         }
+        (Topic::Detour(call), _) => offer(
+            "How long did it take?",
+            Topic::Call(WhichCall::Last, Some(call.clone())),
+        ),
         (_, None) => offer("Slowest call", Topic::Call(WhichCall::Slowest, None)),
     }
     let others = all.into_iter().filter(|(_, other)| match *topic {

@@ -9,7 +9,7 @@ use ftqueue::{Operation, QueueId};
 use raft_core::{Instant, LogIndex, NodeId};
 
 /// One question of each kind.
-pub const EXAMPLES: [&str; 18] = [
+pub const EXAMPLES: [&str; 20] = [
     "state of the cluster",
     "state of node 2",
     "role of node 2",
@@ -23,11 +23,13 @@ pub const EXAMPLES: [&str; 18] = [
     "entry 7 is overwritten on node 2",
     "nextIndex of node 1 for node 2",
     "item 42 in queue 1 on node 2",
+    "nothing is lost on node 2",
     "verdict",
     "slowest call",
     "last call: pop 1",
     "unanswered call",
     "call at 1.25",
+    "detour of the call: push 1 42",
 ];
 /// The longest question without its operation, in bytes.
 const BYTES_MAX: usize = 1_000;
@@ -61,6 +63,10 @@ pub enum Topic {
     NextIndex(NodeId, NodeId),
     /// Whether a node has an item in a queue; without a queue, in any.
     Item(NodeId, Option<QueueId>, i64),
+    /// Whether a node has every committed entry.
+    NothingLost(NodeId),
+    /// What a new leader or a retry has done to the last call of this operation. If nothing, the same as [`Topic::Call`].
+    Detour(Operation),
     /// The verdict of the checkers.
     Verdict,
     /// A client call, of this operation if there is one.
@@ -93,10 +99,11 @@ impl Topic {
             | Topic::CommitIndex(node)
             | Topic::Entry(node, _)
             | Topic::Overwritten(node, _)
+            | Topic::NothingLost(node)
             | Topic::NextIndex(node, _)
             | Topic::Item(node, ..) => Some(node),
             Topic::Committed(node, _) => node,
-            Topic::Cluster | Topic::Verdict | Topic::Call(..) => None,
+            Topic::Cluster | Topic::Verdict | Topic::Call(..) | Topic::Detour(_) => None,
         }
     }
 }
@@ -166,7 +173,10 @@ impl FromStr for Topic {
         if words.has(&["call", "operation"]) {
             let operation = Some(operation.trim()).filter(|operation| !operation.is_empty());
             let operation = operation.map(cluster::command_line::parse).transpose()?;
-            return Ok(Topic::Call(words.which_call()?, operation));
+            return Ok(match operation {
+                Some(operation) if words.has(&["detour"]) => Topic::Detour(operation),
+                _ => Topic::Call(words.which_call()?, operation),
+            });
         }
         if words.has(&["verdict"]) {
             return Ok(Topic::Verdict);
@@ -192,6 +202,7 @@ impl FromStr for Topic {
             None if words.has(&["term"]) => Topic::Term(node()?),
             None if words.has(&["role", "follower", "candidate", "crashed", "run", "down"]) => Topic::Role(node()?),
             None if words.has(&["state", "paused", "learner"]) => Topic::State(node()?),
+            None if words.has(&["lost"]) => Topic::NothingLost(node()?),
             None => return Err(unknown()),
         })
     }
@@ -216,6 +227,8 @@ impl fmt::Display for Topic {
             Topic::NextIndex(NodeId(leader), NodeId(other)) => write!(f, "nextIndex of node {leader} for node {other}"),
             Topic::Item(NodeId(node), None, item) => write!(f, "item {item} on node {node}"),
             Topic::Item(NodeId(node), Some(queue), item) => write!(f, "item {item} in queue {queue} on node {node}"),
+            Topic::NothingLost(NodeId(node)) => write!(f, "nothing is lost on node {node}"),
+            Topic::Detour(operation) => write!(f, "detour of the call: {operation}"),
             Topic::Verdict => f.write_str("verdict"),
             Topic::Call(which, operation) => {
                 match which {

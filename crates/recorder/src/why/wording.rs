@@ -3,6 +3,7 @@
 use std::fmt::{self, Display, Formatter};
 
 use cluster::protocol::{MessageSummary, Reply};
+use ftqueue::{Operation, QueueId};
 use raft_core::{NodeId, Role};
 use story::Headline;
 use story::quorum::Tally;
@@ -15,6 +16,14 @@ use super::claim::{Claim, Link, Phase};
 fn numbers(nodes: &[NodeId]) -> String {
     let numbers: Vec<String> = nodes.iter().map(|node| node.0.to_string()).collect();
     numbers.join(", ")
+}
+
+/// Returns the name that the story has for an operation. One on a further queue keeps the id of that queue.
+pub(super) fn name(operation: &Operation) -> String {
+    match operation.qid() {
+        Some(QueueId(1)) => story::call_name(operation),
+        _ => operation.short(),
+    }
 }
 
 impl Display for Link {
@@ -59,7 +68,7 @@ impl Display for Claim {
                 )
             }
             Claim::TimerFired(node) => write!(f, "The election timer of {node} was ended by hand."),
-            Claim::Called(operation) => write!(f, "A client called “{}”.", operation.short()),
+            Claim::Called(operation) => write!(f, "A client called “{}”.", name(operation)),
             Claim::WasAsked(node, request) => write!(f, "{node} got this request: {request}"),
             Claim::NotRecorded(node) => write!(f, "The recording has no earlier step of {node} that explains this."),
 
@@ -109,11 +118,7 @@ impl Display for Claim {
                 write!(f, "{leader} added the empty entry {index} when it won {term}.")
             }
             Claim::AddedForClient(leader, index, Some(operation)) => {
-                write!(
-                    f,
-                    "{leader} added entry {index} for the request “{}”.",
-                    operation.short()
-                )
+                write!(f, "{leader} added entry {index} for the request “{}”.", name(operation))
             }
             Claim::AddedForClient(leader, index, None) => write!(f, "{leader} added entry {index} for a new client."),
             Claim::AddedForMembers(leader, index) => {
@@ -130,7 +135,7 @@ impl Display for Claim {
             Claim::Overwrote(node, index, Some(write)) => write!(
                 f,
                 "{node} overwrote “{}” in entry {index}, because the leader has other entries there.",
-                write.short()
+                name(&Operation::Write(write.clone()))
             ),
             Claim::Overwrote(node, index, None) => {
                 write!(
@@ -138,6 +143,25 @@ impl Display for Claim {
                     "{node} overwrote entry {index}, because the leader has other entries there."
                 )
             }
+            Claim::HasAllCommits(node, index) => {
+                write!(f, "{node} has every committed entry. The last one is entry {index}.")
+            }
+            Claim::HadGoodLog(leader, term) => write!(
+                f,
+                "Each committed entry is on a majority. In {term}, none of these would have voted for {leader} if it lacked one."
+            ),
+            Claim::Inherited(leader, index) => write!(
+                f,
+                "{leader} had entry {index} before it was elected, and a leader keeps its whole log."
+            ),
+            Claim::Missed(leader, index, other) => write!(
+                f,
+                "{other} stored it in entry {index}, but {leader} was elected without that entry."
+            ),
+            Claim::Repeats(node, first, second) => write!(
+                f,
+                "On {node}, entries {first} and {second} have the same request number of the same client."
+            ),
             Claim::InSnapshot(node, index) => write!(f, "{node} has entry {index} only as a part of its snapshot."),
             Claim::InstalledSnapshot(node, index, leader) => {
                 write!(f, "{leader} sent {node} a snapshot of all entries up to {index}.")
@@ -302,21 +326,21 @@ impl Display for Claim {
                 write!(
                     f,
                     "“{}” took {}. The longest part: {longest}.",
-                    operation.short(),
+                    name(operation),
                     milliseconds(*took)
                 )
             }
             Claim::Waits(operation, took) => write!(
                 f,
                 "“{}” has had no answer for {}.",
-                operation.short(),
+                name(operation),
                 milliseconds(*took)
             ),
             Claim::GaveUp(operation, took) => {
                 write!(
                     f,
                     "The client gave up “{}” after {}.",
-                    operation.short(),
+                    name(operation),
                     milliseconds(*took)
                 )
             }

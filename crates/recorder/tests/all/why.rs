@@ -38,6 +38,7 @@ fn topics(truth: &Truth, id: NodeId, at: Instant) -> Vec<Topic> {
         Topic::Vote(id),
         Topic::Timer(id),
         Topic::CommitIndex(id),
+        Topic::NothingLost(id),
         Topic::Call(WhichCall::Last, None),
         Topic::Call(WhichCall::Unanswered, None),
     ];
@@ -61,6 +62,8 @@ fn topics(truth: &Truth, id: NodeId, at: Instant) -> Vec<Topic> {
             .last_pushes(at)
             .map(|(queue, item)| Topic::Item(id, Some(queue), item)),
     );
+    let push = |(qid, item)| ftqueue::Operation::Write(ftqueue::Write::Push { qid, item });
+    topics.extend(truth.last_pushes(at).map(push).map(Topic::Detour));
     topics
 }
 
@@ -85,7 +88,10 @@ fn every_claim_is_true_of_the_simulator_and_has_a_translation() {
             for topic in topics(&asked_about, id, at) {
                 match reasons(&recording, &topic, at) {
                     Ok(reasons) => said.push((topic, at, reasons)),
-                    Err(why) => assert!(matches!(topic, Topic::Call(..)) || why.contains("no node"), "{why}"),
+                    Err(why) => assert!(
+                        matches!(topic, Topic::Call(..) | Topic::Detour(_)) || why.contains("no node"),
+                        "{why}"
+                    ),
                 }
             }
         }

@@ -298,16 +298,6 @@ impl Calls {
         })
     }
 
-    /// Reports whether the leader has another entry in the place of a call's first one.
-    pub(super) fn has_lost_entry(&self, cluster: &Cluster) -> bool {
-        self.open.iter().any(|call| {
-            let theirs = cluster.leader().and_then(|leader| leader.entry(call.index));
-            call.entry
-                .zip(theirs)
-                .is_some_and(|((_, term), theirs)| theirs.term != term)
-        })
-    }
-
     /// Returns the last call without a result.
     pub(super) fn waiting(&self) -> Option<&Call> {
         self.open.iter().rfind(|call| call.result.is_none())

@@ -282,6 +282,14 @@ pub enum Claim {
 }
 
 impl Claim {
+    /// Reports whether it tells of a second candidate or of dropped entries. Without it, the picture would contradict the sentence before.
+    pub(crate) fn is_surprise(&self) -> bool {
+        matches!(
+            self,
+            Claim::Competes { .. } | Claim::Drops { .. } | Claim::Overwrites { .. }
+        )
+    }
+
     /// Returns the one node that the sentence is about. The picture lights it.
     pub fn actor(&self) -> Option<NodeId> {
         use Claim as C;

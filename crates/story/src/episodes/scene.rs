@@ -284,13 +284,7 @@ impl Telling<'_> {
     pub(super) fn has_room(&self, rank: Rank) -> bool {
         let sentences = &self.episode.sentences;
         let has_winner = sentences.iter().any(|told| matches!(told.claim, Claim::Wins { .. }));
-        let has_overwritten = sentences
-            .iter()
-            .any(|told| matches!(told.claim, Claim::Overwrites { .. } | Claim::Drops { .. }));
-        let awaits_overwrite =
-            self.scene.gesture.repairs && !has_overwritten && self.calls.has_lost_entry(self.cluster);
         let expected = [
-            (Rank::Turn, awaits_overwrite),
             (Rank::Turn, !has_winner && self.needs_election()),
             (Rank::Answer, self.calls.has_earlier(self.episode.number)),
             (Rank::Last, true),
@@ -298,13 +292,13 @@ impl Telling<'_> {
             (Rank::Last, self.is_call_stranded()),
         ];
         let reserved = expected.iter().filter(|(other, is_due)| *is_due && *other > rank);
-        sentences.len() + reserved.count() < SENTENCES_MAX
+        self.episode.places_taken() + reserved.count() < SENTENCES_MAX
     }
 
     fn tell_at(&mut self, at: Instant, term: Term, rank: Rank, claim: Claim) {
         // A detail whose report came late would be out of order.
         let is_late = rank == Rank::Detail && self.episode.sentences.last().is_some_and(|last| last.at > at);
-        if self.has_room(rank) && !is_late {
+        if (claim.is_surprise() || self.has_room(rank)) && !is_late {
             self.episode.sentences.push(Sentence { at, term, claim });
         }
     }

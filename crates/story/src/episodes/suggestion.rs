@@ -10,13 +10,16 @@ use crate::cluster::{Cluster, Node, RunState, Side};
 use crate::diagnosis::{is_starting, shortage, works};
 use crate::members::goals;
 
+/// How many pushes a crashed follower should miss.
+const MANY: usize = 10;
+
 /// Something that a person can try with one click.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Suggestion {
     /// Push an item.
     Push,
-    /// Push [`Suggestion::MANY`] items, which this crashed node misses.
-    PushMany(NodeId),
+    /// Push so many items, which this crashed node misses.
+    PushMany(NodeId, usize),
     /// Pop an item.
     Pop,
     /// Crash this node, which leads.
@@ -59,14 +62,11 @@ pub enum Suggestion {
 }
 
 impl Suggestion {
-    /// The number of items of [`Suggestion::PushMany`].
-    pub const MANY: usize = 10;
-
     /// Returns the text of its button.
     pub fn label(&self) -> String {
         match self {
             Suggestion::Push => "Push an item".to_owned(),
-            Suggestion::PushMany(_) => format!("Push {} items", Suggestion::MANY),
+            Suggestion::PushMany(_, count) => format!("Push {count} items"),
             Suggestion::Pop => "Pop an item".to_owned(),
             Suggestion::CrashLeader(_) => "Crash the leader".to_owned(),
             Suggestion::Crash(id) => format!("Crash {id}"),
@@ -92,7 +92,7 @@ impl Suggestion {
     pub fn question(&self) -> String {
         match self {
             Suggestion::Push => "How does an item reach every node?",
-            Suggestion::PushMany(id) => return format!("What if {id} misses them?"),
+            Suggestion::PushMany(id, _) => return format!("What if {id} misses them?"),
             Suggestion::Pop => "Does an item leave every copy?",
             Suggestion::CrashLeader(_) => "Who takes over?",
             Suggestion::Crash(_) => "How many nodes can fail before the cluster stops?",
@@ -122,7 +122,7 @@ impl Suggestion {
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Step {
     Push,
-    /// An item is pushed right after the crash of a follower.
+    /// Many items are pushed right after the crash of a follower.
     Miss,
     CrashLeader,
     Start,
@@ -145,8 +145,8 @@ pub(super) struct Tried {
     all: u16,
     /// The last one. What continues it comes before the rest of the tour.
     last: Option<Step>,
-    /// Whether the last gesture has crashed a follower.
-    has_crashed_follower: bool,
+    /// How many pushes have followed the crash of a follower, if no other gesture has.
+    missed: Option<usize>,
     /// The nodes beside which a person has called since the links last changed.
     pub(super) called_beside: Vec<NodeId>,
 }
@@ -158,7 +158,7 @@ impl Tried {
             self.called_beside.clear();
         }
         let crashes_follower = matches!(gesture.first, Deed::Crash(id) if leader.is_some_and(|leader| leader != id));
-        let follows_crash = std::mem::replace(&mut self.has_crashed_follower, crashes_follower);
+        let missed = std::mem::replace(&mut self.missed, crashes_follower.then_some(0));
         let step = match &gesture.first {
             Deed::Call(Operation::Write(Write::Push { .. } | Write::PushAll { .. })) => Step::Push,
             Deed::Call(Operation::Write(Write::Pop { .. })) => Step::Pop,
@@ -176,7 +176,10 @@ impl Tried {
             _ => return,
         };
         self.all |= 1 << step as u16;
-        self.all |= u16::from(follows_crash && step == Step::Push) << Step::Miss as u16;
+        if step == Step::Push {
+            self.missed = missed.map(|count| count + 1);
+        }
+        self.all |= u16::from(self.missed >= Some(MANY - 1)) << Step::Miss as u16;
         self.last = Some(step);
     }
 
@@ -238,11 +241,13 @@ impl Tried {
         // A node that has failed by itself would probably fail again.
         let is_down = |node: &&Node| node.power == RunState::Off || (!has_majority && !node.runs());
         let mut down = cluster.members_only().filter(is_down);
-        let may_miss = is_toy && leader.is_some() && self.has_crashed_follower && !self.has(Step::Miss);
-        match (down.next(), down.next()) {
-            (Some(node), None) if may_miss => return Some(Suggestion::PushMany(node.id)),
-            (Some(node), None) => return Some(Suggestion::Start(node.id)),
-            (Some(_), Some(_)) => return Some(Suggestion::StartAll),
+        let missed = self
+            .missed
+            .filter(|_| is_toy && leader.is_some() && !self.has(Step::Miss));
+        match (down.next(), down.next(), missed) {
+            (Some(node), None, Some(missed)) => return Some(Suggestion::PushMany(node.id, MANY - missed)),
+            (Some(node), None, None) => return Some(Suggestion::Start(node.id)),
+            (Some(_), Some(_), _) => return Some(Suggestion::StartAll),
             _ => {}
         }
 

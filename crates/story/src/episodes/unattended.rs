@@ -103,7 +103,7 @@ impl Story {
     /// Gives a call that was open at the start of a branch the result that it has there.
     fn end_call_as_in(&mut self, stand_in: Episode) {
         let is_its = |it: &&mut Episode| {
-            it.call == stand_in.call && it.has_open_call(Instant::NEVER) && it.sentences.len() < SENTENCES_MAX
+            it.call == stand_in.call && it.has_open_call(Instant::NEVER) && it.places_taken() < SENTENCES_MAX
         };
         if let Some(episode) = self.episodes.iter_mut().find(is_its) {
             episode.sentences.extend(stand_in.sentences);

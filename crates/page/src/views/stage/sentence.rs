@@ -99,7 +99,7 @@ fn said(app: &App) -> Said {
             text: sentence.claim.to_string(),
             lit: app.lit_node(),
             place: Some(place),
-            question: questions::of_sentence(sentence),
+            question: questions::of_sentence(sentence).or(Some(questions::NO_CAUSE.to_owned())),
         },
         None => plain(
             story

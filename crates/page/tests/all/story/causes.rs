@@ -157,10 +157,19 @@ fn a_node_that_has_missed_ten_pushes_shows_the_gap_and_gets_them() {
     with_an_item(5, |stage, seed| {
         let id = follower(stage, 1);
         follow(stage, &Suggestion::Crash(id));
-        assert_eq!(stage.story.suggestion(&stage.cluster), Some(Suggestion::PushMany(id)));
+        assert_eq!(
+            stage.story.suggestion(&stage.cluster),
+            Some(Suggestion::PushMany(id, 10))
+        );
         for item in 0..10 {
             stage.act(push(item));
             stage.run(Duration::from_millis(if item % 2 == 0 { 1 } else { 200 }));
+            if item == 1 {
+                assert_eq!(
+                    stage.story.suggestion(&stage.cluster),
+                    Some(Suggestion::PushMany(id, 8))
+                );
+            }
         }
         assert_eq!(stage.story.suggestion(&stage.cluster), Some(Suggestion::Start(id)));
         follow(stage, &Suggestion::Start(id));

@@ -62,8 +62,8 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             });
             call(Write::Push { qid, item: 42 })
         }
-        Suggestion::PushMany(_) => {
-            for item in 1..Suggestion::MANY as i64 {
+        Suggestion::PushMany(_, count) => {
+            for item in 1..count as i64 {
                 stage.act(call(Write::Push { qid, item }));
                 stage.run(Duration::from_millis(100));
             }

@@ -92,6 +92,13 @@ impl Chain<'_> {
         Ok(())
     }
 
+    /// Returns where and when the requests for the last call of an operation arrived.
+    pub(super) fn arrivals(&self, operation: &Operation, at: Instant) -> Vec<(NodeId, Instant)> {
+        let call = self.choose_call(WhichCall::Last, Some(operation), at);
+        let attempts = call.iter().flat_map(|call| self.attempts(call, at));
+        attempts.map(|attempt| (attempt.node, attempt.arrived)).collect()
+    }
+
     /// Adds the call for which a client's request arrived at an instant.
     pub(super) fn caller(&mut self, client: u16, operation: Option<&Operation>, at: Instant) {
         let is_it = |call: &ClientOperation| call.client == client && operation.is_none_or(|it| *it == call.operation);

@@ -40,7 +40,7 @@ impl Wanted {
     }
 }
 
-fn commands(node: &Node) -> impl DoubleEndedIterator<Item = (LogIndex, &Command)> {
+pub(super) fn commands(node: &Node) -> impl DoubleEndedIterator<Item = (LogIndex, &Command)> {
     let view = node.view();
     let first = view.snapshot_index().next().0;
     let entries = view.log.iter().enumerate();

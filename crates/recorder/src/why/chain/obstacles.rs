@@ -378,7 +378,7 @@ impl Chain<'_> {
     }
 
     /// Adds the crash, pause or cut that keeps the messages of one node from another. Returns whether there is one.
-    fn fault_on_the_way(&mut self, from: NodeId, to: NodeId, at: Instant) -> bool {
+    pub(super) fn fault_on_the_way(&mut self, from: NodeId, to: NodeId, at: Instant) -> bool {
         self.fault(diagnosis::obstacle(&self.cluster(at), from, to), at)
     }
 

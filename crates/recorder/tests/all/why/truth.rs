@@ -282,7 +282,17 @@ impl Truth {
                     written == write.as_ref() && entry(at).is_none_or(|new| new.term != old.term)
                 })
             }
-            Claim::Copied(id, index, leader) => {
+Claim::HasAllCommits(id, index) => {
+    self.nodes(at).map(|node| node.view().commit_index).max() == Some(*index) && is(id, &|node| node.view().last_index() >= *index)
+}
+Claim::HadGoodLog(id, term) => becomes(id, &|node| leads(node) && node.view().term == *term),
+Claim::Inherited(id, index) => is(id, &|node| leads(node) && node.view().entry(*index).is_some_and(|entry| entry.term < node.view().term)),
+Claim::Missed(id, index, other) => {
+    let theirs = self.node(*other, at).and_then(|node| payload(node, *index)).filter(|_| other != id);
+    becomes(id, &leads) && is(id, &|node| theirs.is_none() || payload(node, *index) != theirs)
+}
+Claim::Repeats(id, first, second) => is(id, &|node| first < second && payload(node, *first) == payload(node, *second)),
+Claim::Copied(id, index, leader) => {
                 let term = |at| {
                     self.node(*id, at)
                         .and_then(|node| node.view().entry(*index).map(|entry| entry.term))
