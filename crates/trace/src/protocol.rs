@@ -128,6 +128,8 @@ pub enum ToRecorder {
     ClientEvents(Vec<(Instant, u16, ClientEvent)>),
     /// Reports that a person calls this operation on the live cluster, and reaches only the side of this node.
     Confined(Instant, ftqueue::Operation, NodeId),
+    /// Reports that such a call has got another operation while it waited in line: the old one and the new one.
+    Amended(ftqueue::Operation, ftqueue::Operation),
     /// Reports a change of the live cluster's unanswered requests about the members or the leader. They end in their order.
     Requests {
         /// The time of the change.

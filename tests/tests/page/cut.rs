@@ -149,3 +149,17 @@ fn each_side_of_a_cut_pushes_into_its_own_new_queue() {
         assert_eq!([1, 2, 3].map(|qid| page.pop_all(qid)), [[7], [19], [42]]);
     });
 }
+
+#[test]
+fn a_push_after_new_queue_goes_there_while_the_first_queue_still_waits_for_a_majority() {
+    drive("?view=simple&nodes=3", |page| {
+        first_screen(page);
+        set_pace(page, "off");
+        page.eval("await ftqueue.crash(1); await ftqueue.crash(2)");
+        page.eval("for (const it of ['push', 'new-queue', 'push']) document.querySelector(`[data-do=${it}]`).click()");
+        page.restart(1);
+        says(page, ".results", "push 1 42");
+        eventually(30.0, "both pushes", || (page.value_of("qsize 1") >= 1).then_some(()));
+        assert_eq!([1, 2].map(|qid| page.pop_all(qid)), [[42], [7]]);
+    });
+}

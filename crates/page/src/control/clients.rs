@@ -63,8 +63,8 @@ struct ClientSlot {
 
 struct Job {
     operation: Operation,
-    /// Whether it waits for the earlier jobs with this mark on its side, so that they take effect in order.
-    is_in_turn: bool,
+    /// Its episode, if it waits for the earlier jobs with a turn on its side, so that they take effect in order.
+    turn: Option<u32>,
     /// Without one, it reaches all nodes.
     errand: Option<Errand>,
     submitted: Instant,
@@ -169,7 +169,8 @@ impl Clients {
 
     fn must_wait(&self, job: &Job) -> bool {
         let mut running = self.slots.iter().filter_map(|slot| slot.job.as_ref());
-        job.is_in_turn && running.any(|other| other.is_in_turn && other.side(&self.sides) == job.side(&self.sides))
+        job.turn.is_some()
+            && running.any(|other| other.turn.is_some() && other.side(&self.sides) == job.side(&self.sides))
     }
 
     /// Reports whether the next write needs no new session. A leader without a majority cannot open one.
@@ -178,19 +179,19 @@ impl Clients {
         free.is_some_and(|slot| slot.has_session)
     }
 
-    /// Adds an operation. It starts as soon as a client is free; with `is_in_turn`, only when the earlier operations
-    /// with this mark have ended. If too many are waiting already, returns the answer that the caller must deliver at once.
+    /// Adds an operation. It starts as soon as a client is free; with a `turn`, only when the earlier operations
+    /// with one have ended. If too many are waiting already, returns the answer that the caller must deliver at once.
     pub(crate) fn submit(
         &mut self,
         now: Instant,
         operation: Operation,
-        is_in_turn: bool,
+        turn: Option<u32>,
         errand: Option<Errand>,
         answer: Answer,
     ) -> Option<(Answer, SubmitResult)> {
         let job = Job {
             operation,
-            is_in_turn,
+            turn,
             errand,
             submitted: now,
             submitted_wall_ms: browser::wall_ms(),
@@ -206,16 +207,15 @@ impl Clients {
         Some((answer, returned))
     }
 
-    /// Replaces the operation of the call that began an episode, if it waits and has another one. Returns its errand then.
-    pub(crate) fn amend(&mut self, episode: u32, operation: &Operation) -> Option<Errand> {
-        let is_its = |job: &&mut Job| job.errand.is_some_and(|errand| errand.episode == episode);
+    /// Replaces the operation of the call that began an episode, if it waits and has another one. Returns the old one then.
+    pub(crate) fn amend(&mut self, episode: u32, operation: &Operation) -> Option<Operation> {
+        let is_its = |job: &&mut Job| job.turn == Some(episode);
         let job = self
             .waiting
             .iter_mut()
             .find(is_its)
             .filter(|job| job.operation != *operation)?;
-        job.operation = operation.clone();
-        job.errand
+        Some(std::mem::replace(&mut job.operation, operation.clone()))
     }
 
     /// Returns how long no operation has got a result, at most since the given time, in wall milliseconds.

@@ -229,7 +229,8 @@ fn run(command: ShortCommand) {
     let (new_label, likely_qid) = coming.unzip();
     let existing = likely_qid.or(created).or(shown_qid(&app));
     let can_commit = matches!(headline(&app.shown()), Headline::Leads { .. }) && app.shown().sides().is_empty();
-    let waits = !app.shows_past() && !AWAITING_FIRST.with_borrow(Vec::is_empty);
+    let is_for_first = new_label.is_none_or(|label| label == LABEL);
+    let waits = is_for_first && !app.shows_past() && !AWAITING_FIRST.with_borrow(Vec::is_empty);
     match (existing, command) {
         _ if waits => AWAITING_FIRST.with_borrow_mut(|commands| commands.push(command)),
         // A person has asked for the push. The story tells the creation only if that has to wait.

@@ -23,6 +23,13 @@ impl Recording {
         self.confined.push((at, operation, beside));
     }
 
+    /// Replaces the operation of the last such call that has the old one.
+    pub(crate) fn amend_confined(&mut self, old: &Operation, new: Operation) {
+        if let Some((_, operation, _)) = self.confined.iter_mut().rfind(|(_, operation, _)| operation == old) {
+            *operation = new;
+        }
+    }
+
     /// Reports whether the person has called an operation on the stage by an instant of the shown run.
     pub(crate) fn is_called_by_person(&self, operation: &Operation, at: Instant) -> bool {
         self.lineage(self.run_shown(), at).any(|(run, until)| {
@@ -73,6 +80,9 @@ impl Recording {
     /// Returns the operations of a person that waited behind an open call of the live run, each with its node.
     fn live_line(&self, live: &Run, at: Instant) -> Vec<(Operation, Option<NodeId>)> {
         let mut line: Vec<_> = self.confined.iter().filter(|(then, ..)| *then <= at).collect();
+        if line.is_empty() {
+            return Vec::new();
+        }
         // When the person has clicked, for each client that has such a call.
         let mut open = BTreeMap::new();
         for (when, client, event) in live.client_events().filter(|(when, ..)| *when <= at) {

@@ -69,7 +69,8 @@ impl App {
                 let episode = (caller != Caller::Script).then(|| self.tell_call(&operation));
                 let errand = episode.and_then(|episode| self.errand(episode, &operation));
                 self.leave_cut();
-                self.send_operation(operation, caller, errand, move |returned| {
+                let turn = episode.filter(|_| caller == Caller::Button);
+                self.send_operation(operation, turn, errand, move |returned| {
                     let (app, mut outcome) = (super::app(), outcome_of(&returned));
                     if let Err(Failure::Queue(error)) = &returned.done.result {
                         outcome.text = app.explain(&returned.done.operation, error).unwrap_or(outcome.text);
@@ -91,24 +92,24 @@ impl App {
         let Ok(operation) = command_line::parse(line) else {
             return;
         };
-        let Some(errand) = self.clients.borrow_mut().amend(episode, &operation) else {
+        let Some(old) = self.clients.borrow_mut().amend(episode, &operation) else {
             return;
         };
         self.results.borrow_mut().amend(number, line);
         self.narration.story.borrow_mut().amend_call(episode, &operation);
-        self.send_to_recorder(&ToRecorder::Confined(self.now(), operation, errand.beside));
+        self.send_to_recorder(&ToRecorder::Amended(old, operation));
     }
 
     /// Submits an operation to the live cluster, at its own speed. `then` receives the result.
     pub(crate) fn submit(self: &Rc<Self>, operation: Operation, then: impl FnOnce(SubmitResult) + 'static) {
         self.run_freely();
-        self.send_operation(operation, Caller::Script, None, then);
+        self.send_operation(operation, None, None, then);
     }
 
     fn send_operation(
         self: &Rc<Self>,
         operation: Operation,
-        caller: Caller,
+        turn: Option<u32>,
         errand: Option<Errand>,
         then: impl FnOnce(SubmitResult) + 'static,
     ) {
@@ -116,10 +117,10 @@ impl App {
             self.request_persistent_storage();
         }
         let now = self.now();
-        let refused =
-            self.clients
-                .borrow_mut()
-                .submit(now, operation, caller == Caller::Button, errand, Box::new(then));
+        let refused = self
+            .clients
+            .borrow_mut()
+            .submit(now, operation, turn, errand, Box::new(then));
         if let Some((answer, returned)) = refused {
             return answer(returned);
         }
