@@ -29,7 +29,7 @@ function fill(template, html) {
 
 // The scripts that the site starts by name. They lie beside this file, except the service worker, which must lie beside
 // the page.
-const SCRIPTS = ["worker.js", "recorder-worker.js", "recorder-search.js", "recorder-luck.js", "viewer-worker.js", "sw.js"];
+const SCRIPTS = ["worker.js", "recorder-worker.js", "recorder-search.js", "viewer-worker.js", "sw.js"];
 let policy;
 
 // Returns the address of a script of this site. If the browser enforces Trusted Types, this goes through a policy;

@@ -1,13 +1,15 @@
-// Searches for a future, through all states, or for a run without a rule, in a Worker of its own, with the recorder's module. The
-// page sends one job, and terminates the Worker when the search is over.
-import init, { raft_events_without, search_all_states, search_futures } from "./recorder.js";
+// Runs the jobs of a search in a Worker of its own, with the recorder's module. The Worker's name says which search it is. The page
+// terminates it when the search is over.
+import init, { search } from "./recorder.js";
 
-const searches = {
-  "all-states": search_all_states,
-  /** @param {string} rule */
-  "raft-events": (rule) => self.postMessage(raft_events_without(rule)),
+const NOTHING = new Uint8Array();
+let ready;
+
+/** @param {MessageEvent<[string, Uint8Array?, Uint8Array?]>} event The page's build, the cluster's state and the job; or a rule. */
+self.onmessage = ({ data: [build, state = NOTHING, job = NOTHING] }) => {
+  // Each job waits for the one before it, which may still fetch the code.
+  ready = (ready ?? init())
+    .then(() => search(self.name, build, state, job))
+    .then((result) => result && self.postMessage(result))
+    .catch((error) => self.reportError(error));
 };
-const search = searches[self.name] ?? search_futures;
-
-/** @param {MessageEvent<[string, Uint8Array, Uint8Array] | [string]>} event The page's build, the cluster's state and the job; or a rule. */
-self.onmessage = ({ data }) => init().then(() => search(...data)).catch((error) => self.reportError(error));

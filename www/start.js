@@ -51,10 +51,11 @@ try {
   }
 } catch { /* Without storage, the page uses the system's theme and the original sizes. */ }
 
-// The layout: see `control/layout.rs`. A shared run and a single panel are meant for the workbench.
+// The layout: see `control/layout.rs`. A shared instant and a single panel are meant for the workbench, and an episode for the stage.
 const query = new URLSearchParams(location.search);
-const hasRun = /^#(%20)*run(=|%3D)/.test(location.hash);
-document.documentElement.dataset.view = [query.get("view"), (hasRun || query.has("embed")) && "workbench", storedLayout, "simple"]
+const link = /^#(?:%20)*(run|episode|what-if)(=|%3D)/.exec(location.hash)?.[1];
+if (link) document.documentElement.dataset.link = link;
+document.documentElement.dataset.view = [query.get("view"), (link === "run" || query.has("embed")) && "workbench", link && "simple", storedLayout, "simple"]
   .find((name) => name === "simple" || name === "workbench");
 
 // The first wish that the site can meet decides the language: see `control/language.rs`.

@@ -7,7 +7,7 @@ import { ownScript } from "./page.js";
 
 // The page opens these itself: runs, and texts with a lesson or with the link of a run.
 const OWN_NAME = /\.ftqr?$/i;
-const OWN_TEXT = /^(FTQR|ftqrun)|^\s*(title|step)\s*:|#run=/im;
+const OWN_TEXT = /^(FTQR|ftqrun)|^\s*(title|step)\s*:|#(run|episode|what-if)=/im;
 // The view refuses more files than this, so there is no need to list a larger folder.
 const FILES_MAX = 2001;
 const NOT_LOADED = {

@@ -33,9 +33,10 @@ pub const IDENTITY: Identity = Identity {
 pub type Target = (&'static str, fn(&[u8]));
 
 /// All fuzz targets. Each has a program in `targets/` and a corpus file in `corpus/`, both with its name.
-pub const TARGETS: [Target; 14] = [
+pub const TARGETS: [Target; 15] = [
     ("frame", frame),
     ("kept", kept),
+    ("episode", episode),
     ("wal", wal_file),
     ("scenario", scenario),
     ("command", command),
@@ -136,6 +137,28 @@ pub fn kept(bytes: &[u8]) {
             }
             Err(why) => assert!(why.to_string().len() > 20, "{why}"),
         }
+    }
+}
+
+/// Opens the link to an episode, as these characters and with this content. It must be shown and told, or refused with a reason.
+pub fn episode(bytes: &[u8]) {
+    use trace::protocol::{FromRecorder, Request, ToRecorder};
+    for link in [
+        String::from_utf8_lossy(bytes).into_owned(),
+        recorder::episode_link_with(bytes),
+    ] {
+        let clock = cluster::clock::Clock::new(cluster::clock::ClockSetting::starting_at(0.0));
+        let mut recorder = recorder::Recorder::new(vec![raft_core::NodeId(1)], clock);
+        recorder.receive(ToRecorder::Do(Request::SendStories(true)));
+        recorder.open_link(&link);
+        recorder.frame(0.0);
+        assert!(
+            recorder
+                .recording
+                .take_out()
+                .iter()
+                .any(|said| matches!(said, FromRecorder::Shown(Some(_)) | FromRecorder::Notice(_)))
+        );
     }
 }
 

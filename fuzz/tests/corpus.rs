@@ -64,7 +64,7 @@ fn plant_seeds() {
 }
 
 /// Returns valid bytes of each kind, from scenarios and their seeds.
-fn seeds() -> [(&'static str, Vec<Vec<u8>>); 14] {
+fn seeds() -> [(&'static str, Vec<Vec<u8>>); 15] {
     let lines = [
         "create_queue 7",
         "get_qid 7",
@@ -117,6 +117,7 @@ fn seeds() -> [(&'static str, Vec<Vec<u8>>); 14] {
         ),
         ("wal", scenarios.iter().map(log_of).collect()),
         ("frame", frames()),
+        ("episode", scenarios.iter().map(episode_of).collect()),
         ("kept", scenarios.iter().map(kept_of).collect()),
         ("greeting", greetings()),
         ("cluster-file", cluster_files()),
@@ -370,8 +371,8 @@ fn written_frames() -> impl Iterator<Item = Vec<u8>> {
     })
 }
 
-/// Returns what a page would save of the first half second of a run, with a branch.
-fn kept_of(scenario: &Scenario) -> Vec<u8> {
+/// Returns a recorder with the first half second of a run, with a branch.
+fn recorder_of(scenario: &Scenario) -> Recorder {
     let members: Vec<NodeId> = (1..=scenario.settings.nodes).map(NodeId).collect();
     let mut world = World::new(scenario).unwrap();
     world.record_inputs();
@@ -386,6 +387,37 @@ fn kept_of(scenario: &Scenario) -> Vec<u8> {
     while recorder.work(1 << 16) {}
     recorder.receive(ToRecorder::Do(Request::LookAt(Some(Instant(400_000)))));
     recorder.receive(ToRecorder::Act(UserAction::Crash(NodeId(1))));
+    recorder
+}
+
+/// Returns the content of the link to the time around the start of that branch.
+fn episode_of(scenario: &Scenario) -> Vec<u8> {
+    use story::requests::{EpisodeRequest, Link, Passage};
+    use trace::protocol::{Answer, FromRecorder, Question, RunId};
+    let mut recorder = recorder_of(scenario);
+    let passage = Passage {
+        run: RunId(1),
+        from: Instant(300_000),
+        until: Instant(600_000),
+        sentences: Vec::new(),
+        has_disks: true,
+    };
+    let question = Question::Episode(cluster::codec::encode(&EpisodeRequest::Link(passage, None)));
+    recorder.receive(ToRecorder::Ask { number: 0, question });
+    let Some(FromRecorder::Answer {
+        answer: Answer::Bytes(bytes),
+        ..
+    }) = recorder.recording.take_out().pop()
+    else {
+        panic!("there is no link")
+    };
+    let link: Link = cluster::codec::decode(&bytes).unwrap();
+    recorder::episode_body_of(link.fragment.split_once('=').unwrap().1).unwrap()
+}
+
+/// Returns what a page would save of that recorder.
+fn kept_of(scenario: &Scenario) -> Vec<u8> {
+    let mut recorder = recorder_of(scenario);
     recorder.receive(ToRecorder::Do(Request::Export(ExportKind::File)));
     let file: Vec<u8> = recorder.files.take_parts().into_iter().flat_map(bytes_of).collect();
     recorder::body_of(&file).unwrap()

@@ -18,7 +18,7 @@ use crate::{files, out, page_files};
 /// The first bytes of the files that the page opens: recorded runs, and runs of the simulator.
 const BEGINNINGS: [&[u8]; 2] = [b"FTQR", &sim::file::MAGIC];
 /// The text before the run in a link.
-const IN_LINK: &str = "#run=";
+const IN_LINK: [&str; 3] = ["#run=", "#episode=", "#what-if="];
 /// The maximum number of lines after a link that are taken for a part of it at first.
 const WORDS_MAX: usize = 3;
 
@@ -110,7 +110,7 @@ pub(crate) fn serve(
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Offer {
     Run(SavedRun),
-    /// The part of a link from `#run=` on.
+    /// The part of a link from `#` on.
     Link(String),
     /// The files of another Raft, as a bundle.
     Logs(Vec<u8>),
@@ -176,14 +176,15 @@ fn check_run(bytes: &[u8]) -> Result<(), String> {
     }
 }
 
-/// Finds the first link with a run in a text, such as a saved shortcut or a mail. Returns the part from `#run=` on. Returns `None` if there is no link.
+/// Finds the first link with a run in a text, such as a saved shortcut or a mail. Returns the part from `#` on. Returns `None` if there is no link.
 ///
 /// A mail program may have wrapped the link, and words of the mail can follow it. Only the run itself shows where it ends.
 ///
 /// # Errors
 /// The link is incomplete or damaged.
 fn find_link(text: &str) -> Option<Result<String, String>> {
-    let (_, rest) = text.split_once(IN_LINK)?;
+    let (start, key) = IN_LINK.iter().filter_map(|key| Some((text.find(key)?, key))).min()?;
+    let rest = &text[start + key.len()..];
     // A mail that is saved with its headers can have `=3D` instead of `=`. No run starts with these letters.
     let rest = rest.strip_prefix("3D").unwrap_or(rest);
     let mut parts = Vec::new();
@@ -198,7 +199,7 @@ fn find_link(text: &str) -> Option<Result<String, String>> {
         }
     }
     let mut links = (0..=WORDS_MAX.min(parts.len())).map(|words| parts[..parts.len() - words].concat());
-    let link = links.find(|link| opens(link)).map(|link| format!("{IN_LINK}{link}"));
+    let link = links.find(|link| opens(link)).map(|link| format!("{key}{link}"));
     Some(link.ok_or_else(|| {
         "the link is incomplete or damaged: copy it again completely, or ask for the run as a file".to_owned()
     }))
@@ -209,7 +210,7 @@ fn is_of_link(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || "-_%".contains(letter)
 }
 
-/// Reports whether the page can open a link. `link` is the part after `#run=`.
+/// Reports whether the page can open a link. `link` is the part after the `=`.
 fn opens(link: &str) -> bool {
     let mut recorder = Recorder::new(vec![NodeId(1)], Clock::new(ClockSetting::starting_at(0.0)));
     recorder.open_link(link);
@@ -245,7 +246,7 @@ mod tests {
     #[test]
     fn a_link_is_found_in_every_kind_of_saved_text() {
         let link = link();
-        let run = &link[link.find(IN_LINK).unwrap()..];
+        let run = &link[link.find(IN_LINK[0]).unwrap()..];
         for text in [
             link.clone(),
             format!("[InternetShortcut]\r\nURL={link}\r\n"),

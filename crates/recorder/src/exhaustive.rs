@@ -6,7 +6,7 @@ mod futures;
 mod limits;
 mod without_rule;
 #[cfg(target_arch = "wasm32")]
-mod worker;
+pub(crate) mod worker;
 
 pub use futures::{STATES_MAX, possibility};
 pub use without_rule::broken_run;

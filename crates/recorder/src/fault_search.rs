@@ -11,7 +11,7 @@ mod start;
 mod story;
 mod trial;
 #[cfg(target_arch = "wasm32")]
-mod worker;
+pub(crate) mod worker;
 
 use cluster::codec;
 use lessons::TimedActions;

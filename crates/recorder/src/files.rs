@@ -3,6 +3,7 @@
 mod boots;
 mod exports;
 mod opening;
+mod passages;
 mod persisted_runs;
 mod raft_events;
 mod replayed_run;
@@ -11,6 +12,7 @@ mod saved_runs;
 pub use boots::{Boot, Boots};
 pub use exports::FilePart;
 pub(crate) use opening::{OpenedRuns, add_opened, runs_of_link};
+pub(crate) use passages::link_to_passage;
 pub use raft_events::RaftEvents;
 pub(crate) use raft_events::role_of;
 pub use replayed_run::{ReplayedRun, open_recording};

@@ -12,6 +12,8 @@
 //! | `Learning` | the open lesson, the gallery, the editor's work |
 //! | `Searches` | repetitions of a run with other rules, or with other luck |
 //!
+//! A replay needs only the first two. The page fetches the code of the rest, the *tools*, when a message needs it.
+//!
 //! [`why`] has no state. It reads a [`Recording`], and explains a value by the steps that led to it.
 //!
 //! [`AnyRun`] is a run of our own nodes, or one that the logs of another Raft show.
@@ -19,6 +21,8 @@
 mod any_run;
 pub mod claims;
 mod cluster_names;
+mod episode_link;
+mod episode_requests;
 mod event_stream;
 mod exhaustive;
 mod fault_search;
@@ -30,7 +34,6 @@ mod logs_questions;
 mod open_lesson;
 mod packed_log;
 mod paper;
-mod pictures;
 mod recorded_stage;
 mod recorder;
 mod recording;
@@ -42,15 +45,17 @@ mod server_run;
 mod shown_nodes;
 mod task;
 mod timeline_control;
+mod toolbox;
+mod tools;
 mod verdict;
 pub mod why;
 mod words;
 
 pub use any_run::{AnyRun, NodeSummary};
+pub use episode_link::{episode_body_of, episode_link_with};
 pub use exhaustive::{STATES_MAX, broken_run, possibility};
 pub use fault_search::Search;
 pub use files::{Boot, Boots, FilePart, OPENED_BYTES_MAX, RaftEvents, ReplayedRun, RunFiles, open_recording};
-pub use pictures::Picture;
 pub use recorder::Recorder;
 pub use recording::{FileCommand, KEPT_BYTES_MAX, Recording};
 pub use run_file::{FILE_BYTES_MAX, RUN_BYTES_MAX, RunFileError, body_of, with_head};
@@ -76,5 +81,7 @@ mod canvas;
 mod cluster_files;
 #[cfg(target_arch = "wasm32")]
 mod file_parts;
+#[cfg(target_arch = "wasm32")]
+mod lazy_code;
 #[cfg(target_arch = "wasm32")]
 mod worker;

@@ -7,11 +7,9 @@ use trace::UserAction;
 use trace::protocol::{Answer, ConfirmableAction, Question, Request, ToRecorder};
 
 use crate::files::RunFiles;
-use crate::learning::{Learning, read_lesson_file};
-use crate::logs_questions;
 use crate::recording::{KEPT_BYTES_MAX, LongWork, Recording};
-use crate::searches::{Searches, open_future, send_future_start};
-use crate::why;
+use crate::toolbox;
+use crate::tools::{NoTools, Tools, keeps_order, needs_tools};
 
 /// The recorder of one cluster: its runs, their files, lessons and searches.
 ///
@@ -27,8 +25,11 @@ pub struct Recorder {
     pub recording: Recording,
     /// The files and links that are being read or written.
     pub files: RunFiles,
-    learning: Learning,
-    searches: Searches,
+    tools: Box<dyn Tools>,
+    /// The messages that wait for the code of the tools. `None` once it is there.
+    before_tools: Option<Vec<ToRecorder>>,
+    /// Whether that code has failed to arrive. Only a person's next request tries again.
+    have_tools_failed: bool,
 }
 
 impl Recorder {
@@ -39,11 +40,45 @@ impl Recorder {
 
     /// Returns a recorder with another memory limit, in bytes: one for the live run, and the same once more for all other runs together.
     pub fn keeping(members: Vec<NodeId>, clock: Clock, bytes_max: usize) -> Recorder {
+        let mut recorder = Recorder::without_tools(members, clock, bytes_max);
+        recorder.take_tools(Some(toolbox::new()));
+        recorder
+    }
+
+    /// Returns a recorder that can only record and replay until [`Recorder::take_tools`].
+    pub(crate) fn without_tools(members: Vec<NodeId>, clock: Clock, bytes_max: usize) -> Recorder {
         Recorder {
             recording: Recording::new(members, clock, bytes_max),
             files: RunFiles::default(),
-            learning: Learning::default(),
-            searches: Searches::default(),
+            tools: Box::new(NoTools),
+            before_tools: Some(Vec::new()),
+            have_tools_failed: false,
+        }
+    }
+
+    /// Reports whether the host should fetch the tools. For an ablated run, they find the missing rule by themselves.
+    pub fn wants_tools(&self) -> bool {
+        let is_ablated = || !self.have_tools_failed && self.recording.run_shown().is_ablated();
+        self.before_tools
+            .as_ref()
+            .is_some_and(|waiting| !waiting.is_empty() || is_ablated())
+    }
+
+    /// Handles the messages that have waited for the tools. Without tools, it refuses those that need them.
+    pub(crate) fn take_tools(&mut self, tools: Option<Box<dyn Tools>>) {
+        const MISSING: &str = "Part of the page did not load. Check the connection and reload the page.";
+        let waiting = self.before_tools.take().unwrap_or_default();
+        self.have_tools_failed = tools.is_none();
+        match tools {
+            Some(tools) => self.tools = tools,
+            None => self.before_tools = Some(Vec::new()),
+        }
+        for message in waiting {
+            match message {
+                _ if !(self.have_tools_failed && needs_tools(&message)) => self.receive(message),
+                ToRecorder::Ask { number, .. } => self.recording.answer(number, Answer::Refused(MISSING.to_owned())),
+                _ => self.recording.notify(MISSING.to_owned()),
+            }
         }
     }
 
@@ -51,17 +86,14 @@ impl Recorder {
     pub fn work(&mut self, steps_max: usize) -> bool {
         let recording = &mut self.recording;
         let mut more = self.files.continue_opening(recording)
-            | self.files.continue_export(recording)
-            | self.learning.continue_lesson_work(recording)
             | recording.live_mut().work(steps_max)
-            | self.searches.continue_twin(recording)
-            | self.searches.search_missing_rule(recording)
+            | self.tools.work(recording, &mut self.files)
             | recording.read_for_paper()
             | recording.continue_story()
             | recording.replay_undone_run(steps_max);
         // Work that a person waits for comes first.
         if !self.is_busy() {
-            let lesson_start = self.learning.untouched_lesson_start(&self.recording);
+            let lesson_start = self.tools.untouched_lesson_start(&self.recording);
             more |= self.files.work_on_persisted_runs(&mut self.recording, lesson_start);
         }
         self.recording.finish_work();
@@ -74,8 +106,7 @@ impl Recorder {
         self.recording.has_waiting_question()
             || self.recording.paper.is_awaited()
             || self.recording.is_telling()
-            || self.learning.is_busy()
-            || self.searches.is_busy()
+            || self.tools.is_busy()
             || self.files.is_busy()
     }
 
@@ -90,20 +121,15 @@ impl Recorder {
         let Recorder {
             recording,
             files,
-            learning,
-            searches,
+            tools,
+            ..
         } = self;
         recording.start_frame(wall_ms);
-        learning.judge_challenge(recording);
-        learning.judge_live_task(recording, wall_ms);
-        learning.limit_story(recording);
-        let was_stale = recording.send_instant(wall_ms);
-        learning.send_lesson(recording);
-        searches.show_likelihood(recording);
+        let was_stale = tools.send_instant(recording, wall_ms);
         recording.send_panel(was_stale, |recording| LongWork {
-            opening: files.opening_progress().or(learning.progress()).or(searches.progress()),
+            opening: files.opening_progress().or(tools.progress()),
             exporting: files.export_progress(),
-            is_saved: files.is_saved_for_next_visit(recording, learning.untouched_lesson_start(recording)),
+            is_saved: files.is_saved_for_next_visit(recording, tools.untouched_lesson_start(recording)),
         });
         recording.send_paper(wall_ms, was_stale);
         recording.send_election();
@@ -117,11 +143,11 @@ impl Recorder {
     /// Checks the clients' answers in the live run, and saves branches and notes for the next visit if they have changed.
     pub fn judge(&mut self) {
         self.recording.judge();
-        let lesson_start = self.learning.untouched_lesson_start(&self.recording);
+        let lesson_start = self.tools.untouched_lesson_start(&self.recording);
         self.files.save_for_next_visit(&mut self.recording, lesson_start);
     }
 
-    /// Opens the run of a link. `link` is the text after `#run=`.
+    /// Opens the run of a link. `link` is the text after the `=` of its fragment.
     pub fn open_link(&mut self, link: &str) {
         self.files.open_link(&mut self.recording, link);
     }
@@ -139,12 +165,17 @@ impl Recorder {
     /// Handles the result of [`FileCommand::Commit`](crate::FileCommand::Commit). After an error, the old epoch is still in force.
     pub fn committed(&mut self, outcome: Result<(), String>) {
         if self.recording.committed(outcome) {
-            self.searches.abandon();
+            self.tools.abandon();
         }
     }
 
     /// Handles a message from the page. A message about the shown instant waits until that instant is complete.
     pub fn receive(&mut self, message: ToRecorder) {
+        if let Some(waiting) = &mut self.before_tools
+            && (needs_tools(&message) || (!waiting.is_empty() && keeps_order(&message)))
+        {
+            return waiting.push(message);
+        }
         if !self.recording.defer_if_behind(&message) && !self.recording.defer_if_incomplete(&message) {
             self.handle_message(message);
         }
@@ -166,14 +197,20 @@ impl Recorder {
 
     fn handle_message(&mut self, message: ToRecorder) {
         match message {
-            ToRecorder::Begin { .. } | ToRecorder::Attach { .. } => {}
-            ToRecorder::Timeline(gesture) => self.recording.gesture(gesture, self.learning.awaits_instant()),
+            _ if needs_tools(&message) => self.tools.handle(&mut self.recording, &mut self.files, message),
+            // The tools have taken the first three, and the host the others.
+            ToRecorder::Learn(_)
+            | ToRecorder::Teach(_)
+            | ToRecorder::OpenFile { .. }
+            | ToRecorder::Begin { .. }
+            | ToRecorder::Attach { .. } => {}
+            ToRecorder::Timeline(gesture) => self.recording.gesture(gesture, self.tools.awaits_instant()),
             ToRecorder::Posted { node, boot, segments } => self.recording.expect_segments(node, boot, segments),
             ToRecorder::Seen(seen) => self.recording.note_seen(seen),
             ToRecorder::Ended { node, boot, at } => self.recording.end_boot(node, boot, at),
             ToRecorder::Stopped { boots } => {
                 if self.recording.stopped(boots) {
-                    self.searches.abandon();
+                    self.tools.abandon();
                 }
             }
             ToRecorder::Wiped { node, at } => {
@@ -200,14 +237,7 @@ impl Recorder {
             ToRecorder::Do(request) => self.carry_out(request),
             ToRecorder::Act(act) => self
                 .recording
-                .watch_for_violation(&mut self.learning, |recording, filter| recording.act(&act, filter)),
-            ToRecorder::Learn(request) => self.learning.learn(&mut self.recording, request),
-            ToRecorder::Teach(request) => self.learning.teach(&mut self.recording, &mut self.files, request),
-            ToRecorder::OpenFile { name, bytes } => {
-                if !read_lesson_file(&mut self.recording, &name, &bytes) {
-                    self.files.open_file(&mut self.recording, name, bytes);
-                }
-            }
+                .watch_for_violation(&mut *self.tools, |recording, filter| recording.act(&act, filter)),
             ToRecorder::OpenLink(link) => self.files.open_another_link(&mut self.recording, &link),
             ToRecorder::Ask { number, question } => self.answer_question(number, question),
         }
@@ -222,19 +252,13 @@ impl Recorder {
             }
             // This question waits in `defer_if_incomplete`, so the instant is complete now.
             Question::Settled => self.recording.answer(number, Answer::Done),
-            Question::FutureStart(goal) => send_future_start(&mut self.recording, number, &goal),
-            Question::Logs(text) => logs_questions::send_report(&mut self.recording, number, &text),
-            Question::RunLogs(text, wanted) => logs_questions::show_run(&mut self.recording, number, &text, wanted),
-            Question::Why(text, as_json) => why::send_explanation(&mut self.recording, number, &text, as_json),
-            Question::Picture(request) => self.files.save_picture(&mut self.recording, number, &request),
-            Question::Decision(request) => self.searches.decide(&mut self.recording, number, &request),
-            Question::Trace => self.files.trace(&mut self.recording, number),
             Question::Timings => {
                 let timings = self.recording.timings();
                 self.recording.answer(number, Answer::Json(timings));
             }
             Question::Check { node, recorded } => self.recording.request_check(number, node, recorded),
-            Question::UnusedClusters { .. } => {
+            // The tools have taken all others.
+            _ => {
                 self.recording.answer(
                     number,
                     Answer::Refused("this recorder has no access to files".to_owned()),
@@ -257,16 +281,14 @@ impl Recorder {
                 self.recording.view.panel_is_stale = true;
             }
             Request::Compare(run) => self.recording.compare(run),
-            Request::WithAndWithout => self.searches.with_and_without(&mut self.recording),
             Request::MarkRules(at, rules) => self.recording.mark_rules(at, rules),
             Request::Extend => self
                 .recording
-                .watch_for_violation(&mut self.learning, |recording, _| recording.extend()),
-            Request::OpenFuture(recipe) => open_future(&mut self.recording, &recipe),
+                .watch_for_violation(&mut *self.tools, |recording, _| recording.extend()),
             Request::Ask(ConfirmableAction::GoLive) => self.recording.ask_go_live(),
             Request::Confirm(ConfirmableAction::GoLive) => self.recording.go_live(),
             Request::Ask(ConfirmableAction::Recover) => self.recording.ask_recover(),
-            Request::Confirm(ConfirmableAction::Recover) => self.recording.recover_shown(&mut self.learning),
+            Request::Confirm(ConfirmableAction::Recover) => self.recording.recover_shown(&mut *self.tools),
             Request::RecoverLive(running) => self.recording.recover_by_itself(&running),
             Request::Ask(ConfirmableAction::UndoGoingBack) => self.recording.ask_undo(),
             Request::Confirm(ConfirmableAction::UndoGoingBack) => self.recording.undo(),
@@ -279,11 +301,8 @@ impl Recorder {
             Request::OpenCluster(name) => self.recording.open_cluster(name),
             // The Worker handles this: only it has access to files.
             Request::DeleteUnused { .. } => {}
-            Request::CancelOpening if !self.files.is_opening() && self.learning.is_busy() => {
-                self.learning.cancel_lesson_work(&mut self.recording)
-            }
-            Request::CancelOpening if !self.files.is_opening() && self.searches.is_busy() => {
-                self.searches.cancel_twin(&mut self.recording)
+            Request::CancelOpening if !self.files.is_opening() && self.tools.is_busy() => {
+                self.tools.cancel(&mut self.recording)
             }
             Request::CancelOpening => self.files.cancel_opening(&mut self.recording),
             Request::CancelExport => self.files.cancel_export(&mut self.recording),
@@ -300,16 +319,49 @@ impl Recorder {
             Request::PlayChanges => self.recording.play_changes(self.recording.run_shown().end()),
             Request::Rename(name) => self.recording.name(self.recording.view.run, &name),
             Request::Note(text) => self.recording.note(&text),
-            Request::Export(product) => self.files.export(&mut self.recording, product),
             Request::Grab(to, message) => self.recording.grab(to, message),
-            Request::AlterMessage(action) => self.recording.alter_message(action, &mut self.learning),
+            Request::AlterMessage(action) => self.recording.alter_message(action, &mut *self.tools),
             Request::FireTimer(node) => {
                 self.recording
-                    .act_on_node(node, ToNode::FireTimer, UserAction::FireTimer(node), &mut self.learning)
+                    .act_on_node(node, ToNode::FireTimer, UserAction::FireTimer(node), &mut *self.tools)
             }
             Request::View(request) => self.recording.change_view(request),
-            Request::SaveState(node) => self.files.save_state(&mut self.recording, node),
-            Request::SaveActivity(node) => self.files.save_activity(&mut self.recording, node),
+            // The tools have taken these.
+            Request::WithAndWithout
+            | Request::OpenFuture(_)
+            | Request::Export(_)
+            | Request::SaveState(_)
+            | Request::SaveActivity(_) => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use cluster::clock::ClockSetting;
+    use trace::protocol::FromRecorder;
+
+    use super::*;
+
+    #[test]
+    fn questions_keep_their_order_while_the_tools_load_and_are_refused_if_that_fails() {
+        let mut recorder = Recorder::without_tools(
+            vec![NodeId(1)],
+            Clock::new(ClockSetting::starting_at(0.0)),
+            KEPT_BYTES_MAX,
+        );
+        for arrives in [false, true] {
+            assert!(!recorder.wants_tools());
+            for (number, question) in [(1, Question::Trace), (2, Question::Timings)] {
+                recorder.receive(ToRecorder::Ask { number, question });
+            }
+            assert!(recorder.wants_tools() && recorder.recording.take_out().is_empty());
+            recorder.take_tools(arrives.then(toolbox::new));
+            let answered = recorder.recording.take_out().into_iter().map(|said| match said {
+                FromRecorder::Answer { number, answer } => (number, matches!(answer, Answer::Json(_))),
+                other => panic!("{other:?}"),
+            });
+            assert_eq!(answered.collect::<Vec<_>>(), [(1, arrives), (2, true)]);
         }
     }
 }

@@ -28,8 +28,9 @@ mod view;
 pub(crate) use branches::ActionFilter;
 pub(crate) use empty_starts::empty_start;
 pub use rollback::FileCommand;
-pub(crate) use stories::StoryLimit;
-pub(crate) use view::LongWork;
+pub(crate) use sides::cuts_of_scenario;
+pub(crate) use stories::{StoryLimit, violation_of};
+pub(crate) use view::{LongWork, timing_of};
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -5,9 +5,11 @@
 //! world, too, which has its own checkers.
 
 mod authors;
+mod continuation;
 mod events;
 mod external_event;
 mod in_progress;
+mod linked;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,9 +24,11 @@ use trace::protocol::{LIVE, RunId, Verdict};
 use trace::tape::{InFlightFrame, NodeSegment, TAPE_BYTES_MAX, TapeSegment};
 use trace::{CallNumber, ClientEvent, Faults, InProgress, RunEvent, RunEventKind, SimulatedFault, UserAction};
 
+pub(crate) use self::continuation::Continuation;
 pub(crate) use self::events::events_since;
 use self::external_event::{ExternalEvent, lasting};
 pub(crate) use self::in_progress::MadeRequest;
+pub(crate) use self::linked::{Backstory, Linked};
 use crate::packed_log::PackedLog;
 use crate::scenario_cuts::ScenarioCuts;
 use crate::task::Yielder;
@@ -89,6 +93,8 @@ pub(crate) struct Run {
     pub(crate) preventing: Option<Vec<Rule>>,
     /// A summary of the events since a task on this run began.
     pub(crate) past: Option<lessons::Past>,
+    /// What the link to an episode has said of it, if it comes from one.
+    pub(crate) linked: Option<Linked>,
     /// While a lesson hides the end of the run: the last visible instant, and the whole timeline.
     hidden: Option<(Instant, EventIndex)>,
     faults: Faults,
@@ -163,6 +169,7 @@ impl Run {
             scenario_cuts: None,
             preventing: None,
             past: None,
+            linked: None,
             hidden: None,
             faults: Faults::from(1),
             bytes_max,
@@ -280,12 +287,6 @@ impl Run {
             .forget_before(Instant(at.0.saturating_sub(REMEMBERED_US)));
         run.checked_run.inherit_losses(&parent.checked_run, at);
         run.checked_run.inherit_verdict(&parent.checked_run, at);
-        let inherited = parent
-            .branch
-            .as_ref()
-            .map_or(Vec::new(), |branch| branch.lasting_faults_at(at));
-        let mut world = World::from_tape_after(tape, at, frames.clone(), seed, parent.links(), &inherited);
-        world.inherit_faults(parent.faults(), run.event_index.open_faults());
         let call_numbers = in_progress
             .as_ref()
             .map(|work| parent.numbers_of(&work.calls, at))
@@ -293,18 +294,17 @@ impl Run {
         for (client, call) in &call_numbers {
             run.event_index.continue_call(*client, *call);
         }
-        if let Some(work) = &in_progress {
-            let done = world.take_over(work, |client| call_numbers.get(&client).copied());
-            debug_assert!(done.is_ok(), "{CHECKED_ON_TAPE}");
-        }
+        let start = parent.continuation_with(at, frames, in_progress);
+        let mut world = start.world(tape, seed, |client| call_numbers.get(&client).copied());
+        world.inherit_faults(parent.faults(), run.event_index.open_faults());
         run.branch = Some(Branch {
-            frames,
-            in_progress,
+            frames: start.frames,
+            in_progress: start.in_progress,
             call_numbers,
             seed,
             start_hashes: tape.start_hashes(at),
             acts: Vec::new(),
-            inherited,
+            inherited: start.faults,
             world,
         });
         run
@@ -545,6 +545,7 @@ impl Run {
             .and_then(|judged| judged.violation.as_ref());
         let violated_at = violation.map_or(Instant(0), |violation| violation.at);
         let reached = self.checked_run.tape.reached().max(self.left()).max(violated_at);
+        let reached = self.linked.as_ref().map_or(reached, |linked| linked.until);
         let end = self.branch.as_ref().map_or(reached, |branch| branch.world.now());
         self.hidden.as_ref().map_or(end, |(last, _)| end.min(*last))
     }
@@ -576,58 +577,4 @@ const REMEMBERED_US: u64 = 120_000_000;
 pub(crate) const GOES_ON: Duration = Duration::from_millis(2_000);
 
 #[cfg(test)]
-mod tests {
-    use ftqueue::{Answer, Sequence, SessionId};
-    use raft_core::Duration;
-    use sim::ScenarioOptions;
-
-    use super::*;
-
-    /// If the disks are too slow for the nodes to agree at the end, only that is not checked. Everything else is.
-    #[test]
-    fn a_run_whose_nodes_cannot_agree_is_still_checked_to_its_end() {
-        let options = ScenarioOptions {
-            seconds: Some(2),
-            flush: Some(Duration::from_millis(10_000)),
-            ..ScenarioOptions::default()
-        };
-        let outcome = sim::run(&Scenario::drawn(0, options), |_| true);
-        assert!(outcome.convergence_unjudged.is_some());
-        let judged = verdict_of(outcome);
-        assert_eq!((judged.unjudged, judged.calls_unjudged), (None, None));
-        let cut = sim::run(&Scenario::drawn(0, options), |_| false);
-        assert!(verdict_of(cut).unjudged.is_some());
-    }
-
-    #[test]
-    fn unfinished_calls_and_faults_stay_when_the_past_is_dropped() {
-        let asked = |client| ExternalEvent::Invoked(client, client.into(), "push 1 1".parse().unwrap());
-        let sent = |client, sequence| {
-            let session = SessionId { index: 1, nonce: 2 };
-            ExternalEvent::OfCall(client, ClientEvent::Sent(session, Sequence(sequence)))
-        };
-        let done = |client| ExternalEvent::Returned(client, client.into(), Ok(Answer::Pushed));
-        let began = |fault| ExternalEvent::FaultBegan(fault, "cut".to_owned());
-        let gone = [
-            (asked(1), false),
-            (asked(2), true),
-            (began(1), false),
-            (sent(1, 1), false),
-            // It was sent again: the last session and number count.
-            (sent(2, 1), false),
-            (done(1), false),
-            (sent(2, 7), true),
-            (done(3), false),
-            (began(2), true),
-            (ExternalEvent::FaultEnded(1), false),
-            (ExternalEvent::Violated("a promise".to_owned()), true),
-            (asked(3), false),
-            (ExternalEvent::GaveUp(3, 3), false),
-        ];
-        let stays = (1..).zip(&gone).filter(|(_, (_, stays))| *stays);
-        let stays: Vec<Instant> = stays.map(|(at, _)| Instant(at)).collect();
-        let gone = (1..).map(Instant).zip(gone.map(|(what, _)| what));
-        let lasts: Vec<Instant> = lasting(gone.collect()).iter().map(|(at, _)| *at).collect();
-        assert_eq!(lasts, stays);
-    }
-}
+mod tests;

@@ -4,9 +4,12 @@ mod decision;
 mod found_futures;
 mod missing_rule;
 mod schedule;
+pub(crate) mod what_if;
 mod with_and_without;
 
 pub use decision::OtherLuck;
+#[cfg(target_arch = "wasm32")]
+pub(crate) use decision::worker::run_with_other_luck;
 pub(crate) use found_futures::{open_future, send_future_start};
 
 use trace::protocol::Progress;

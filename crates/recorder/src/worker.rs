@@ -102,6 +102,7 @@ struct Host {
     /// The file commands that wait, in order.
     commands: RefCell<VecDeque<FileCommand>>,
     runs_commands: Cell<bool>,
+    fetches_tools: Cell<bool>,
     working: Cell<bool>,
     /// The timer that starts the next work, while the cluster is idle.
     calm_timer: Cell<Option<i32>>,
@@ -222,7 +223,7 @@ impl Host {
     }
 
     fn create_recorder(self: &Rc<Self>, members: Vec<NodeId>, founders: u8, clock: Clock, link: Option<String>) {
-        let mut recorder = Recorder::new(members, clock);
+        let mut recorder = Recorder::without_tools(members, clock, crate::KEPT_BYTES_MAX);
         recorder.recording.set_founders(founders);
         recorder.recording.work_in_steps();
         if let Some(letters) = link {
@@ -258,7 +259,12 @@ impl Host {
 
     /// Passes a message of the page to the recorder.
     fn pass_on(self: &Rc<Self>, message: ToRecorder) {
-        self.with(|recorder| recorder.receive(message));
+        self.at_once(|recorder| recorder.receive(message));
+    }
+
+    /// Changes the recorder, and lets it work without the delay of an idle cluster.
+    fn at_once(self: &Rc<Self>, act: impl FnOnce(&mut Recorder)) {
+        self.with(act);
         self.heard_ms.set(self.wall_ms());
         if let Some(timer) = self.calm_timer.take() {
             scope().clear_timeout_with_handle(timer);
@@ -276,6 +282,7 @@ impl Host {
         });
         self.flush_output();
         self.make_png();
+        self.fetch_tools();
         if let Some(commands) = commands.filter(|commands| !commands.is_empty()) {
             self.run_commands(commands);
         }
@@ -418,13 +425,24 @@ impl Host {
         }
     }
 
+    /// Fetches the code of the tools if the recorder needs it.
+    fn fetch_tools(self: &Rc<Self>) {
+        if self.recorded(|recorder| recorder.wants_tools()) == Some(true) && !self.fetches_tools.replace(true) {
+            self.spawn(async |host| {
+                let tools = crate::lazy_code::tools().await;
+                host.fetches_tools.set(false);
+                host.at_once(|recorder| recorder.take_tools(tools));
+            });
+        }
+    }
+
     /// Saves the timeline as a PNG if a person requested that. It is drawn at once on a separate canvas, because the page's canvas is not painted
     /// while the page is hidden.
     fn make_png(self: &Rc<Self>) {
-        let Some((name, picture)) = self.recorded(|recorder| recorder.files.take_wanted_png()).flatten() else {
+        let Some(name) = self.recorded(|recorder| recorder.files.take_wanted_png()).flatten() else {
             return;
         };
-        self.spawn(async move |host| match host.png(picture).await {
+        self.spawn(async move |host| match host.png().await {
             Ok(blob) => host.send_file(format!("{name}.png"), &blob),
             Err(_) => host.send(FromRecorder::Notice(
                 "The browser could not create the PNG. The timeline may be too large for it; save it as an SVG instead.".to_owned(),
@@ -432,20 +450,15 @@ impl Host {
         });
     }
 
-    async fn png(&self, picture: Option<crate::Picture>) -> Result<Blob, JsValue> {
+    async fn png(&self) -> Result<Blob, JsValue> {
         let blob = {
             let recorder = self.recorder.borrow();
             let recorder = recorder.as_ref().ok_or(JsValue::NULL)?;
-            let (width, height, ratio) = picture
-                .as_ref()
-                .map_or_else(|| recorder.recording.picture_size(), crate::Picture::size);
+            let (width, height, ratio) = recorder.recording.picture_size();
             let canvas = OffscreenCanvas::new((width * ratio) as u32, (height * ratio) as u32)?;
             let sheet = Sheet::new(canvas).ok_or(JsValue::NULL)?;
             let mut surface = sheet.ready((width, height, ratio)).ok_or(JsValue::NULL)?;
-            match &picture {
-                Some(picture) => picture.paint(&recorder.recording, &mut surface),
-                None => recorder.recording.paint_picture(&mut surface),
-            }
+            recorder.recording.paint_picture(&mut surface);
             sheet.canvas().convert_to_blob()?
         };
         Ok(JsFuture::from(blob).await?.unchecked_into())

@@ -49,10 +49,12 @@ use ledger::Ledger;
 pub use narrator::{Happenings, Narrator};
 use news::News;
 pub use reader::{Place, Reader, Tempo};
+pub use scene::keeps_log;
 use scene::{Request, Scene, Telling};
 pub use suggestion::Suggestion;
 use suggestion::Tried;
 pub use wording::name as call_name;
+pub(crate) use wording::{NAMED_MAX, listed, named};
 
 /// The most sentences of an episode, apart from its surprises.
 pub const SENTENCES_MAX: usize = 6;
@@ -112,7 +114,7 @@ impl Episode {
     }
 
     /// Reports whether it only collects the result of a call whose own episode is in an earlier story.
-    pub(crate) fn is_stand_in(&self) -> bool {
+    pub fn is_stand_in(&self) -> bool {
         self.call.is_some() && self.heading.is_empty()
     }
 

@@ -21,7 +21,9 @@ pub mod members;
 pub mod message_words;
 pub mod quorum;
 pub mod recovery;
+pub mod requests;
 mod told_run;
+pub mod what_if;
 pub mod write_words;
 
 pub use diagnosis::Shortage;

@@ -9,7 +9,6 @@ mod future;
 mod given_logs;
 mod learn;
 mod paper;
-mod picture;
 mod request;
 mod runs;
 mod teach;
@@ -28,7 +27,6 @@ pub use self::future::*;
 pub use self::given_logs::*;
 pub use self::learn::*;
 pub use self::paper::{ElectionAccount, Lighting, LineUse, PaperRequest, PaperView};
-pub use self::picture::{PictureOf, PictureRequest};
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};
 pub use self::runs::*;
 pub use self::teach::*;
@@ -154,7 +152,7 @@ pub enum ToRecorder {
         /// The contents of the file.
         bytes: Vec<u8>,
     },
-    /// Opens a link: the text after `#run=`.
+    /// Opens a link: the text after `#run=`, `#episode=` or `#what-if=`.
     OpenLink(String),
     /// Passes on what a person does on the timeline.
     Timeline(Gesture),

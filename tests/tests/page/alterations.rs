@@ -10,7 +10,9 @@ use crate::time::{past, recorded_leader};
 
 /// Opens the dialog, and waits until it has the values of the shown instant.
 fn opens(page: &Page, node: u8) {
-    page.choose(node, "Alter…");
+    page.choose(node, "Inspect");
+    page.click("[aria-controls=future]");
+    page.click("[data-do=alter-run]");
     says(page, "#alter-dialog", "Cut the tail of a log");
 }
 
@@ -88,7 +90,9 @@ fn learn_leads_to_alterations_and_a_phone_keeps_the_ring_in_a_branch() {
             recorded_leader(page);
             page.click(".top .learn");
             page.type_into("#gallery input[type=search]", "removed leader early");
-            says(page, "#gallery", "but “Alter the run” does");
+            says(page, "#gallery", "but “Alter the run” under “What if…” does");
+            page.click("#gallery [data-do=what-if]");
+            page.click(".what-if-tools summary");
             page.click("[data-do=alter-run]");
             page.click("[data-alter=next-index] button");
             says(page, ".notice.altered", "costs messages");

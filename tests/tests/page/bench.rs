@@ -328,3 +328,68 @@ fn recording() {
     );
     println!("with the timeline drawn, too, {:.1} %", costs(&seen));
 }
+
+/// Measures the links of real Workers, and how long it takes until one plays for a new visitor.
+#[test]
+#[ignore = "a measurement: cargo xtask bench"]
+fn links_to_episodes() {
+    use crate::slow_motion::{nodes, set_pace, story_of};
+    use crate::what_if::{copied, link_to_last_episode};
+    let (site, mut links) = (Site::compressed("links"), Vec::new());
+    drive_site(&site, "?view=simple", |page| {
+        crate::simple_layout::first_screen(page);
+        set_pace(page, "off");
+        // The logs grow to about 40 entries.
+        for _ in 0..7 {
+            page.click("[data-do=push]");
+            story_of(page, "You pushed");
+            links.push(link_to_last_episode(page));
+            (0..3).for_each(|item| drop(page.submit(&format!("push 1 {item}"))));
+            let leader = format!("[data-node='{}']", nodes(page, "leader")[0]);
+            page.click(&leader);
+            story_of(page, "You crashed");
+            links.push(link_to_last_episode(page));
+            for button in [
+                ".cluster [data-do=what-if]",
+                "[data-do=offer]",
+                "[open] [data-do=pair-link]",
+            ] {
+                page.click(button);
+            }
+            links.push(copied(page));
+            page.click("[data-do=pair-close]");
+            page.click(&leader);
+            story_of(page, "You started");
+        }
+    });
+    let far = Pace {
+        bits_a_second: 9e6,
+        round_trip: Duration::from_millis(60),
+    };
+    for (key, link, shows) in [
+        (
+            "episode_plays_far_ms",
+            &links[1],
+            "html:not([data-link]) .sentence mark:not([hidden])",
+        ),
+        ("what_if_plays_far_ms", &links[2], "#side-by-side[open]"),
+    ] {
+        let mut times_ms = Vec::new();
+        for _ in 0..3 {
+            drive_site(&site.far_away(far), &format!("?view=simple{link}"), |page| {
+                let script = format!(
+                    "while (!document.querySelector('{shows}')) await new Promise(done => setTimeout(done, 10)); return performance.now()"
+                );
+                times_ms.extend(page.eval(&script).as_f64());
+            });
+        }
+        times_ms.sort_unstable_by(f64::total_cmp);
+        println!("{key}: {times_ms:.0?}");
+        figure(key, times_ms[1]);
+    }
+    let mut lengths: Vec<usize> = links.iter().map(|link| link.len() - 1).collect();
+    lengths.sort_unstable();
+    println!("characters of {} links: {lengths:?}", lengths.len());
+    figure("link_median", lengths[lengths.len() / 2] as f64);
+    figure("link_largest", lengths[lengths.len() - 1] as f64);
+}

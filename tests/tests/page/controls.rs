@@ -88,7 +88,6 @@ fn names_that_others_rely_on(page: &Page) {
         "Make leader",
         "Make learner",
         "Rules",
-        "Alter…",
         "Inspect",
         "Download state",
         "Download activity log"

@@ -171,6 +171,7 @@ fn a_phone_shows_whole_texts_and_its_small_ring_takes_taps() {
             page.text(".sheet").contains("Push an item").then_some(())
         });
         page.click("#files summary");
+        page.click("[data-do=share-more]");
         is_whole(page, "#files button");
         page.click("#files summary");
         page.click_text(".places button", "Logs");

@@ -1,4 +1,4 @@
-//! The dialog *Copy picture*.
+//! The dialog *Picture*.
 
 use tests::{Page, eventually};
 
@@ -12,17 +12,18 @@ pub(crate) fn a_picture_is_shown_before_it_is_copied(page: &Page) {
     page.eval("navigator.clipboard.write = async ([item]) => { window.copied = await item.getType('image/png'); }");
     page.click("#files summary");
     page.click("[data-do=picture]");
-    let width = || {
-        eventually(20.0, "the picture", || {
-            page.eval("return document.querySelector('.picture-frame canvas:not([hidden])')?.width")
-                .as_u64()
-        })
-    };
-    let of_election = width();
-    page.click_text("#picture-dialog option", "The logs");
-    let of_logs = eventually(20.0, "the logs", || Some(width()).filter(|width| *width != of_election));
+    let canvas = "document.querySelector('.picture-frame canvas:not([hidden])')";
+    let drawn = || page.eval(&format!("return {canvas}?.toDataURL().length")).as_u64();
+    let with_items = eventually(20.0, "the picture", drawn);
+    page.click(".picture-options input");
+    eventually(20.0, "the terms", || drawn().filter(|length| *length != with_items));
     page.click("[data-do=copy-png]");
     says(page, "#picture-dialog", "The picture is on the clipboard.");
-    assert_eq!(page.eval("return (await createImageBitmap(copied)).width"), of_logs);
+    assert_eq!(
+        page.eval(&format!(
+            "return (await createImageBitmap(copied)).width === {canvas}.width"
+        )),
+        true
+    );
     close_dialog(page);
 }

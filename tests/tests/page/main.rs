@@ -66,5 +66,6 @@ mod time;
 mod translated;
 mod typed_logs;
 mod typing;
+mod what_if;
 mod why;
 mod words;

@@ -148,6 +148,7 @@ fn lessons_go_to_the_page_and_logs_to_the_view() {
 
 fn pasted_logs_add_up_and_a_failed_or_cancelled_reading_loses_nothing(page: &Page) {
     page.click("#files summary");
+    page.click("[data-do=share-more]");
     page.click("#files [data-do=own-raft]");
     says(page, "#own-raft .begin", "Drop the logs of your Raft here");
     paste_file(page, "hashicorp/alpha.log");

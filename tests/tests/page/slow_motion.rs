@@ -30,7 +30,11 @@ pub(crate) fn story_of(page: &Page, heading: &str) -> String {
              return [...episode.querySelectorAll('li span')].map((it) => it.textContent);"
         ));
         let sentences: Vec<String> = serde_json::from_value(told).ok()?;
-        assert!(sentences.len() <= 6, "{sentences:?}");
+        let is_surprise = |it: &&String| it.contains("the votes may split") || it.contains("has other entries there");
+        assert!(
+            sentences.len() <= 6 + sentences.iter().filter(is_surprise).count(),
+            "{sentences:?}"
+        );
         (!sentences.is_empty()).then(|| sentences.join(" "))
     })
 }

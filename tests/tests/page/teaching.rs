@@ -22,6 +22,7 @@ fn a_written_lesson_survives_a_reload_and_its_link_is_answered_elsewhere() {
         recorder_is_there(page);
         look(page, now_us(page));
         page.click("#files summary");
+        page.click("[data-do=share-more]");
         page.click("#files [data-do=add-step]");
         wait_for(page, ".editor", "Step at");
         page.click("[data-do=step-save]");

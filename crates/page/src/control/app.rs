@@ -59,7 +59,7 @@ use crate::state::settings::Settings;
 use crate::state::stage::player::Motion;
 use frames::Frames;
 pub(crate) use operations::{Caller, Entered};
-pub(crate) use recording::{copy_link, link, run_in};
+pub(crate) use recording::{LinkKind, copy_link, link, run_in};
 use rollback::RollbackState;
 use stage::narration::Narration;
 use storage::StorageWatch;
@@ -96,7 +96,6 @@ pub(crate) struct App {
     /// The message of the cause that a person visits, with its words.
     pub(crate) lit_message: RefCell<Option<(Flight, String)>>,
     /// Gets each file of the recorder first: see [`App::take_files`].
-    file_taker: OnceCell<recording::FileTaker>,
     /// The story of the live run.
     pub(crate) narration: Narration,
     other_stories: stage::shown_story::OtherStories,
@@ -142,6 +141,8 @@ pub(crate) struct Signals {
     pub(crate) selected: RwSignal<Selection>,
     /// The tab that the panel on the right shows.
     pub(crate) side_tab: RwSignal<SideTab>,
+    /// Whether the link that is being opened has a what-if.
+    pub(crate) awaits_what_if: RwSignal<bool>,
     /// Notices that were not dismissed yet.
     pub(crate) notices: RwSignal<Vec<Notice>>,
     /// The link that a person has to copy, because the page may not use the clipboard; or an empty text.
@@ -212,12 +213,12 @@ impl App {
                 errors_removed: RwSignal::new(0),
                 selected: RwSignal::new(Selection::Leader),
                 side_tab: RwSignal::new(SideTab::Console),
+                awaits_what_if: RwSignal::new(false),
                 notices: RwSignal::new(Vec::new()),
                 link_to_copy: RwSignal::new(String::new()),
             },
             timeline: RefCell::default(),
             lit_message: RefCell::default(),
-            file_taker: OnceCell::new(),
             narration: Narration::default(),
             other_stories: stage::shown_story::OtherStories::default(),
             motion: Motion::default(),

@@ -1,14 +1,14 @@
 //! Finds and opens the run that shows what breaks without a rule. At most one such search runs.
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 
 use leptos::prelude::*;
 use raft_core::Rule;
 use trace::protocol::{BrokenRun, Effort, ExhaustiveJob, ExhaustiveReport, Request, ToRecorder, ViewRequest, Way};
-use web_sys::Worker;
 
+use super::announcer;
 use super::app::app;
-use super::{announcer, exhaustive};
+use super::search_pool::Pool;
 use crate::state::exhaustive::name_of_run;
 
 /// What the dialog of the rules shows of these searches.
@@ -24,9 +24,7 @@ pub(crate) struct BrokenRuns {
 
 thread_local! {
     static RUNS: BrokenRuns = BrokenRuns::default();
-    static WORKER: RefCell<Option<Worker>> = const { RefCell::new(None) };
-    /// The number of ended searches. A terminated Worker's last report can still arrive.
-    static ENDED: Cell<u32> = const { Cell::new(0) };
+static POOL: Cell<Pool> = Cell::default();
 }
 
 pub(crate) fn broken_runs() -> BrokenRuns {
@@ -45,12 +43,9 @@ pub(crate) fn show(rule: Rule, then: fn()) {
         return open(run, then);
     }
     runs.running.set(Some((rule, None)));
-    let number = ENDED.get();
-    WORKER.set(exhaustive::start(&ExhaustiveJob::Without(rule), &[], move |report| {
-        if ENDED.get() != number {
-            return;
-        }
-        match report {
+    POOL.set(Pool::claim(cancel));
+    POOL.get()
+        .search_all_states(&ExhaustiveJob::Without(rule), &[], move |report| match report {
             ExhaustiveReport::Working(effort) => runs.running.set(Some((rule, Some(effort)))),
             ExhaustiveReport::Broken(run) => {
                 cancel();
@@ -62,14 +57,12 @@ pub(crate) fn show(rule: Rule, then: fn()) {
                 runs.failure.set(Some((rule, why)));
             }
             ExhaustiveReport::Decided(_) => {}
-        }
-    }));
+        });
 }
 
 /// Ends the running search, if there is one.
 pub(crate) fn cancel() {
-    WORKER.take().iter().for_each(Worker::terminate);
-    ENDED.set(ENDED.get() + 1);
+    POOL.get().release();
     broken_runs().running.set(None);
     broken_runs().failure.set(None);
 }

@@ -1,28 +1,21 @@
 //! Runs a search for a future on extra Workers, and ends them with it.
 
-use std::cell::RefCell;
 use std::sync::Arc;
 
 use cluster::codec;
-use js_sys::{Array, Uint8Array};
+use js_sys::Uint8Array;
 use leptos::prelude::*;
 use trace::protocol::{ExhaustiveJob, FutureJob, FutureOutcome, FutureQuestion, FutureReport, FutureStart, Question};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{Event, Worker, WorkerOptions, WorkerType};
 
 use super::app::app;
-use super::exhaustive::{self, NO_WORKER};
+use super::search_pool::{NO_WORKER, Pool};
 use super::{announcer, browser};
-use crate::state::fault_search::{self, AllStates, Inquiry};
+use crate::state::fault_search::{AllStates, Inquiry};
 
 /// The most searches that are listed. Each holds a copy of the cluster.
 const INQUIRIES_MAX: usize = 20;
-
-thread_local! {
-    /// The Workers of the running search.
-    static WORKERS: RefCell<Vec<Worker>> = const { RefCell::new(Vec::new()) };
-}
 
 /// The searches of this visit. At most one of them runs.
 #[derive(Clone, Copy, Default)]
@@ -36,6 +29,7 @@ pub(crate) struct Searches {
     /// Why the last question was refused.
     pub(crate) refusal: RwSignal<String>,
     next_number: RwSignal<u32>,
+    pool: RwSignal<Pool>,
 }
 
 impl Searches {
@@ -81,6 +75,7 @@ impl Searches {
     /// Returns the number of a new search, which replaces the running one.
     fn begin(self) -> u32 {
         self.cancel();
+        self.pool.set(Pool::claim(move || self.cancel()));
         let number = self.next_number.get_untracked();
         self.next_number.set(number + 1);
         self.running.set(Some(number));
@@ -96,13 +91,12 @@ impl Searches {
         start: Arc<FutureStart>,
         all_states: AllStates,
     ) {
-        let workers = fault_search::workers(browser::window().navigator().hardware_concurrency() as u32);
-        let state = Uint8Array::from(start.state.as_slice());
+        let (workers, pool) = (Pool::size(), self.pool.get_untracked());
         let inquiry = Inquiry {
             number,
             question: question.clone(),
             name,
-            start,
+            start: Arc::clone(&start),
             working: workers,
             tried: 0,
             took_ms: 0,
@@ -115,16 +109,6 @@ impl Searches {
         });
         self.shown.set(number);
         let began_ms = browser::wall_ms();
-        // An error has no data, so it counts as a missing report.
-        let listener = Closure::<dyn Fn(Event)>::new(move |event: Event| {
-            event.prevent_default();
-            self.receive(
-                number,
-                began_ms,
-                codec::decode(&bytes_of(&browser::get(&event, "data"))).ok(),
-            );
-        });
-        let listener = listener.into_js_value();
         for worker in 0..workers {
             let job = FutureJob {
                 question: question.clone(),
@@ -132,9 +116,10 @@ impl Searches {
                 worker,
                 workers,
             };
-            if start_worker(&state, &job, &listener).is_err() {
-                return self.receive(number, began_ms, None);
-            }
+            let position = pool.start("search", move |report| {
+                self.receive(number, began_ms, report.and_then(|bytes| codec::decode(&bytes).ok()))
+            });
+            pool.post(position, &start.state, &codec::encode(&job));
         }
     }
 
@@ -147,12 +132,13 @@ impl Searches {
         self.update(number, began_ms, |latest, took_ms| {
             if latest.begins_all_states(&report) {
                 let job = ExhaustiveJob::Future(latest.question.clone());
-                let searcher = exhaustive::start(&job, &latest.start.state, move |report| {
-                    self.update(number, began_ms, |latest, took_ms| {
-                        latest.add_of_all_states(report, took_ms)
+                self.pool
+                    .get_untracked()
+                    .search_all_states(&job, &latest.start.state, move |report| {
+                        self.update(number, began_ms, |latest, took_ms| {
+                            latest.add_of_all_states(report, took_ms)
+                        });
                     });
-                });
-                WORKERS.with_borrow_mut(|workers| workers.extend(searcher));
             }
             latest.add(report, took_ms);
         });
@@ -176,21 +162,9 @@ impl Searches {
     }
 
     fn end_workers(self) {
-        WORKERS.take().iter().for_each(Worker::terminate);
+        self.pool.get_untracked().release();
         self.running.set(None);
     }
-}
-
-fn start_worker(state: &Uint8Array, job: &FutureJob, listener: &JsValue) -> Result<(), JsValue> {
-    let options = WorkerOptions::new();
-    options.set_type(WorkerType::Module);
-    options.set_name("search");
-    let searcher = Worker::new_with_options("recorder-search.js", &options)?;
-    WORKERS.with_borrow_mut(|workers| workers.push(searcher.clone()));
-    searcher.set_onmessage(Some(listener.unchecked_ref()));
-    searcher.set_onerror(Some(listener.unchecked_ref()));
-    let job = Uint8Array::from(codec::encode(job).as_slice());
-    searcher.post_message(&Array::of3(&worker::BUILD.into(), state, &job))
 }
 
 fn bytes_of(value: &JsValue) -> Vec<u8> {

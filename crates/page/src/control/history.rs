@@ -9,7 +9,7 @@ use story::cluster::RunInstant;
 use trace::protocol::{LIVE, Request, RunId};
 use wasm_bindgen::JsValue;
 
-use super::app::app;
+use super::app::{LinkKind, app, link};
 use super::browser::{self, Alarm};
 use super::learn::learning::{self, Topic, learning};
 
@@ -29,6 +29,8 @@ thread_local! {
     static TOPIC: RefCell<Topic> = const { RefCell::new(Topic::Runs) };
     /// Whether one of the browser's buttons has left a lesson that the recorder has not closed yet.
     static IS_CLOSING: Cell<bool> = const { Cell::new(false) };
+/// Whether the address has just got a new link. A replay can store a step before `hashchange` arrives.
+static IS_NEW_LINK: Cell<bool> = const { Cell::new(false) };
     static SETTLES: RefCell<Alarm> = RefCell::default();
 }
 
@@ -139,7 +141,7 @@ pub(crate) fn follow() {
         }
     });
     browser::on(&browser::window(), "hashchange", || {
-        if !is_known() {
+        if IS_NEW_LINK.take() || !is_known() {
             app().open_link();
             app().open_lesson_link();
         }
@@ -152,6 +154,8 @@ fn show_current_step() {
     let (app, topic) = (app(), Topic::in_address());
     // The handler of `hashchange` opens such a link.
     let is_new_link = !is_known() && browser::window().location().hash().is_ok_and(|hash| !hash.is_empty());
+    IS_NEW_LINK.set(is_new_link);
+    app.end_replay();
     let is_open = topic == Topic::of_open_lesson();
     let closes_lesson = topic == Topic::Runs && !is_new_link && (!is_open || learning().is_opening.get_untracked());
     IS_CLOSING.set(false);
@@ -160,6 +164,8 @@ fn show_current_step() {
         Topic::Gallery => return app.open_gallery(),
         Topic::Named(name) if !is_open => return app.open_named_lesson(name),
         Topic::Linked(_) if !is_open && !is_new_link => return app.open_lesson_link(),
+        // The own cluster is not shown between two episodes.
+        _ if is_new_link && link().is_some_and(|(kind, _)| kind != LinkKind::Instant) => return,
         _ => {}
     }
     let state = browser::window().history().and_then(|history| history.state());

@@ -9,6 +9,7 @@ pub mod entry;
 pub mod excerpt;
 pub mod exhaustive;
 pub mod fault_search;
+pub mod figure;
 pub mod glossary;
 pub mod keys;
 pub mod lasso;

@@ -54,8 +54,6 @@ pub struct Panel {
     pub tip: Option<Tip>,
     /// The keys in the glossary for the place of the pointer on the timeline.
     pub words: String,
-    /// How many links to runs were made, and the number of characters of the last one.
-    pub links: (u32, usize),
 }
 
 /// What a screen reader says about the timeline.

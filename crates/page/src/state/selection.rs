@@ -38,6 +38,6 @@ pub enum SideTab {
     Inspector,
     /// The rules of the Raft paper, and where the run used them.
     Paper,
-    /// The search for a future.
-    Future,
+    /// What else could have happened.
+    WhatIf,
 }

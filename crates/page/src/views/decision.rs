@@ -1,4 +1,4 @@
-//! *When was it decided?*, in the tab *Future*: the choice of an outcome, and what its futures show. The timeline has the curve.
+//! *When was it decided?*, behind *What if…*: the choice of an outcome, and what its futures show. The timeline has the curve.
 
 use leptos::prelude::*;
 use trace::protocol::{DecisionReport, OfferedOutcome, Request};
@@ -9,7 +9,6 @@ use super::widgets::{self, Flag, Text, act, clock, item, list};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::control::decision::Decisions;
-use crate::control::layout::Layout;
 use crate::state::selection::SideTab;
 
 /// How far a person can look back, in seconds.
@@ -33,10 +32,10 @@ pub(crate) fn WhenDecided() -> impl IntoView {
 
 /// Keeps the list of outcomes up to date while the tab is open.
 fn follow_outcomes(decisions: Decisions) {
-    let (tab, layout) = (app().signals.side_tab, app().signals.layout);
+    let tab = app().signals.side_tab;
     let is_due = RwSignal::new(true);
     Effect::new(move || {
-        if tab.get() == SideTab::Future && layout.get() == Layout::Workbench && is_due.get() {
+        if tab.get() == SideTab::WhatIf && is_due.get() {
             is_due.set(false);
             decisions.refresh(move || {
                 browser::after(REFRESH_MS, move || is_due.set(true));

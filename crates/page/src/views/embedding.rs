@@ -101,7 +101,7 @@ pub(crate) fn EmbedDialog() -> impl IntoView {
             <label class="row"><span>"What to show"</span>
                 <select prop:value=move || chosen().0 on:change=pick>{options.collect_view()}</select>
             </label>
-            <p>"The frame shows the open lesson, or else a live cluster. To embed the shown instant, use Share ▸ Copy link first."</p>
+            <p>"The frame shows the open lesson, or else a live cluster. To embed the shown instant, use Share ▸ More ▸ Link to this instant first."</p>
             <textarea class="mono" rows="4" readonly aria-label="Code of the frame"
                 prop:value=text(move |_| if is_open() { code() } else { String::new() })></textarea>
             <p><button on:click=copy>"Copy the code"</button>" "<span role="status">{outcome}</span></p>

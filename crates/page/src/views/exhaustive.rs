@@ -1,4 +1,4 @@
-//! The results of the search of all states: in the dialog of the rules, beside the run that it opens, and in the tab *Future*.
+//! The results of the search of all states: in the dialog of the rules, beside the run that it opens, and in the search for a future.
 
 use leptos::prelude::*;
 use raft_core::Rule;

@@ -1,12 +1,12 @@
-//! The tab *Future*: a question, the result of its search, and the earlier questions.
+//! The search for a future, behind *What if…*: a question, the result of its search, and the earlier questions.
 
 use leptos::prelude::*;
 use raft_core::Instant;
 use trace::protocol::{FUTURES_MAX, FoundFuture, FutureFault, FutureOutcome, FutureQuestion, Request};
 use web_sys::{Event, KeyboardEvent};
 
+use super::exhaustive::possibility;
 use super::panel_tabs::{self, PanelTab};
-use super::question_views;
 use super::widgets::{self, Text, act, clock, item, list, pressed};
 use crate::control::app::app;
 use crate::control::browser;
@@ -21,7 +21,7 @@ const KINDS: [(FutureFault, &str, &str); 4] = [
     (FutureFault::Delay, "delay", "Links from one node become slow"),
 ];
 
-/// The whole tab.
+/// The whole section.
 #[component]
 pub(crate) fn AskTheFuture() -> impl IntoView {
     let searches = Searches::default();
@@ -236,7 +236,7 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
             <p class="future-note">{progress(searches, number, Inquiry::effort)}</p>
             <progress aria-label="Futures tried" max=FUTURES_MAX.to_string() value=progress(searches, number, |it| it.tried.to_string()) hidden=inquiry.outcome.is_some()></progress>
             <p class="future-note" hidden={inquiry.outcome.is_some() || is_impossible}>{progress(searches, number, all_states_effort)}</p>
-            {inquiry.possibility().cloned().map(|it| question_views::slot(move |views| (views.possibility)(&it)))}
+            {inquiry.possibility().map(possibility)}
             {found.map(|found| story(found, goal_of(&inquiry)))}
             <p class=class>{inquiry.explanation().to_owned()}</p>
             <div class="future-acts">{open}{again}</div>

@@ -10,7 +10,7 @@ use leptos::prelude::WithUntracked;
 use wasm_bindgen_futures::JsFuture;
 
 use super::{page, question_mounts, translated_document};
-use crate::control::app::app;
+use crate::control::app::{app, link};
 use crate::control::{browser, language, site_files};
 use crate::state::notices::Notice;
 
@@ -38,7 +38,8 @@ pub(crate) fn fetch_in_time() {
     };
     look();
     app().on_frame(look);
-    browser::after(PATIENCE_MS, fetch);
+    // The reader of a link waits for that, and not for an election.
+    browser::after(if link().is_some() { 0 } else { PATIENCE_MS }, fetch);
 }
 
 fn fetch() {

@@ -8,7 +8,7 @@ use trace::UserAction;
 use trace::protocol::ActionKind;
 
 use super::widgets::{self, act, flag, text};
-use super::{delete_dialogs, members, menu, question_views, rules};
+use super::{delete_dialogs, members, menu, rules};
 use crate::control::app::{App, app};
 use crate::control::layout::Layout;
 use crate::control::learn::learning::learning;
@@ -129,12 +129,6 @@ const WIPE: NodeAct = NodeAct {
     is_possible: |app, _| app.shows_past() || !app.live.borrow().are_processes(),
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Wipe),
 };
-const ALTER: NodeAct = NodeAct {
-    label: |_, _| "Alter…",
-    does: |id| question_views::call(move |views| (views.open_alterations)(id)),
-    is_possible: |app, _| app.may_ask_recorder().is_ok(),
-    is_allowed: |_, _| false,
-};
 const DOWNLOAD_STATE: NodeAct = NodeAct {
     label: |_, _| "Download state",
     does: |id| app().download_state(id),
@@ -170,7 +164,7 @@ const RULES: NodeAct = NodeAct {
 const GROUPS: &[&[NodeAct]] = &[
     &[CRASH, PAUSE, ISOLATE, MAKE_DEAF, FIRE_TIMER, WIPE],
     &[ADD_NODE, REMOVE, MAKE_LEADER, MAKE_LEARNER],
-    &[RULES, ALTER, INSPECT, DOWNLOAD_STATE, DOWNLOAD_ACTIVITY],
+    &[RULES, INSPECT, DOWNLOAD_STATE, DOWNLOAD_ACTIVITY],
 ];
 
 impl NodeAct {

@@ -32,7 +32,7 @@ use super::stage::{self, CutButton, Episodes, LayoutButton, LogTable, StageFoot,
 use super::timeline::Timeline;
 use super::toolbar::Toolbar;
 use super::{canvas, focus, keys, ring_messages};
-use crate::control::app::app;
+use crate::control::app::{app, link};
 use crate::control::language::translated;
 use crate::control::{browser, history, script_api};
 
@@ -96,5 +96,6 @@ pub(crate) fn mount() {
     embedding::start();
     gallery::start();
     script_api::install();
+    link().into_iter().for_each(|(kind, _)| app().await_link(kind));
     app().touch();
 }

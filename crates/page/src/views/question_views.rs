@@ -1,4 +1,4 @@
-//! The way to the views that answer questions: *Why?*, *Set up logs*, *When was it decided?*, *Copy picture*, *Alter*, and the searches of
+//! The way to the views that answer questions: *Why?*, *Set up logs*, *What if…*, *Copy link*, *Picture*, and the searches of
 //! all states. The first screen needs none of them, so they arrive after it: see [`super::lazy_views`].
 //!
 //! Other views reach them only through [`call`] and [`slot`]. A direct call would put their code into the first screen's module.
@@ -6,8 +6,7 @@
 use std::cell::RefCell;
 
 use leptos::prelude::*;
-use raft_core::{NodeId, Rule};
-use trace::protocol::Possibility;
+use raft_core::Rule;
 
 /// What other views need of them.
 #[derive(Clone, Copy)]
@@ -16,12 +15,10 @@ pub(super) struct QuestionViews {
     pub(super) ask_why: fn(String),
     pub(super) open_logs: fn(),
     pub(super) open_picture: fn(),
-    pub(super) open_alterations: fn(NodeId),
+    pub(super) copy_link: fn(),
     /// The button that opens a run without a rule. It gets the id of the rule's title, and what to do when the run is shown.
     pub(super) what_breaks: fn(Rule, String, fn()) -> AnyView,
     pub(super) cancel_what_breaks: fn(),
-    /// What the search of all states has decided about a goal.
-    pub(super) possibility: fn(&Possibility) -> AnyView,
     /// The notices about the shown run: how it was found, or what is altered.
     pub(super) notices: fn() -> AnyView,
 }

@@ -12,13 +12,18 @@ pub(crate) fn RingNotes() -> impl IntoView {
     if let Some(advice) = browser::find(".cluster h2 > span").filter(|_| browser::is_touch()) {
         advice.set_text_content(Some("tap a node to crash it"));
     }
-    // Until the run of the address is open, the ring shows this tab's own cluster.
+    // Until the run of the address is open, `style.css` hides this tab's own cluster.
     let awaits_link = Memo::new(|before: Option<&bool>| {
         before.copied().unwrap_or_else(|| link().is_some()) && {
             let app = app();
             app.signals.version.track();
             let panel = app.panel.borrow();
             app.may_ask_recorder().is_ok() && (panel.runs.is_empty() || panel.opening.is_some())
+        }
+    });
+    Effect::new(move || {
+        if let Some(root) = browser::document().document_element().filter(|_| !awaits_link.get()) {
+            let _ = root.remove_attribute("data-link");
         }
     });
     view! {

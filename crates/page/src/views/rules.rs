@@ -3,16 +3,16 @@
 use leptos::prelude::*;
 use raft_core::{Feature, Features, Rule, Rules};
 use trace::UserAction;
-use trace::protocol::{LIVE, Request};
+use trace::protocol::Request;
 use trace::rules::feature_title;
 
 use super::panel_tabs::{self, PanelTab};
+use super::what_if_button::WhatIfButton;
 use super::widgets::{self, act, flag, panel_flag, panel_text, text};
 use super::{dialog, extensions, guarantees, question_views};
 use crate::control::app::{App, app};
 use crate::control::language::translated;
 use crate::control::{browser, site_files};
-use crate::state::panel::Panel;
 use crate::state::rules::{self, Described, FAMOUS};
 
 const DIALOG: &str = "rules-dialog";
@@ -91,38 +91,6 @@ pub(crate) fn AblatedPill() -> impl IntoView {
     }
 }
 
-/// Reports whether the shown run is compared with its twin. The only other comparison is with the run that it branched from.
-fn shows_twin(panel: &Panel) -> bool {
-    let parent = panel
-        .shown()
-        .and_then(|run| run.branched_from)
-        .map_or(LIVE, |(parent, _)| parent);
-    panel
-        .comparison
-        .as_ref()
-        .is_some_and(|comparison| comparison.run != parent)
-}
-
-/// The button that repeats an ablated run with all rules. A second click closes the comparison.
-#[component]
-pub(crate) fn WithAndWithout() -> impl IntoView {
-    let compare = act(|| {
-        dialog::close(DIALOG);
-        panel_tabs::show(PanelTab::Time);
-        let closes = shows_twin(&app().panel.borrow());
-        app().request(if closes {
-            Request::Compare(None)
-        } else {
-            Request::WithAndWithout
-        });
-    });
-    view! {
-        <button data-do="with-and-without" hidden=panel_flag(|panel| panel.ablation.label.is_none())
-            aria-pressed=panel_text(|panel| widgets::pressed(shows_twin(panel)))
-            title="Run the same schedule with all rules, and show both runs on the timeline" on:click=compare>"With and without"</button>
-    }
-}
-
 /// The notice that names the first step that breaks a rule, and the rule that would have prevented a violation.
 #[component]
 pub(crate) fn MissingRule() -> impl IntoView {
@@ -133,11 +101,11 @@ pub(crate) fn MissingRule() -> impl IntoView {
         let [finding, wrong_step] = sentences;
         let notice = move || {
             // Without a violation, both runs would keep all guarantees.
-            let compare = (!finding.is_empty()).then(WithAndWithout);
+            let is_harmless = finding.is_empty();
             view! {
                 <div class="notice missing-rule">
                     <span><span>{panel_text(guarantees::what_happened)}</span>" "<span>{finding}</span>" "<span>{wrong_step}</span></span>
-                    {compare}
+                    <WhatIfButton hidden=flag(move |_| is_harmless) />
                     <button data-do="wrong-step" hidden=at.is_none() on:click=widgets::request(move || Request::LookAt(at))>"Show this step"</button>
                 </div>
             }
@@ -198,7 +166,7 @@ pub(crate) fn RulesDialog() -> impl IntoView {
             <h2 id="rules-title" tabindex="-1" autofocus>"Rules of Raft"</h2>
             <p>"Untick a rule, cause some faults, and see what breaks. A run in which a rule was ever off is labelled “ablated”."</p>
             <p class="rules-label" hidden=panel_flag(|panel| panel.ablation.label.is_none())>
-                <span>{panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())}</span><WithAndWithout />
+                <span>{panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())}</span>
             </p>
             <input type="search" aria-label="Search the rules and extensions" placeholder="pre-vote, flush, §5.4" prop:value=|| form().search.get()
                 on:input=widgets::on(|event: web_sys::Event| form().search.set(event_target_value(&event))) />

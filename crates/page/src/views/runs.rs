@@ -9,7 +9,6 @@ use wasm_bindgen::prelude::Closure;
 use web_sys::ResizeObserver;
 
 use super::dialog;
-use super::rules::WithAndWithout;
 use super::widgets::{self, RequestButton, act, flag, item, panel_flag, panel_list, panel_text, pressed, request};
 use crate::control::app::{App, app};
 use crate::control::browser;
@@ -50,7 +49,6 @@ fn Row() -> impl IntoView {
         </div>
         <Clusters />
         <Branch />
-        <WithAndWithout />
         <span class="kept" role="note"
             title="How much of this run is stored, and how much memory this takes. When the memory is full, the oldest part is dropped. Branches, notes and opened runs are also saved in this browser, up to 16 MB, so a reload keeps them.">
             {panel_text(|panel| panel.retained.to_string())}

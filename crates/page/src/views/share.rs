@@ -6,41 +6,59 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{DragEvent, Element, Event, FileList, HtmlInputElement};
 
+use super::question_views::{self, QuestionViews};
 use super::widgets::{self, RequestButton, act};
-use super::{embedding, menu, question_views};
+use super::{embedding, menu};
 use crate::control::app::{app, run_in};
 use crate::control::browser;
 use crate::control::learn::learning;
 
-/// The exports: the kind, the name by which tests find the button, and the label.
-const PRODUCTS: [(ExportKind, &str, &str); 9] = [
-    (ExportKind::Link, "make link", "Copy link"),
-    (ExportKind::File, "make file", "Save run"),
+/// The exports behind *More*: the kind, the name by which tests find the button, and the label.
+const PRODUCTS: [(ExportKind, &str, &str); 8] = [
+    (ExportKind::Link, "make link", "Link to this instant"),
     (ExportKind::JsonLines, "make jsonl", "JSON Lines"),
     (ExportKind::Shiviz, "make shiviz", "ShiViz"),
     (ExportKind::Chrome, "make chrome", "Chrome trace"),
     (ExportKind::History, "make history", "Client history"),
-    (ExportKind::Svg, "make svg", "SVG"),
-    (ExportKind::Png, "make png", "PNG"),
+    (ExportKind::Svg, "make svg", "Timeline as SVG"),
+    (ExportKind::Png, "make png", "Timeline as PNG"),
     (ExportKind::Test, "make test", "Rust test"),
 ];
 
 /// The list of exports.
 #[component]
 pub(crate) fn Share() -> impl IntoView {
+    let chosen = widgets::on(|event: web_sys::MouseEvent| {
+        let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+        if target.is_some_and(|target| target.matches("button").unwrap_or_default()) {
+            ["#files", "#files details"].into_iter().for_each(menu::close_list);
+        }
+    });
     view! {
-        <details class="files" id="files"><summary>"Share"</summary><div class="files-menu" on:click=act(|| menu::close_list("#files"))>
-            <button data-do="picture" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_picture)()))>"Copy picture…"</button>
-            {PRODUCTS.iter().map(|(product, name, label)| view! {
-                <RequestButton name=(*name).to_owned() label=*label does=Request::Export(*product) />
-            }).collect_view()}
-            <button data-do="embed" on:click=act(embedding::open)>"Embed…"</button>
-            <button on:click=act(choose_file)>"Open a run…"</button>
-            // `www/viewer-start.js` listens for this click.
-            <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
-            <button data-do="add-step" title="Write a lesson about this run" on:click=act(|| app().add_step())>"Add a step"</button>
+        <details class="files" id="files"><summary>"Share"</summary><div class="files-menu" on:click=chosen>
+            <button data-do="copy-link" aria-haspopup="dialog" on:click=act(|| open_dialog(|views| views.copy_link))>"Copy link"</button>
+            <button data-do="picture" aria-haspopup="dialog" on:click=act(|| open_dialog(|views| views.open_picture))>"Picture"</button>
+            <RequestButton name="make file".to_owned() label="Save run" does=Request::Export(ExportKind::File) />
+            <details><summary data-do="share-more">"More"</summary><div>
+                <button on:click=act(choose_file)>"Open a run…"</button>
+                <button data-do="embed" on:click=act(embedding::open)>"Embed…"</button>
+                {PRODUCTS.iter().map(|(product, name, label)| view! {
+                    <RequestButton name=(*name).to_owned() label=*label does=Request::Export(*product) />
+                }).collect_view()}
+                // `www/viewer-start.js` listens for this click.
+                <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
+                <button data-do="add-step" title="Write a lesson about this run" on:click=act(|| app().add_step())>"Add a step"</button>
+            </div></details>
         </div></details>
     }
+}
+
+/// Opens a dialog. At its end, the focus returns to *Share*, because the list is closed by then.
+fn open_dialog(opener: fn(QuestionViews) -> fn()) {
+    if let Some(share) = browser::find("#files > summary") {
+        let _ = share.focus();
+    }
+    question_views::call(move |views| opener(views)());
 }
 
 /// Lets a person choose files with runs or lessons.

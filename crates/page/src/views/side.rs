@@ -6,7 +6,6 @@ use web_sys::KeyboardEvent;
 use super::asking;
 use super::confirmations::Offers;
 use super::console::Console;
-use super::future::AskTheFuture;
 use super::inspector::Inspector;
 use super::next_step::NextStep;
 use super::notices::Notices;
@@ -27,7 +26,7 @@ const TABS: &[(SideTab, &str, &str, &str)] = &[
         "[aria-controls=inspector]",
     ),
     (SideTab::Paper, "Paper", "paper", "[aria-controls=paper]"),
-    (SideTab::Future, "Future", "future", "[aria-controls=future]"),
+    (SideTab::WhatIf, "What if…", "future", "[aria-controls=future]"),
 ];
 
 /// Shows a tab and moves the focus to its button.
@@ -44,8 +43,8 @@ pub(crate) fn Side() -> impl IntoView {
     let chosen = app().signals.side_tab;
     let layout = app().signals.layout;
     let shown = move || match layout.get() {
-        Layout::Simple => SideTab::Console,
-        Layout::Workbench => chosen.get(),
+        Layout::Simple if chosen.get() != SideTab::WhatIf => SideTab::Console,
+        _ => chosen.get(),
     };
     let is_hidden = move |tab: SideTab| -> Flag { flag(move |_| shown() != tab) };
     let tabs = TABS.iter().enumerate().map(|(position, (tab, name, panel, _))| {
@@ -84,6 +83,6 @@ pub(crate) fn Side() -> impl IntoView {
             <Inspector />
         </section>
         <section id="paper" class="paper" role="tabpanel" aria-label="Paper" hidden=is_hidden(SideTab::Paper)><Paper /></section>
-        <section id="future" class="future" role="tabpanel" aria-label="Future" hidden=is_hidden(SideTab::Future)><AskTheFuture /></section>
+        <section id="future" class="future" tabindex="-1" role="tabpanel" aria-label="What if…" hidden=is_hidden(SideTab::WhatIf)></section>
     }
 }

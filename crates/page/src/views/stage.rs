@@ -22,12 +22,14 @@ pub(super) use self::headline::Headline;
 pub(super) use self::log_table::LogTable;
 use self::player::Player;
 use self::sentence::StageSentence;
+pub(super) use self::sentence::lit_sentence;
 pub(super) use self::story::StoryPanel;
 pub(super) use self::wall::{CutButton, Walls};
 pub(super) use self::you::You;
 use super::next_step::NextStep;
 use super::panel_tabs::{self, PanelTab};
-use super::widgets::{act, text};
+use super::what_if_button::WhatIfButton;
+use super::widgets::{act, flag, text};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::control::layout::Layout;
@@ -35,10 +37,14 @@ use crate::control::learn::learning::learning;
 use crate::control::learn::teaching::editor;
 use crate::state::stage::needs::needs;
 
-/// What stands below the ring: the sentence, the controls of time, and the next thing to try.
+/// The button *What if…*, and what stands below the ring: the sentence, the controls of time, and the next thing to try.
 #[component]
 pub(super) fn StageFoot() -> impl IntoView {
-    view! { <div class="stage-foot"><StageSentence /><Player /><NextStep is_on_stage=true /></div> }
+    let is_early = flag(|app| {
+        let has_episode = app.shows_past() || (app.has_person_acted() && app.slowed().is_none());
+        !(app.is_simple() && has_episode) || app.may_ask_recorder().is_err()
+    });
+    view! { <WhatIfButton hidden=is_early /><div class="stage-foot"><StageSentence /><Player /><NextStep is_on_stage=true /></div> }
 }
 
 /// The button that shows the other layout.

@@ -4,6 +4,7 @@ mod asking;
 mod citations;
 mod claims;
 mod colours;
+mod sharing;
 mod situations;
 mod story;
 mod tab;

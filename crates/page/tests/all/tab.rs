@@ -9,7 +9,7 @@ use recorder::Recorder;
 use sim::World;
 use story::cluster::Cluster;
 use trace::UserAction;
-use trace::protocol::{Cue, FromRecorder, LearnReport, LessonView, ToRecorder};
+use trace::protocol::{Answer, Cue, FromRecorder, LearnReport, LessonView, Question, ToRecorder};
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape};
 
 pub(crate) const LIVE_NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
@@ -18,18 +18,24 @@ const TENTH_US: u64 = 100_000;
 /// Runs the live nodes for so many tenths of a second. Node 1 wins the first election, and each action names its tenth.
 /// Returns what the nodes post to the recorder in each tenth.
 pub(crate) fn live_run(tenths: u64, actions: &[(u64, UserAction)]) -> Vec<Vec<NodeSegment>> {
-    let mut tape = Tape::new(&LIVE_NODES, TAPE_BYTES_MAX);
+    seeded_run(3, 1, tenths, actions)
+}
+
+/// Does the same for so many nodes, and with this seed.
+pub(crate) fn seeded_run(nodes: u8, seed: u64, tenths: u64, actions: &[(u64, UserAction)]) -> Vec<Vec<NodeSegment>> {
+    let ids: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
+    let mut tape = Tape::new(&ids, TAPE_BYTES_MAX);
     let setup = Setup {
-        nodes: 3,
+        nodes,
         ..Setup::default()
     };
     for NodeSegment { node, boot, segment } in setup.first_disks() {
         tape.add_segment(node, boot, segment).unwrap();
     }
-    let mut world = World::from_tape(&tape, Instant(0), Vec::new(), 1, None);
+    let mut world = World::from_tape(&tape, Instant(0), Vec::new(), seed, None);
     world.act(&UserAction::SetFeatures(Features::default())).unwrap();
     world.take_segments();
-    for id in LIVE_NODES {
+    for id in ids {
         world.act(&UserAction::Start(id)).unwrap();
     }
     world.act(&UserAction::FireTimer(NodeId(1))).unwrap();
@@ -54,32 +60,38 @@ pub(crate) struct Tab {
     pub(crate) story: Option<Vec<u8>>,
     /// The last cue of a lesson.
     pub(crate) cue: Option<Cue>,
+    /// All notices so far.
+    pub(crate) notices: Vec<String>,
+    answer: Option<Answer>,
 }
 
 impl Tab {
     /// Returns a tab whose nodes have reported nothing yet.
     pub(crate) fn new() -> Tab {
-        Tab::at(Instant(0))
+        Tab::at(Instant(0), LIVE_NODES.to_vec())
     }
 
-    fn at(virtual_now: Instant) -> Tab {
+    fn at(virtual_now: Instant, nodes: Vec<NodeId>) -> Tab {
         let clock = Clock::new(ClockSetting {
             virtual_now,
             ..ClockSetting::starting_at(0.0)
         });
         Tab {
-            recorder: Recorder::new(LIVE_NODES.to_vec(), clock),
+            recorder: Recorder::new(nodes, clock),
             panel: Panel::default(),
             lesson: LessonView::default(),
             shown: None,
             story: None,
             cue: None,
+            notices: Vec::new(),
+            answer: None,
         }
     }
 
     /// Returns a tab that was opened at the tenth `from` of a [`live_run`], and has checked the rest.
     pub(crate) fn watching(run: &[Vec<NodeSegment>], from: usize) -> Tab {
-        let mut tab = Tab::at(Instant(run.len() as u64 * TENTH_US));
+        let count = run[0].iter().map(|it| it.node.0).max().unwrap();
+        let mut tab = Tab::at(Instant(run.len() as u64 * TENTH_US), (1..=count).map(NodeId).collect());
         for NodeSegment { node, boot, segment } in run[from..].concat() {
             tab.recorder.recording.add_segment(node, boot, segment);
         }
@@ -114,6 +126,8 @@ impl Tab {
                 }
                 Some(FromRecorder::Learn(LearnReport::Cue(cue))) => self.cue = Some(cue),
                 Some(FromRecorder::Story(story)) => self.story = Some(story),
+                Some(FromRecorder::Notice(text)) => self.notices.push(text),
+                Some(FromRecorder::Answer { answer, .. }) => self.answer = Some(answer),
                 _ => {}
             }
         }
@@ -127,6 +141,16 @@ impl Tab {
     /// Returns the recorder's answer to a question of *Why?*.
     pub(crate) fn why(&self, question: &str) -> Result<trace::protocol::Explanation, String> {
         recorder::why::explain(&self.recorder.recording, question, None)
+    }
+
+    /// Returns the encoded answer to a request about episodes.
+    pub(crate) fn ask(&mut self, request: &story::requests::EpisodeRequest) -> Vec<u8> {
+        let question = Question::Episode(cluster::codec::encode(request));
+        self.send(ToRecorder::Ask { number: 0, question });
+        match self.answer.take() {
+            Some(Answer::Bytes(bytes)) => bytes,
+            other => panic!("{other:?} for {request:?}"),
+        }
     }
 
     /// Returns the texts of the verdict's badges. That of a violation begins with a cross.

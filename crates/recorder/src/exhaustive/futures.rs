@@ -1,4 +1,4 @@
-//! Decides whether a goal of the tab *Future* can follow an instant, within bounds.
+//! Decides whether a goal of the search for a future can follow an instant, within bounds.
 
 use explore::{Bounds, Goal, Reach, Start, reach};
 use raft_core::{LogIndex, NodeId};

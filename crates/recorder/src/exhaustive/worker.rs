@@ -17,10 +17,7 @@ const REPORT_EVERY_MS: f64 = 100.0;
 const REDUCTION_MS_MAX: f64 = 20_000.0;
 
 /// Carries out an [`ExhaustiveJob`] for a page of this build.
-#[wasm_bindgen]
-#[allow(unreachable_pub, reason = "JavaScript calls it")]
-pub fn search_all_states(build: &str, state: &[u8], job: &[u8]) {
-    console_error_panic_hook::set_once();
+pub(crate) fn search_all_states(build: &str, state: &[u8], job: &[u8]) {
     let (began_ms, mut reported_ms) = (Date::now(), 0.0);
     let mut report = |effort| {
         if (Date::now() - reported_ms).abs() >= REPORT_EVERY_MS {
@@ -49,10 +46,7 @@ pub fn search_all_states(build: &str, state: &[u8], job: &[u8]) {
 ///
 /// # Errors
 /// No such run is known.
-#[wasm_bindgen]
-#[allow(unreachable_pub, reason = "JavaScript calls it")]
-pub fn raft_events_without(rule: &str) -> Result<Vec<u8>, String> {
-    console_error_panic_hook::set_once();
+pub(crate) fn raft_events_without(rule: &str) -> Result<Vec<u8>, String> {
     let began_ms = Date::now();
     let rule = Rule::ALL.iter().find(|known| known.name() == rule).ok_or(rule)?;
     let goes_on = |effort| matches!(effort, Effort::Visited(_)) || Date::now() - began_ms < REDUCTION_MS_MAX;

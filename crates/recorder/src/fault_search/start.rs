@@ -2,24 +2,23 @@
 
 use ftqueue::{Answer, Operation};
 use lessons::{Condition, Input, Past};
-use netem::LinkSettings;
 use raft_core::{Duration, Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use sim::World;
 use sim::check::KnownCommit;
 use trace::protocol::RunId;
-use trace::tape::{InFlightFrame, TAPE_BYTES_MAX, Tape, TapeSegment};
-use trace::{CallNumber, InProgress, RunEvent, RunEventKind, SimulatedFault};
+use trace::tape::{TAPE_BYTES_MAX, Tape, TapeSegment};
+use trace::{CallNumber, RunEvent, RunEventKind};
+
+use crate::run::Continuation;
 
 /// The place at which a future leaves a run.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Fork {
     pub(crate) run: RunId,
-    pub(crate) at: Instant,
     /// The hash of all nodes there.
     pub(crate) hash: u64,
-    pub(crate) frames: Vec<InFlightFrame>,
-    pub(crate) in_progress: InProgress,
+    pub(crate) from: Continuation,
 }
 
 /// An instant of a run, as it travels to the searching Workers.
@@ -29,8 +28,6 @@ pub(crate) struct Start {
     pub(crate) members: Vec<NodeId>,
     /// The state or the disk of each member, with the number of its boot.
     pub(crate) segments: Vec<(NodeId, u32, TapeSegment)>,
-    pub(crate) links: Option<LinkSettings>,
-    pub(crate) lasting_faults: Vec<SimulatedFault>,
     /// The latest writes that were answered before, if the goal is to lose one.
     pub(crate) answered: Vec<(Operation, Answer)>,
     /// The last commit, which the nodes may have forgotten.
@@ -76,7 +73,7 @@ pub(super) struct Ground {
 
 impl Ground {
     pub(super) fn new(mut start: Start, goal: Goal, lasts: Duration) -> Result<Ground, String> {
-        let at = start.fork.at;
+        let at = start.fork.from.at;
         let mut tape = Tape::new(&start.members, TAPE_BYTES_MAX);
         for (node, boot, segment) in start.segments.drain(..) {
             tape.add_segment(node, boot, segment).map_err(|why| why.to_string())?;
@@ -109,16 +106,7 @@ impl Ground {
 
     /// Returns the same world that a branch with this seed gets.
     pub(super) fn world(&self, seed: u64) -> World<'static> {
-        let Start {
-            fork,
-            links,
-            lasting_faults,
-            ..
-        } = &self.start;
-        let mut world = World::from_tape_after(&self.tape, fork.at, fork.frames.clone(), seed, *links, lasting_faults);
         // The world reports the calls as new ones, so the goal can be about them.
-        let done = world.take_over(&fork.in_progress, |_| None);
-        debug_assert!(done.is_ok(), "a world without a checker finds no violation");
-        world
+        self.start.fork.from.world(&self.tape, seed, |_| None)
     }
 }

@@ -35,9 +35,9 @@ pub(super) fn picture(trial: &Trial) -> Vec<Stroke> {
     let start = &trial.ground.start;
     let mut event_index = EventIndex::new(start.members.clone());
     trial.events.iter().for_each(|event| event_index.add_event(event));
-    let first = trial.done.first().map_or(start.fork.at, |planned| planned.at);
+    let first = trial.done.first().map_or(start.fork.from.at, |planned| planned.at);
     let margin = Duration(trial.now().since(first).0 / 12 + 1);
-    let from = Instant(first.0.saturating_sub(margin.0)).max(start.fork.at);
+    let from = Instant(first.0.saturating_sub(margin.0)).max(start.fork.from.at);
     timeline::thumbnail(&event_index, from, trial.now() + margin)
 }
 

@@ -89,8 +89,8 @@ impl<'a> Trial<'a> {
             holding: Holding::default(),
             is_met: false,
             has_news: false,
-            looked_at: ground.start.fork.at,
-            next_check: ground.start.fork.at,
+            looked_at: ground.start.fork.from.at,
+            next_check: ground.start.fork.from.at,
         };
         trial.finish_instant();
         trial.collect_segments();

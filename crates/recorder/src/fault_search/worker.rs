@@ -12,10 +12,7 @@ use super::Search;
 const REPORT_EVERY_MS: f64 = 100.0;
 
 /// Carries out a [`trace::protocol::FutureJob`] for a page of this build, and posts reports to it.
-#[wasm_bindgen]
-#[allow(unreachable_pub, reason = "JavaScript calls it")]
-pub fn search_futures(build: &str, state: &[u8], job: &[u8]) {
-    console_error_panic_hook::set_once();
+pub(crate) fn search_futures(build: &str, state: &[u8], job: &[u8]) {
     let Some(job) = codec::decode(job).ok().filter(|_| build == crate::BUILD) else {
         let why = "The site has changed since this page was opened. Reload the page.";
         return post(0, Some(FutureOutcome::Failed(why.to_owned())));

@@ -4,23 +4,21 @@
 //! when it was requested. Large files go to the browser part by part: an hour's gigabyte of JSON is never in memory as a whole.
 //! Exports are created one after the other, in the order of the requests.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Write};
 use std::rc::Rc;
 
-use cluster::codec;
 use raft_core::{Instant, NodeId};
 use timeline::Svg;
 use trace::export::Format;
-use trace::protocol::{Answer, ExportKind, FromRecorder, PictureRequest, RunId};
+use trace::protocol::{Answer, ExportKind, FromRecorder, RunId};
 use trace::{RunEvent, RunEventKind};
 
 use super::RunFiles;
 use super::saved_runs::{file_name, saved_run, test_of};
 use crate::event_stream::EventStream;
 use crate::format;
-use crate::pictures::Picture;
 use crate::recording::Recording;
 use crate::run::Run;
 use crate::run_file::{self, LINK_LETTERS_MAX, RunFileError};
@@ -61,7 +59,7 @@ pub(super) struct Exports {
     pub(super) queue: VecDeque<Export>,
     parts: Vec<FilePart>,
     /// The file name for a PNG, without its extension. Only the host can draw one.
-    wants_png: Option<(String, Option<Picture>)>,
+    wants_png: Option<String>,
 }
 
 /// An export that is being created or waits for that.
@@ -82,12 +80,10 @@ enum Target {
         /// For a run file: the run, the shown instant, the first saved instant, and the number of earlier tries.
         saves: Option<(RunId, Instant, Instant, usize)>,
     },
-    Link,
+    /// A link to an instant, with its first instant once that is known.
+    Link(Rc<Cell<Instant>>),
     /// The answer to a script's question. Its facts are sent part by part.
-    Answer {
-        number: u32,
-        head: String,
-    },
+    Answer { number: u32, head: String },
 }
 
 /// A buffer that an export writes to, and that the recorder empties.
@@ -120,8 +116,8 @@ impl RunFiles {
         std::mem::take(&mut self.exports.parts)
     }
 
-    /// Returns the file name for a PNG, without its extension, if a person requested one. Without a picture, it shows the timeline.
-    pub fn take_wanted_png(&mut self) -> Option<(String, Option<Picture>)> {
+    /// Returns the file name for a PNG, without its extension, if a person requested one.
+    pub fn take_wanted_png(&mut self) -> Option<String> {
         self.exports.wants_png.take()
     }
 
@@ -171,32 +167,11 @@ impl RunFiles {
             }
             ExportKind::Png => {
                 // Only the Worker has a canvas.
-                self.exports.wants_png = Some((name, None));
+                self.exports.wants_png = Some(name);
                 return;
             }
         };
         self.start_export(recording, export);
-    }
-
-    /// Answers an encoded [`PictureRequest`], and saves its picture.
-    pub(crate) fn save_picture(&mut self, recording: &mut Recording, number: u32, request: &[u8]) {
-        let request = codec::decode::<PictureRequest>(request).map_err(|why| why.to_string());
-        let (is_svg, picture) = match request.and_then(|it| Ok((it.is_svg, Picture::of(recording, &it.of)?))) {
-            Ok(prepared) => prepared,
-            Err(why) => return recording.answer(number, Answer::Refused(why)),
-        };
-        let run = recording.run_shown();
-        let name = run.labelled(&format!("{}-{}", picture.name, file_name(&run.name)));
-        if is_svg {
-            let (width, height, _) = picture.size();
-            let mut svg = Svg::new(width, height);
-            picture.paint(recording, &mut svg);
-            self.save_file(format!("{name}.svg"), "image/svg+xml", svg.finish().into_bytes());
-        } else {
-            // The page shows a file with this ending before it saves it.
-            self.exports.wants_png = Some((format!("{name}.picture"), Some(picture)));
-        }
-        recording.answer(number, Answer::Done);
     }
 
     /// Answers a script's question for the trace: all events of the shown run that nodes reported, as JSON.
@@ -302,7 +277,7 @@ impl RunFiles {
     fn send_part(&mut self, recording: &mut Recording, export: &Export) {
         match &export.to {
             Target::File { .. } => self.exports.parts.push(FilePart::Bytes(export.written.take())),
-            Target::Link => {}
+            Target::Link(_) => {}
             Target::Answer { number, .. } => {
                 let facts = [b"[", &export.written.take()[..], b"]"].concat();
                 recording.answer(*number, Answer::Part(facts));
@@ -323,7 +298,13 @@ impl RunFiles {
                 }
                 self.save_file(name, mime, written);
             }
-            (Ok(()), Target::Link) => {
+            (Ok(()), Target::Link(begins)) => {
+                if begins.get() > Instant(0) {
+                    recording.notify(format!(
+                        "The link has the run from {} on.",
+                        trace::seconds(begins.get())
+                    ));
+                }
                 let link = String::from_utf8_lossy(&written).into_owned();
                 recording.out.push(FromRecorder::Link(link));
             }
@@ -341,7 +322,7 @@ impl RunFiles {
                     None => recording.notify(format!("The export failed: {why}.")),
                 }
             }
-            (Err(_), Target::Link) => recording.notify(
+            (Err(_), Target::Link(_)) => recording.notify(
                 "The logs at this instant are too long for a link. Save the run as a file and send that.".to_owned(),
             ),
             (Err(_), Target::Answer { number, .. }) => {
@@ -357,7 +338,7 @@ impl RunFiles {
         };
         match export.to {
             Target::File { .. } => self.exports.parts.push(FilePart::Nothing),
-            Target::Link => {}
+            Target::Link(_) => {}
             Target::Answer { number, .. } => {
                 let why = format!("{} was cancelled on the page", export.task.title());
                 recording.answer(number, Answer::Refused(why));
@@ -410,15 +391,20 @@ fn link_export(recording: &Recording, run: &Run, at: Instant) -> Export {
     let until = Instant(last.0.saturating_add(500_000));
     let tries = LINK_US
         .iter()
-        .filter_map(|us| saved_run(recording, run, at, Instant(root_at.0.saturating_sub(*us)), until));
+        .map(|us| Instant(root_at.0.saturating_sub(*us)))
+        .filter_map(|from| Some((from, saved_run(recording, run, at, from, until)?)));
     let mut tries: VecDeque<_> = tries.collect();
     // A scenario cannot be shortened.
-    if tries.front().is_some_and(run_file::SavedRun::is_scenario) {
+    if let Some((from, _)) = tries.front_mut().filter(|(_, saved)| saved.is_scenario()) {
+        *from = Instant(0);
         tries.truncate(1);
     }
+    let begins = Rc::new(Cell::new(Instant(0)));
+    let to = Target::Link(Rc::clone(&begins));
     let count = tries.len() as f64;
     let work = move |mut out: Written, yielder: Rc<Yielder>| async move {
-        for (position, kept) in tries.into_iter().enumerate() {
+        for (position, (from, kept)) in tries.into_iter().enumerate() {
+            begins.set(from);
             yielder.continue_from(position as f64 / count);
             let Ok(bytes) = run_file::write_in_steps(kept, &yielder, 1.0 / count).await else {
                 continue;
@@ -430,7 +416,7 @@ fn link_export(recording: &Recording, run: &Run, at: Instant) -> Export {
         }
         Err(RunFileError::TooLarge.into())
     };
-    Export::new("the link", Target::Link, work)
+    Export::new("the link", to, work)
 }
 
 /// Returns a later first instant for a file: it leaves out half of what came before the shown instant.
@@ -458,7 +444,7 @@ impl Export {
 const TOO_LARGE_FOR_A_FILE: &str =
     "The run cannot be saved: the logs of its nodes at this instant are too large for a file.";
 
-const LOST_ITS_ROOT: &str = "This branch cannot be saved or shared: the instant where it starts was dropped to stay within the memory limit. \
+pub(super) const LOST_ITS_ROOT: &str = "This branch cannot be saved or shared: the instant where it starts was dropped to stay within the memory limit. \
      You can still export its events.";
 
 fn file(name: String, mime: &'static str, begins: Instant) -> Target {

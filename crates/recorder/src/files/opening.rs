@@ -10,11 +10,11 @@ use trace::protocol::RunId;
 
 use super::RunFiles;
 use super::saved_runs::{differs_notice, rebuild_branches, rebuild_first_run};
-use crate::BUILD;
 use crate::recording::{RUNS_MAX, Recording, cut};
 use crate::run::{LIVE_NAME, Run};
 use crate::run_file::{self, FILE_BYTES_MAX, Head, LINK_BYTES_MAX, Opened, RunFileError};
 use crate::task::{self, Task, Yielder};
+use crate::{BUILD, episode_link};
 
 /// A file or link that is being opened.
 pub(super) struct Opening {
@@ -50,9 +50,14 @@ impl OpenedRuns {
 }
 
 impl RunFiles {
-    /// Opens the run of a link. `link` is the text after `#run=`.
+    /// Opens the run of a link. `link` is the text after the `=` of its fragment.
     pub(crate) fn open_link(&mut self, recording: &mut Recording, link: &str) {
-        let letters = (link.len() <= LINK_BYTES_MAX).then(|| link.to_owned());
+        let bytes_max = if episode_link::is_one(link) {
+            4 * episode_link::LETTERS_MAX
+        } else {
+            LINK_BYTES_MAX
+        };
+        let letters = (link.len() <= bytes_max).then(|| link.to_owned());
         let room = recording.room();
         let from = Source {
             name: "The link".to_owned(),
@@ -193,11 +198,18 @@ pub(crate) fn add_opened(recording: &mut Recording, name: &str, opened: OpenedRu
             recording.notify(differs_notice(name, &build, BUILD));
         }
     }
+    // The hash of an episode is that of its end, and it plays from its beginning.
+    if let Some(from) = recording.run_shown().linked.as_ref().map(|linked| linked.from) {
+        recording.view.at = Some(from);
+    }
     Ok(())
 }
 
 /// Rebuilds the runs in the letters of a link.
 pub(crate) async fn runs_of_link(letters: &str, room: usize, yielder: &Yielder) -> Result<OpenedRuns, RunFileError> {
+    if episode_link::is_one(letters) {
+        return runs_of_episode(letters, room, yielder).await;
+    }
     let mut why = RunFileError::Damaged;
     for bytes in run_file::from_letters(letters) {
         match run_file::read_in_steps(&bytes, yielder).await {
@@ -208,6 +220,22 @@ pub(crate) async fn runs_of_link(letters: &str, room: usize, yielder: &Yielder) 
         }
     }
     Err(why)
+}
+
+/// Rebuilds the runs in the link to an episode.
+async fn runs_of_episode(letters: &str, room: usize, yielder: &Yielder) -> Result<OpenedRuns, RunFileError> {
+    /// How long a run can last after its last step.
+    const SILENCE_MAX: raft_core::Duration = raft_core::Duration::from_millis(100_000);
+    let (saved, linked, build) = episode_link::read(letters)?;
+    let file = task::run_to_completion(run_file::write_in_steps(saved, &Yielder::default(), 1.0))?;
+    let mut opened = run_file::read(&file)?;
+    opened.build = build;
+    let mut opened = runs_of_file(&opened, None, room, yielder).await?;
+    for (run, mut linked) in opened.runs.iter_mut().zip(linked) {
+        linked.until = linked.until.min(run.end().max(run.first_state()) + SILENCE_MAX);
+        (run.inherited_acts, run.linked) = (linked.inherited_acts, Some(linked));
+    }
+    Ok(opened)
 }
 
 /// Rebuilds the runs of a saved run or of a scenario.

@@ -309,6 +309,13 @@ fn trees_of(recording: &Recording, lesson_start: Option<RunId>) -> Vec<Tree> {
     roots.sort_by_key(|run| (run.id == LIVE, run.id));
     let tree = |root: &Run| {
         let runs = with_branches(recording, root);
+        // A person who only watches the link to an episode has nothing to save.
+        if runs
+            .iter()
+            .all(|run| run.linked.is_some() && !run.is_acted_on && run.notes.is_empty())
+        {
+            return None;
+        }
         let mut ends = [Instant(0), Instant::NEVER];
         if root.id == LIVE {
             let left = runs

@@ -54,7 +54,7 @@ pub(crate) fn saved_run(
 }
 
 /// Returns a run after all runs that it continues from. The first one is saved with its node inputs.
-fn with_ancestors<'a>(recording: &'a Recording, run: &'a Run) -> Option<Vec<&'a Run>> {
+pub(super) fn with_ancestors<'a>(recording: &'a Recording, run: &'a Run) -> Option<Vec<&'a Run>> {
     let mut runs: Vec<&Run> = Vec::new();
     for (run, _) in recording.lineage(run, Instant::NEVER) {
         runs.push(run);

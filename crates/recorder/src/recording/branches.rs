@@ -158,26 +158,35 @@ impl Recording {
 
     /// Starts a new branch at an instant of a run.
     pub(super) fn branch_at(&mut self, id: RunId, at: Instant) -> Option<RunId> {
+        let run = self.new_branch(self.runs.get(&id)?, at, at.0 ^ (u64::from(self.next_run) << 48));
+        self.add_branch(run).map_err(|why| self.notify(why)).ok()
+    }
+
+    /// Stores a branch that has the next number, if there is room.
+    pub(crate) fn add_branch(&mut self, run: Run) -> Result<RunId, String> {
         if self.room() == 0 {
-            self.notify(format!(
+            return Err(format!(
                 "There are already {RUNS_MAX} runs, the maximum. Delete a branch that you do not need, then try again."
             ));
-            return None;
         }
-        let parent = self.run_at(self.runs.get(&id)?, at);
-        let branch = RunId(self.next_run);
-        let seed = at.0 ^ (u64::from(branch.0) << 48);
-        let frames = parent.checked_run.tape.frames_in_flight(at);
-        let in_progress = parent.in_progress(at);
-        let confinements = self.confinements(parent, at, &in_progress.calls);
-        let mut run = Run::branch(parent, branch, at, frames, Some(in_progress), seed);
+        let id = run.id;
+        self.next_run += 1;
+        self.runs.insert(id, run);
+        Ok(id)
+    }
+
+    /// Returns a branch with the next number, which continues the cuts and the calls at an instant of a run. It is not stored yet.
+    pub(crate) fn new_branch(&self, run: &Run, at: Instant, seed: u64) -> Run {
+        let parent = self.run_at(run, at);
+        let start = parent.continuation(at);
+        let calls = start.in_progress.as_ref().map_or(&[][..], |work| &work.calls);
+        let confinements = self.confinements(parent, at, calls);
+        let mut run = Run::branch(parent, RunId(self.next_run), at, start.frames, start.in_progress, seed);
         run.extend(at);
         let cuts = cuts_of_scenario(parent, at);
         cuts.iter().chain(&confinements).for_each(|act| run.act(act));
         run.inherited_acts = cuts.len() + confinements.len();
-        self.next_run += 1;
-        self.runs.insert(branch, run);
-        Some(branch)
+        run
     }
 
     /// Runs the shown branch for another [`GOES_ON`], and shows its end.

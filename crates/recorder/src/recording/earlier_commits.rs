@@ -4,27 +4,33 @@ use raft_core::{Instant, LogIndex, NodeId};
 use trace::protocol::ShownNode;
 
 use super::Recording;
+use crate::run::Run;
 
 /// The most earlier boots that are examined.
 const BOOTS_MAX: usize = 8;
 
 impl Recording {
     /// Returns the last entry that a node knew to be committed before a crash, unless it has learned of a commit since.
-    pub(super) fn committed_before_crash(&self, node: &ShownNode, at: Instant) -> Option<LogIndex> {
+    pub(super) fn committed_before_crash(&self, run: &Run, node: &ShownNode, at: Instant) -> Option<LogIndex> {
         let status = node.status.as_ref()?;
         if status.commit_index > status.snapshot_index || status.commit_index == status.last_index {
             return None;
         }
-        let mut known = self.commits_before_crashes(node.id, at).map(|(_, index)| index);
+        let mut known = self.commits_before_crashes(run, node.id, at).map(|(_, index)| index);
         known.find(|index| *index > status.commit_index)
     }
 
-    /// Returns the last boots of a node that have ended by an instant of the shown run, the latest first.
+    /// Returns the last boots of a node that have ended by an instant of a run, the latest first.
     ///
     /// Each has the instant of its last step, and the last entry that the node then knew to be committed, as far as its
     /// log has reached at each later start.
-    pub(crate) fn commits_before_crashes(&self, id: NodeId, at: Instant) -> impl Iterator<Item = (Instant, LogIndex)> {
-        let latest_first = self.lineage(self.run_shown(), at).flat_map(move |(run, until)| {
+    pub(crate) fn commits_before_crashes<'a>(
+        &'a self,
+        run: &'a Run,
+        id: NodeId,
+        at: Instant,
+    ) -> impl Iterator<Item = (Instant, LogIndex)> {
+        let latest_first = self.lineage(run, at).flat_map(move |(run, until)| {
             let stretches = run.checked_run.tape.stretches(id).filter(|it| it.at() <= until);
             let stretches: Vec<_> = stretches.map(|it| (it, until)).collect();
             stretches.into_iter().rev()

@@ -77,7 +77,7 @@ impl Recording {
             ToRecorder::Do(request) => request.is_about_the_instant(),
             ToRecorder::Ask { question, .. } => matches!(
                 question,
-                Question::Settled | Question::FutureStart(_) | Question::Why(..) | Question::Picture(_)
+                Question::Settled | Question::FutureStart(_) | Question::Why(..) | Question::Episode(_)
             ),
             _ => false,
         };

@@ -9,7 +9,7 @@ use trace::protocol::LIVE;
 use trace::{ClientEvent, OpenCall, SimulatedFault, UserAction};
 
 use super::Recording;
-use crate::run::Run;
+use crate::run::{Backstory, Run};
 
 /// The most calls of the live run whose sides are remembered.
 const CALLS_MAX: usize = 1_024;
@@ -30,10 +30,32 @@ impl Recording {
         }
     }
 
+    /// Returns such calls of a run of real nodes.
+    pub(crate) fn confined_in<'a>(&'a self, run: &'a Run) -> &'a [(Instant, Operation, NodeId)] {
+        match &run.linked {
+            Some(linked) => &linked.backstory.calls,
+            None if run.id == LIVE => &self.confined,
+            None => &[],
+        }
+    }
+
+    /// Returns what the page has known of a run after one instant, and up to another.
+    pub(crate) fn backstory(&self, run: &Run, after: Instant, until: Instant) -> Backstory {
+        let mut known = run.linked.as_ref().map(|it| it.backstory.clone()).unwrap_or_default();
+        if after > run.first_state() {
+            known.waiting = self.confinements(run, after, &run.in_progress(after).calls);
+        }
+        known.calls = self.confined_in(run).to_vec();
+        known.calls.retain(|(at, ..)| after < *at && *at <= until);
+        known.settings.retain(|(at, _)| after < *at && *at <= until);
+        known.results.retain(|(at, ..)| after < *at && *at <= until);
+        known
+    }
+
     /// Reports whether the person has called an operation on the stage by an instant of the shown run.
     pub(crate) fn is_called_by_person(&self, operation: &Operation, at: Instant) -> bool {
         self.lineage(self.run_shown(), at).any(|(run, until)| {
-            let mut live = self.confined.iter().filter(|_| run.id == LIVE);
+            let mut live = self.confined_in(run).iter();
             let mut acts = run.branch.iter().flat_map(|branch| &branch.acts).enumerate();
             let is_it = |act: &UserAction| matches!(act, UserAction::Simulate(SimulatedFault::SubmitBeside(_, own)) if own == operation);
             live.any(|(then, own, _)| *then <= until && own == operation)
@@ -43,7 +65,7 @@ impl Recording {
 
     /// Returns the actions with which a branch of a run keeps these calls on their sides, and those in line behind them.
     pub(super) fn confinements(&self, parent: &Run, at: Instant, calls: &[OpenCall]) -> Vec<UserAction> {
-        let live = self.confined.iter().filter(|_| parent.id == LIVE);
+        let live = self.confined_in(parent).iter();
         let acts = parent.branch.iter().flat_map(|branch| &branch.acts);
         let own = acts.filter_map(|(then, act)| match act {
             UserAction::Simulate(
@@ -67,7 +89,7 @@ impl Recording {
         let submit = |(operation, beside): (Operation, Option<NodeId>)| {
             Some(UserAction::Simulate(SimulatedFault::SubmitBeside(beside?, operation)))
         };
-        let in_line = if parent.id == LIVE {
+        let in_line = if parent.branch.is_none() {
             self.live_line(parent, at)
         } else {
             parent.queued_operations(at)
@@ -79,7 +101,7 @@ impl Recording {
 
     /// Returns the operations of a person that waited behind an open call of the live run, each with its node.
     fn live_line(&self, live: &Run, at: Instant) -> Vec<(Operation, Option<NodeId>)> {
-        let mut line: Vec<_> = self.confined.iter().filter(|(then, ..)| *then <= at).collect();
+        let mut line: Vec<_> = self.confined_in(live).iter().filter(|(then, ..)| *then <= at).collect();
         if line.is_empty() {
             return Vec::new();
         }
@@ -109,7 +131,7 @@ impl Recording {
 
 /// Returns the actions with which a branch cuts the links that a scenario has cut at an instant. The simulated network
 /// has cut them, so the states of the nodes do not have them.
-pub(super) fn cuts_of_scenario(parent: &Run, at: Instant) -> Vec<UserAction> {
+pub(crate) fn cuts_of_scenario(parent: &Run, at: Instant) -> Vec<UserAction> {
     let Some((cuts, link)) = parent.scenario_cuts.as_ref().zip(parent.links()) else {
         return Vec::new();
     };

@@ -89,7 +89,8 @@ impl Recording {
         let (subject, identity) = (self.subject(run), Rc::downgrade(&run.identity));
         let is_told = |(told, of): &(Subject, Weak<()>)| *told == subject && of.ptr_eq(&identity);
         if !self.stories.subject.as_ref().is_some_and(is_told) {
-            self.stories.telling = Some(self.begin_telling(run, subject));
+            self.stories.telling =
+                Some(self.begin_telling(run, subject.shared_until.unwrap_or_default(), subject.until, false));
             self.stories.subject = Some((subject, identity));
             self.tell(FIRST_INSTANTS);
         }
@@ -122,14 +123,45 @@ impl Recording {
         }
     }
 
-    fn begin_telling(&self, run: &Run, subject: Subject) -> Telling {
-        let until = subject.until;
+    /// Reports whether a run is the script of a lesson.
+    pub(crate) fn is_scripted(&self, run: &Run) -> bool {
+        let is_lesson = self
+            .stories
+            .limit
+            .is_some_and(|limit| limit.run == run.id && limit.is_scripted);
+        is_lesson || run.linked.as_ref().is_some_and(|linked| linked.is_scripted)
+    }
+
+    /// Tells a run between two instants at once. It need not be one of the stored runs.
+    pub(crate) fn narrate(&self, run: &Run, from: Instant, until: Instant, has_disks: bool) -> Narrator {
+        let Telling { mut narrator, replays } = self.begin_telling(run, from, until, has_disks);
+        for mut replay in replays {
+            let part = self.runs.get(&replay.run).unwrap_or(run);
+            while replay.tell_next(part, &mut narrator) {}
+        }
+        narrator.wait_until(until);
+        narrator
+    }
+
+    /// Returns the story of the shown run at once.
+    pub(crate) fn shown_story(&self) -> ToldRun {
+        let run = self.run_shown();
+        let subject = self.subject(run);
+        self.told(
+            run,
+            self.narrate(run, subject.shared_until.unwrap_or_default(), subject.until, false),
+            subject,
+        )
+    }
+
+    /// Prepares the story after `from`. With `has_disks`, the live nodes keep their logs in files.
+    fn begin_telling(&self, run: &Run, from: Instant, until: Instant, has_disks: bool) -> Telling {
         let parts = |from: Instant| (self.lineage(run, until)).filter(move |(_, until)| *until >= from);
         let bytes = |from| -> usize {
             let readers = parts(from).map(|(run, until)| run.checked_run.tape.reader(from.max(run.left()), until));
             readers.map(|reader| reader.bytes()).sum()
         };
-        let mut from = subject.shared_until.unwrap_or_default().max(self.first_known(run));
+        let mut from = from.max(self.first_known(run));
         while until.since(from) > GOES_ON && bytes(from) > TOLD_BYTES_MAX {
             from = from + Duration(until.since(from).0 / 2);
         }
@@ -143,10 +175,12 @@ impl Recording {
         }
         let replays = parts.into_iter().map(|(part, until)| {
             let continues = part.id != first.id;
-            Replay::new(part, from.max(part.left()), until, continues)
+            let mut backstory = self.backstory(part, from.max(part.left()), until);
+            backstory.has_disks |= has_disks && part.is_own;
+            Replay::new(part, backstory, from.max(part.left()), until, continues)
         });
         let mut narrator = self.narrator_at(first, from);
-        if subject.limit.is_some_and(|limit| limit.is_scripted) {
+        if self.is_scripted(run) {
             narrator.expect_script();
         }
         Telling {
@@ -203,6 +237,11 @@ impl Recording {
                 return self.follow_shown_run();
             }
         }
+        let told = self.told(&self.runs[&subject.run], narrator, subject);
+        self.out.push(FromRecorder::Story(codec::encode(&told)));
+    }
+
+    fn told(&self, run: &Run, narrator: Narrator, subject: Subject) -> ToldRun {
         let is_changed_by_person = subject.acts.checked_sub(1).is_some_and(|last| run.is_by_person(last));
         let node_count = run.checked_run.tape.members().map(|id| id.0).max();
         let until = (subject.limit).map_or(subject.until, |limit| limit.told_until.min(subject.until));
@@ -210,8 +249,16 @@ impl Recording {
             Some(limit) => limit.finish(narrator, until),
             None => narrator.finish(violation_of(run).filter(|_| subject.is_violated)),
         };
+        if let Some(linked) = self.lineage(run, until).find_map(|(part, _)| part.linked.as_ref()) {
+            let from = if run.linked.is_some() {
+                linked.from
+            } else {
+                linked.from.min(run.left())
+            };
+            episodes.retain(|it| it.began >= from || it.ended.is_none_or(|ended| ended > from));
+        }
         episodes.drain(..episodes.len().saturating_sub(EPISODES_MAX));
-        self.out.push(FromRecorder::Story(codec::encode(&ToldRun {
+        ToldRun {
             run: subject.run,
             shared_until: subject.shared_until,
             is_what_if: subject.shared_until.is_some() || is_changed_by_person,
@@ -219,12 +266,12 @@ impl Recording {
             node_count: node_count.unwrap_or_default(),
             episodes,
             lanes,
-        })));
+        }
     }
 }
 
 /// Returns the claim about the first violation of a run.
-fn violation_of(run: &Run) -> Option<Claim> {
+pub(crate) fn violation_of(run: &Run) -> Option<Claim> {
     let violation = run.first_violation()?;
     let guarantee = violation.guarantee;
     let leaders = (run.event_index.two_leaders(violation.at)).filter(|_| guarantee == Guarantee::ElectionSafety);

@@ -6,6 +6,7 @@ use cluster::Epoch;
 use cluster::protocol::{Arriving, MessageId};
 use raft_core::{Instant, NodeId, Rules};
 use story::cluster::Cluster;
+use story::requests::Still;
 use trace::UserAction;
 use trace::protocol::{
     Clusters, Comparison, FromRecorder, LIVE, OnTheWay, Progress, Retained, RunId, RunSummary, Shown, ShownNode,
@@ -232,21 +233,59 @@ impl Recording {
     pub(crate) fn cluster_at(&self, at: Instant) -> Cluster {
         let run = self.run_shown();
         let moment = self.run_at(run, at).checked_run.tape.cluster_at(at);
-        let mut cluster = Cluster::of_nodes(self.described_nodes(&moment, at, None));
+        let mut cluster = Cluster::of_nodes(self.described_nodes(run, &moment, at, None));
         cluster.set_rules(self.rules_at(run, &moment));
         cluster
     }
 
-    /// Describes the nodes at an instant of the shown run, with what they do not know themselves.
-    fn described_nodes(&self, moment: &ClusterAt, at: Instant, before: Option<&[ShownNode]>) -> Vec<ShownNode> {
-        let run = self.run_shown();
+    /// Returns an instant of any run for a picture, with the messages that have just left their senders.
+    pub(crate) fn still(&self, run: &Run, at: Instant) -> Still {
+        let part = self.run_at(run, at);
+        let moment = part.checked_run.tape.cluster_at(at);
+        let mut shown = self.describe(run, &moment, at, None);
+        for node in &mut shown.nodes {
+            node.arriving = sent_messages(part, at)
+                .filter_map(|(to, it)| (to == node.id).then_some(it))
+                .collect();
+        }
+        Still {
+            shown,
+            rules: self.rules_at(run, &moment),
+            timeout_max: timing_of(&moment).election_max,
+            label: run.label(),
+        }
+    }
+
+    fn describe(&self, run: &Run, moment: &ClusterAt, at: Instant, before: Option<&[ShownNode]>) -> Shown {
+        Shown {
+            calls: run.last_calls(at, if run.id == LIVE { 0 } else { CALLS_SHOWN_MAX }),
+            founders: self.founders_at(run, moment),
+            options: self.options_at(run, moment),
+            run: run.id,
+            name: run.name.clone(),
+            at: moment.at,
+            end: run.end(),
+            hash: moment.hash(),
+            note: run.notes.get(&at).cloned().unwrap_or_default(),
+            nodes: self.described_nodes(run, moment, at, before),
+        }
+    }
+
+    /// Describes the nodes at an instant of a run, with what they do not know themselves.
+    fn described_nodes(
+        &self,
+        run: &Run,
+        moment: &ClusterAt,
+        at: Instant,
+        before: Option<&[ShownNode]>,
+    ) -> Vec<ShownNode> {
         let mut nodes = shown_nodes::nodes(moment, |node| self.disk_at(run, node, moment.at), before);
         // The timeline of a scenario also has the commits that its rollbacks have undone.
         let mut running = moment.nodes.iter().filter_map(|(_, node)| node.as_ref());
         if run.scenario.is_none() || running.next().is_some_and(|node| node.epoch() == Epoch::default()) {
             for node in &mut nodes {
                 let as_leader = self.run_at(run, at).event_index.committed_by(node.id, moment.at);
-                node.committed = as_leader.max(self.committed_before_crash(node, moment.at).unwrap_or_default());
+                node.committed = as_leader.max(self.committed_before_crash(run, node, moment.at).unwrap_or_default());
             }
         }
         if let Some(cuts) = &self.run_at(run, at).scenario_cuts {
@@ -274,18 +313,7 @@ impl Recording {
         }
         let moment = self.run_at(run, at).checked_run.tape.cluster_at(at);
         let previous = self.view.previous.as_ref().filter(|(of, _)| *of == run.id);
-        let mut shown = Shown {
-            calls: run.last_calls(at, if run.id == LIVE { 0 } else { CALLS_SHOWN_MAX }),
-            founders: self.founders_at(run, &moment),
-            options: self.options_at(run, &moment),
-            run: run.id,
-            name: run.name.clone(),
-            at: moment.at,
-            end: run.end(),
-            hash: moment.hash(),
-            note: run.notes.get(&at).cloned().unwrap_or_default(),
-            nodes: self.described_nodes(&moment, at, previous.map(|(_, nodes)| nodes.as_slice())),
-        };
+        let mut shown = self.describe(run, &moment, at, previous.map(|(_, nodes)| nodes.as_slice()));
         let scripted = add_scripted_messages(self.run_at(run, at), &mut shown);
         self.view.rules = self.rules_at(run, &moment);
         self.view.scripted = scripted;
@@ -298,6 +326,12 @@ impl Recording {
         self.view.shown = Some(shown.clone());
         self.out.push(FromRecorder::Shown(Some(Box::new(shown))));
     }
+}
+
+/// Returns the timers of the running nodes.
+pub(crate) fn timing_of(moment: &ClusterAt) -> raft_core::Timing {
+    let running = moment.nodes.iter().find_map(|(_, node)| node.as_ref());
+    running.map(|node| node.core().config().timing).unwrap_or_default()
 }
 
 /// Returns the messages that are in flight according to their senders, each with its receiver.

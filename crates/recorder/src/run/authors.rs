@@ -8,6 +8,14 @@ impl Run {
         (self.is_own || self.is_acted_on) && position >= self.prepared_acts
     }
 
+    /// Reports whether the sender of its link has made that action.
+    pub(crate) fn is_by_sender(&self, position: usize) -> bool {
+        self.linked
+            .as_ref()
+            .and_then(|linked| linked.first_own_act)
+            .is_some_and(|first| position >= first)
+    }
+
     /// Notes that no person has made the actions of the branch so far.
     pub(crate) fn mark_acts_as_prepared(&mut self) {
         self.prepared_acts = self.branch.as_ref().map_or(0, |branch| branch.acts.len());

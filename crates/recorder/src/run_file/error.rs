@@ -42,6 +42,13 @@ pub enum RunFileError {
     },
     /// The link is longer than any link that the page creates.
     LongLink,
+    /// The link to an episode lacks its end.
+    CutLink {
+        /// About how many characters are missing.
+        missing: usize,
+    },
+    /// The link to an episode has a later version.
+    NewerLink,
     /// The maximum number of runs would be exceeded.
     NoRoom {
         /// The maximum number of runs.
@@ -118,6 +125,13 @@ impl fmt::Display for RunFileError {
                 bytes.div_ceil(MEGABYTE as u64),
                 FILE_BYTES_MAX / MEGABYTE
             ),
+            RunFileError::CutLink { missing } => write!(
+                f,
+                "about {missing} characters are missing, so a chat or a mail program has cut or wrapped it. Copy all its lines into the address line, or ask for it again"
+            ),
+            RunFileError::NewerLink => {
+                f.write_str("a later version of FTQueue has made it. Reload this page to get a newer build")
+            }
             RunFileError::LongLink => write!(
                 f,
                 "it is longer than any link that FTQueue creates. Ask for the run as a file"

@@ -12,7 +12,7 @@ mod outcome;
 mod report;
 mod watch;
 #[cfg(target_arch = "wasm32")]
-mod worker;
+pub(crate) mod worker;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;

@@ -10,7 +10,7 @@ use trace::protocol::{Answer, FutureStart, LIVE, RunId};
 use trace::tape::{Origin, TapeSegment};
 
 use crate::fault_search::{Fork, Goal, Recipe, Start};
-use crate::recording::{RUNS_MAX, Recording};
+use crate::recording::Recording;
 use crate::run::{GOES_ON, Run};
 
 /// The number of earlier writes whose loss a search notices. A cluster loses the end of its log first.
@@ -56,19 +56,11 @@ fn future_start(recording: &Recording, goal: &str) -> Result<FutureStart, String
     let state = codec::encode(&Start {
         fork: Fork {
             run: run.id,
-            at,
             hash: cluster.hash(),
-            frames: tape.frames_in_flight(at),
-            in_progress: run.in_progress(at),
+            from: run.continuation(at),
         },
         members: tape.members_at(at),
         segments,
-        links: run.links(),
-        lasting_faults: run
-            .branch
-            .iter()
-            .flat_map(|branch| branch.lasting_faults_at(at))
-            .collect(),
         answered: if goal.needs_earlier_writes {
             answered_writes(recording, run, at)
         } else {
@@ -138,7 +130,7 @@ fn branch_of_future(recording: &mut Recording, recipe: &Recipe) -> Result<RunId,
         goal: (at, hash),
     } = recipe;
     let is_same = |run: &&Run| {
-        let branch = run.branch.as_ref().filter(|_| run.left() == fork.at);
+        let branch = run.branch.as_ref().filter(|_| run.left() == fork.from.at);
         branch.is_some_and(|it| it.seed == *seed && it.acts == *actions)
             && run.end() >= *at
             && recording.hash_at(run, *at) == *hash
@@ -146,25 +138,21 @@ fn branch_of_future(recording: &mut Recording, recipe: &Recipe) -> Result<RunId,
     if let Some(run) = recording.runs.values().find(is_same) {
         return Ok(run.id);
     }
-    if recording.room() == 0 {
-        return Err(format!(
-            "There are already {RUNS_MAX} runs, the maximum. Delete a branch that you do not need, then try again."
-        ));
-    }
     // A rollback gives the live run another number.
     let mut parents = recording.runs.get(&fork.run).into_iter().chain(recording.runs.values());
-    let has_fork =
-        |run: &&Run| (run.first()..=run.end()).contains(&fork.at) && recording.hash_at(run, fork.at) == fork.hash;
+    let has_fork = |run: &&Run| {
+        (run.first()..=run.end()).contains(&fork.from.at) && recording.hash_at(run, fork.from.at) == fork.hash
+    };
     let id = RunId(recording.next_run);
     let mut run = Run::branch(
         parents.find(has_fork).ok_or(GONE)?,
         id,
-        fork.at,
-        fork.frames.clone(),
-        Some(fork.in_progress.clone()),
+        fork.from.at,
+        fork.from.frames.clone(),
+        fork.from.in_progress.clone(),
         *seed,
     );
-    run.extend(fork.at);
+    run.extend(fork.from.at);
     for (at, action) in actions {
         run.extend(*at);
         run.act(action);
@@ -175,7 +163,5 @@ fn branch_of_future(recording: &mut Recording, recipe: &Recipe) -> Result<RunId,
         return Err(GONE.to_owned());
     }
     run.extend(*at + GOES_ON);
-    recording.next_run += 1;
-    recording.runs.insert(id, run);
-    Ok(id)
+    recording.add_branch(run)
 }

@@ -226,7 +226,7 @@ fn recorded_leg(run: &Run, until: Instant) -> Leg {
 }
 
 /// Returns `acts` and the actions that the inputs of recorded nodes show, in order, from after `from` up to `until`.
-pub(super) fn with_recorded_actions(
+fn with_recorded_actions(
     run: &Run,
     mut acts: Vec<(Instant, UserAction)>,
     from: Instant,
@@ -340,4 +340,26 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         | NodeInput::SetInbound { .. } => return None,
     };
     Some((at, act))
+}
+
+/// Returns what was done to the nodes of a run that is no branch.
+pub(super) fn recorded_actions(run: &Run, from: Instant, until: Instant) -> Vec<(Instant, UserAction)> {
+    let mut acts = Vec::new();
+    for NodeSegment { node, segment, .. } in run.checked_run.tape.reader(from, until) {
+        let TapeSegment::Began { at, origin } = segment else {
+            continue;
+        };
+        // The links of a node can have changed while it was down.
+        let links = match origin {
+            Origin::Disk { config, .. } => config.links,
+            Origin::State(state) => Node::load(&state).map_or(Vec::new(), |it| it.links().collect()),
+        };
+        let from = node;
+        acts.extend((links.into_iter()).map(|(to, settings)| (at, UserAction::SetLink { from, to, settings })));
+    }
+    acts.extend(run.all_client_events().filter_map(|(at, _, event)| match event {
+        ClientEvent::Invoked(operation) if at > from && at <= until => Some((at, UserAction::Submit(operation))),
+        _ => None,
+    }));
+    with_recorded_actions(run, acts, from, until)
 }

@@ -18,7 +18,6 @@ mod members;
 mod node_segments;
 mod pending_instant;
 mod persisted_runs;
-mod pictures;
 mod questions;
 mod rollback;
 

@@ -112,7 +112,7 @@ impl Node {
     }
 
     /// Returns the term of its last entry. Nodes do not report the term of a snapshot, so their own stands for it.
-    fn last_term(&self) -> Term {
+    pub(crate) fn last_term(&self) -> Term {
         match self.log.last() {
             Some(entry) => entry.term,
             None if self.snapshot_index > LogIndex::ZERO => self.term(),

@@ -41,7 +41,7 @@ pub enum Detour {
     Later,
 }
 
-/// New values for all links or all nodes. A pair is the shortest and the longest time, in milliseconds.
+/// New values for all links or all nodes. A pair is the shortest and the longest time, in milliseconds. Links store them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the comment of each variant explains its fields")]
 pub enum Setting {

@@ -68,6 +68,8 @@ pub struct Narrator {
     gesture_at: Option<Instant>,
     /// Whether the nodes of the last instant were simulated.
     is_simulated: bool,
+    /// Whether they are known to keep their logs in files.
+    has_disks: bool,
 }
 
 impl Narrator {
@@ -85,6 +87,7 @@ impl Narrator {
             updated: at,
             gesture_at: None,
             is_simulated: true,
+            has_disks: true,
         }
     }
 
@@ -104,9 +107,9 @@ impl Narrator {
     }
 
     /// Begins the instants of a run, or of a branch of the last one. Nodes that are not simulated may keep their logs in memory.
-    pub fn begin_run(&mut self, is_simulated: bool) {
+    pub fn begin_run(&mut self, is_simulated: bool, has_disks: bool) {
         self.callers.expect_repeats();
-        self.is_simulated = is_simulated;
+        (self.is_simulated, self.has_disks) = (is_simulated, is_simulated || has_disks);
         for id in self.cluster.members() {
             let storage = self.storage();
             self.cluster.set(id, |node| node.storage = Some(storage));
@@ -305,7 +308,7 @@ impl Narrator {
     }
 
     fn storage(&self) -> Storage {
-        if self.is_simulated {
+        if self.has_disks {
             Storage::Opfs
         } else {
             Storage::Memory { why: String::new() }

@@ -305,7 +305,7 @@ impl Telling<'_> {
 }
 
 /// Reports whether the log of a node survives a crash.
-pub(super) fn keeps_log(node: &Node) -> bool {
+pub fn keeps_log(node: &Node) -> bool {
     matches!(
         node.storage,
         Some(Storage::Opfs | Storage::Process { in_memory: false, .. })

@@ -10,7 +10,7 @@ use super::claim::{Caller, Claim, Detour, Objection, Setting};
 use crate::diagnosis::Shortage;
 
 /// The most items or nodes that a sentence lists.
-pub(super) const NAMED_MAX: usize = 3;
+pub(crate) const NAMED_MAX: usize = 3;
 
 impl fmt::Display for Claim {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -427,7 +427,7 @@ fn subject(write: &Write) -> String {
 }
 
 /// Returns `Node 1`, `Nodes 1, 2 and 4`, or `6 nodes`.
-pub(super) fn named(nodes: &[NodeId]) -> String {
+pub(crate) fn named(nodes: &[NodeId]) -> String {
     let numbers: Vec<i64> = nodes.iter().map(|node| node.0.into()).collect();
     match nodes {
         [node] => node.to_string(),
@@ -437,7 +437,7 @@ pub(super) fn named(nodes: &[NodeId]) -> String {
 }
 
 /// Returns `42, 7 and 19`.
-fn listed(numbers: &[i64]) -> String {
+pub(crate) fn listed(numbers: &[i64]) -> String {
     let numbers: Vec<String> = numbers.iter().map(i64::to_string).collect();
     match numbers.split_last() {
         Some((last, others @ [_, ..])) => format!("{} and {last}", others.join(", ")),

@@ -35,7 +35,7 @@ impl Stage {
     /// Returns the stage that first needs a file, by its path within a build.
     fn of(name: &str) -> Stage {
         let begins = |beginnings: &[&str]| beginnings.iter().any(|beginning| name.starts_with(beginning));
-        if begins(&["recorder", "split_questions", "questions", "viewer"])
+        if begins(&["recorder", "split_recorder", "split_questions", "questions", "viewer"])
             || name.ends_with("viewer.txt")
             || name.ends_with("lessons.json")
             || name == excerpts::FILE

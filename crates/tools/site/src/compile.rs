@@ -236,7 +236,7 @@ const SMALLEST: [&str; 2] = ["profile.release.lto=\"fat\"", "profile.release.cod
 /// The linker writes down what refers to what, by which the page's module is split.
 const KEEP_RELOCATIONS: &str = "target.wasm32-unknown-unknown.rustflags=[\"-Clink-args=--emit-relocs\"]";
 
-/// Compiles them side by side, each with its own settings, and splits the page's module.
+/// Compiles them side by side, each with its own settings, and splits the modules of the page and of the recorder.
 fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'static str, PathBuf); 3]> {
     let compile = |name: &'static str| -> Result<PathBuf> {
         let target = wasm_target_folder(workspace).join(name);
@@ -248,7 +248,7 @@ fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'s
         }
         if name == PAGE {
             // Cargo optimizes across crates only if it builds no `rlib` beside the module. The recorder goes without
-            // this: it would take minutes, and no visitor waits for it.
+            // this: it would take minutes.
             cargo.args(["--crate-type", "cdylib", "--features", "page/split"]);
             for small in SMALL_IN_PAGE {
                 cargo.arg("--config");
@@ -256,7 +256,9 @@ fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'s
             }
         } else {
             // These two share most of their dependencies.
-            cargo.args(["--package", VIEWER]);
+            cargo.args(["--package", VIEWER, "--features", "recorder/split"]);
+            // The loops that replay and simulate are in other crates.
+            cargo.args(["--config", "profile.release.package.recorder.opt-level=\"s\""]);
         }
         run(&mut cargo, &format!("compiling {name} to WebAssembly"))?;
         Ok(compiled(&target, Profile::Release, name))
@@ -266,12 +268,19 @@ fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'s
         (compile(PAGE), join(recorder))
     });
     let (page, recorder) = (page?, recorder?);
-    let first = page.with_extension("first.wasm");
-    let mut split = release_tool(workspace)?;
-    split.arg("split").args([&page, &first]).arg(out).arg(PAGE);
-    run(&mut split, "splitting the page's module")?;
+    let split = |name: &str, module: &Path| -> Result<PathBuf> {
+        let first = module.with_extension("first.wasm");
+        let mut split = release_tool(workspace)?;
+        split.arg("split").args([module, &first, out]).arg(name);
+        run(&mut split, &format!("splitting the module {name}"))?;
+        Ok(first)
+    };
     let viewer = recorder.with_file_name(VIEWER).with_extension("wasm");
-    Ok([(PAGE, first), (RECORDER, recorder), (VIEWER, viewer)])
+    Ok([
+        (PAGE, split(PAGE, &page)?),
+        (RECORDER, split(RECORDER, &recorder)?),
+        (VIEWER, viewer),
+    ])
 }
 
 /// Returns the program of the package `site-release`.

@@ -57,6 +57,7 @@ pub fn figures(workspace: &Workspace, ftq: &Path, file: &Path) -> Result<()> {
     let variables = variables.map(|(name, path)| (name, path.display().to_string()));
     for tests in [
         "bench::first_leader",
+        "bench::links_to_episodes",
         "bench::idle",
         "bench::slow_motion",
         "latency::",

@@ -168,8 +168,8 @@ pub enum Question {
     RunLogs(String, LogsRun),
     /// Asks for an [`super::Explanation`] of the shown instant: as JSON if the flag is set, and else encoded.
     Why(String, bool),
-    /// Asks for the picture of an encoded [`super::PictureRequest`].
-    Picture(Vec<u8>),
+    /// Carries out an encoded `story::requests::EpisodeRequest`.
+    Episode(Vec<u8>),
     /// Carries out an encoded [`super::DecisionRequest`].
     Decision(Vec<u8>),
 }

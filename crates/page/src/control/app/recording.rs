@@ -26,15 +26,7 @@ const START_MS_MAX: i32 = 30_000;
 /// The notice when the recorder has failed.
 const STOPPED: &str = "The recorder has stopped. The cluster keeps running. Reload the page to record it again.";
 
-/// Gets the name of a file and its `Blob`, and returns whether it has taken the file.
-pub(super) type FileTaker = Box<dyn Fn(&str, &JsValue) -> bool>;
-
 impl App {
-    /// Offers each file of the recorder to `takes`. If that returns true, the file is not downloaded.
-    pub(crate) fn take_files(&self, takes: impl Fn(&str, &JsValue) -> bool + 'static) {
-        self.file_taker.get_or_init(|| Box::new(takes));
-    }
-
     /// Turns the recorder off, because the address asks for it. This shows how much recording costs.
     pub(crate) fn disable_recorder(&self) {
         self.recorder.borrow_mut().disable(
@@ -201,7 +193,6 @@ impl App {
             FromRecorder::Story(bytes) => self.receive_story(&bytes),
             FromRecorder::Learn(report) => self.handle_learn_report(report),
             FromRecorder::Teach(report) => self.handle_teach_report(report),
-            FromRecorder::File { name } if self.file_taker.get().is_some_and(|takes| takes(&name, file)) => {}
             FromRecorder::File { name } => {
                 let saved = browser::download(&name, file);
                 if saved.is_ok() && browser::is_framed() {
@@ -219,12 +210,9 @@ impl App {
                     // The state must not be null: this marks an address that a person has entered.
                     let state = history.state().ok().filter(|state| !state.is_null());
                     let state = state.unwrap_or(JsValue::TRUE);
-                    let _ = history.replace_state_with_url(&state, "", Some(&format!("#{LINK}{letters}")));
+                    let _ = history.replace_state_with_url(&state, "", Some(&format!("#run={letters}")));
                 }
                 let link = window.location().href().unwrap_or_default();
-                let made = self.panel.borrow().links.0;
-                self.panel.borrow_mut().links = (made + 1, link.len());
-                self.touch();
                 copy_link(link);
             }
             FromRecorder::Answer { number, answer } => self.recorder.borrow_mut().receive_answer(number, answer),
@@ -284,7 +272,7 @@ impl App {
             site: site_name(),
             directory: self.slot.root(self.founders()),
             members,
-            link: link(),
+            link: link().map(|(_, letters)| letters),
         };
         let canvas = self.timeline.take();
         self.recorder
@@ -299,12 +287,25 @@ impl App {
         }
     }
 
-    /// Opens the run of a link in the workbench, as its sender saw it, unless the address asks for the simple layout.
-    pub(crate) fn open_linked_run(&self, link: String) {
-        if !Layout::Simple.is_in_address() {
-            self.set_layout(Layout::Workbench);
+    /// Opens a link. An episode plays on the stage. An instant opens in the workbench, unless the address asks for the simple layout.
+    pub(crate) fn open_linked_run(&self, (kind, link): (LinkKind, String)) {
+        let (wanted, other) = match kind {
+            LinkKind::Instant => (Layout::Workbench, Layout::Simple),
+            _ => (Layout::Simple, Layout::Workbench),
+        };
+        if !other.is_in_address() {
+            self.set_layout(wanted);
         }
         self.open_run(&ToRecorder::OpenLink(link));
+        self.await_link(kind);
+    }
+
+    /// Prepares for the run of a link that the recorder opens.
+    pub(crate) fn await_link(&self, kind: LinkKind) {
+        self.signals.awaits_what_if.set(kind == LinkKind::WhatIf);
+        if kind == LinkKind::Episode {
+            self.await_run();
+        }
     }
 
     /// Sends a message that makes the recorder show another run.
@@ -361,17 +362,31 @@ pub(crate) fn copy_link(link: String) {
 const COPIED_MS: i32 = 20_000;
 /// Some programs cut off longer links.
 pub(super) const LONG_LINK: usize = 8_000;
-/// The text before a run in an address.
-const LINK: &str = "run=";
+
+/// What a link leads to.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LinkKind {
+    Instant,
+    Episode,
+    WhatIf,
+}
 
 /// Returns the run in the page's address, if there is one.
-pub(crate) fn link() -> Option<String> {
+pub(crate) fn link() -> Option<(LinkKind, String)> {
     run_in(&browser::window().location().hash().ok()?)
 }
 
 /// Returns the run in an address, if there is one. The recorder repairs what chat apps have changed in it.
-pub(crate) fn run_in(address: &str) -> Option<String> {
+pub(crate) fn run_in(address: &str) -> Option<(LinkKind, String)> {
     let (_, hash) = address.split_once('#')?;
     let link = hash.trim_start_matches("%20");
-    Some(link.strip_prefix(LINK).or(link.strip_prefix("run%3D"))?.to_owned())
+    let kinds = [
+        ("run", LinkKind::Instant),
+        ("episode", LinkKind::Episode),
+        ("what-if", LinkKind::WhatIf),
+    ];
+    let (kind, rest) = kinds
+        .iter()
+        .find_map(|(key, kind)| Some((*kind, link.strip_prefix(key)?)))?;
+    Some((kind, rest.strip_prefix("=").or(rest.strip_prefix("%3D"))?.to_owned()))
 }

@@ -3,7 +3,6 @@
 mod path;
 
 use leptos::prelude::*;
-use raft_core::NodeId;
 use web_sys::KeyboardEvent;
 
 use self::path::Shown;
@@ -14,6 +13,7 @@ use crate::control::learn::learning::{self, learning};
 use crate::control::learn::learning_path;
 use crate::control::site_storage::Store;
 use crate::state::learn::learning_path::has_words;
+use crate::views::what_if_button;
 use crate::views::widgets::{self, act, pressed};
 use crate::views::{question_views, share};
 
@@ -138,7 +138,7 @@ fn status(shown: Shown, query: &str) -> String {
         _ if shown.is_empty() => "The lessons are being fetched…".to_owned(),
         Some(found) if !found.is_empty() => format!("Found: {}", found.len()),
         Some(_) if has_words(&translated(ALTERATIONS), query) => {
-            "No card has these words, but “Alter the run” does.".to_owned()
+            "No card has these words, but “Alter the run” under “What if…” does.".to_owned()
         }
         Some(_) => "No card has these words.".to_owned(),
         None if done == 0 => "The first lesson assumes nothing.".to_owned(),
@@ -153,8 +153,7 @@ fn tools(shown: Shown) -> AnyView {
             <h3>"Tools"</h3>
             <div class="gallery-own">
                 <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up logs"</button>
-                <button data-do="alter-run" aria-haspopup="dialog" title=ALTERATIONS
-                    on:click=act(|| question_views::call(|views| (views.open_alterations)(NodeId::NOBODY)))>"Alter the run"</button>
+                <button data-do="what-if" title=ALTERATIONS on:click=act(what_if_button::open)>"What if…"</button>
                 <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
                 <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
                 <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>

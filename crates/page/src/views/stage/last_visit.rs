@@ -1,6 +1,10 @@
 //! Says that the items of the queue are from an earlier visit, and offers to start over.
 
+use ftqueue::Command;
 use leptos::prelude::*;
+use raft_core::{Entry, Payload};
+use story::cluster::Node;
+use trace::protocol::LIVE;
 
 use super::headline::{is_first_screen, slow_start};
 use crate::control::app::App;
@@ -19,7 +23,17 @@ pub(super) fn LastVisit() -> impl IntoView {
         Some(_) => "The logs are from your last visit. The queue returns with a leader.".to_owned(),
         None => "The items in the queue are from your last visit.".to_owned(),
     });
+    // The logs would else look as if the reload had undone their commits.
+    let awaits_commit = |app: &App| {
+        let has_item = |entry: &Entry<Command>| matches!(entry.payload, Payload::Command(Command::Write { .. }));
+        let is_old = |node: &Node| node.last_committed() == node.snapshot_index && node.log.iter().any(has_item);
+        let is_first = || app.shown_place().is_none_or(|place| place.episode == 1);
+        app.shows_past() && app.shown_run() == LIVE && is_first() && app.shown().nodes().any(is_old)
+    };
     view! {
+        <p class="old-entries" hidden=flag(move |app| !awaits_commit(app))>
+            "The older entries are from your last visit. Nodes do not store which are committed: the new leader tells them."
+        </p>
         <p class="last-visit" hidden=flag(move |app| !is_shown(app))>
             <span>{note}</span>
             <button data-do="start-over" on:click=act(|| dialog::open(START_OVER))>"Start over"</button>

@@ -122,6 +122,15 @@ fn prompt(app: &App) -> Option<&'static str> {
     })
 }
 
+/// Shows a sentence outside of the stage, with the name of its node lit.
+pub(crate) fn lit_sentence((text, lit): (String, Option<NodeId>)) -> AnyView {
+    marked(Said {
+        text,
+        lit,
+        ..Said::default()
+    })
+}
+
 /// Shows a sentence with the name of its node lit, and its new words dotted.
 fn marked(
     Said {

@@ -13,7 +13,7 @@ use trace::protocol::RunId;
 use trace::tape::{NodeSegment, Tape, TapeReader, TapeSegment, TurnKind};
 use trace::{SimulatedFault, UserAction};
 
-use crate::run::Run;
+use crate::run::{Backstory, Run};
 
 /// The replay of a run between two instants.
 pub(super) struct Replay {
@@ -30,14 +30,20 @@ pub(super) struct Replay {
     /// What is known of later instants apart from the steps of the nodes.
     coming: BTreeMap<Instant, Happenings>,
     has_begun: bool,
+    has_disks: bool,
 }
 
 impl Replay {
     /// Prepares the replay. If the run `continues` another one at `from`, it includes what was done at this instant.
-    pub(super) fn new(run: &Run, from: Instant, until: Instant, continues: bool) -> Replay {
+    pub(super) fn new(run: &Run, backstory: Backstory, from: Instant, until: Instant, continues: bool) -> Replay {
         let mut coming: BTreeMap<Instant, Happenings> = BTreeMap::new();
         let is_inside = |at: &Instant| (from..=until).contains(at);
-        for (at, client, event) in run.all_client_events().filter(|(at, ..)| is_inside(at)) {
+        for (at, client, event) in backstory
+            .results
+            .into_iter()
+            .chain(run.all_client_events())
+            .filter(|(at, ..)| is_inside(at))
+        {
             coming.entry(at).or_default().calls.push((client, event));
         }
         for made in run.requests.iter().filter(|made| is_inside(&made.at)) {
@@ -47,25 +53,22 @@ impl Replay {
         for at in run.recoveries().filter(is_inside) {
             coming.entry(at).or_default().deeds.push(Deed::Recover);
         }
+        for (at, setting) in backstory.settings {
+            coming.entry(at).or_default().deeds.push(Deed::Set(setting));
+        }
+        for (at, operation, beside) in backstory.calls {
+            coming.entry(at).or_default().confined.push((operation, beside));
+        }
+        for act in &backstory.waiting {
+            note(coming.entry(from).or_default(), act, true);
+        }
         let acts = run.branch.iter().flat_map(|branch| &branch.acts);
         for (position, (at, act)) in acts.enumerate().filter(|(_, (at, _))| is_inside(at)) {
             let happenings = coming.entry(*at).or_default();
-            if run.is_by_person(position) {
+            if run.is_by_person(position) || (run.is_by_sender(position) && matches!(act, UserAction::Submit(_))) {
                 happenings.by_reader.extend(deed_of(act));
             }
-            match act {
-                UserAction::Admin(request) => happenings.deeds.push(Deed::Admin(request.clone())),
-                UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) if position < run.inherited_acts => {
-                    happenings.in_line.push((operation.clone(), *id));
-                }
-                UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) => {
-                    happenings.confined.push((operation.clone(), *id));
-                }
-                UserAction::Simulate(SimulatedFault::Confine(client, operation, id)) => {
-                    happenings.continued.push((*client, operation.clone(), *id));
-                }
-                _ => {}
-            }
+            note(happenings, act, position < run.inherited_acts);
         }
         // A reader begins with the states after an instant.
         let read_from = Instant(from.0.saturating_sub(continues.into()));
@@ -80,6 +83,7 @@ impl Replay {
             tape,
             coming,
             has_begun: false,
+            has_disks: backstory.has_disks,
         }
     }
 
@@ -89,7 +93,7 @@ impl Replay {
         let Some(next) = self.next_at() else { return false };
         let at = next.max(narrator.now());
         if !std::mem::replace(&mut self.has_begun, true) {
-            narrator.begin_run(run.branch.is_some() || run.scenario.is_some());
+            narrator.begin_run(run.branch.is_some() || run.scenario.is_some(), self.has_disks);
         }
         let mut happenings = Happenings::default();
         while let Some(due) = self.inputs.first_entry().filter(|due| *due.key() <= at) {
@@ -174,6 +178,23 @@ impl Replay {
         let until = self.read_until.entry(node).or_default();
         *until = own.unwrap_or_default().max(*until);
         *until
+    }
+}
+
+/// Notes an action that the states of the nodes do not reveal. One that `is_inherited` only continues an earlier call.
+fn note(happenings: &mut Happenings, act: &UserAction, is_inherited: bool) {
+    match act {
+        UserAction::Admin(request) => happenings.deeds.push(Deed::Admin(request.clone())),
+        UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) if is_inherited => {
+            happenings.in_line.push((operation.clone(), *id));
+        }
+        UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) => {
+            happenings.confined.push((operation.clone(), *id));
+        }
+        UserAction::Simulate(SimulatedFault::Confine(client, operation, id)) => {
+            happenings.continued.push((*client, operation.clone(), *id));
+        }
+        _ => {}
     }
 }
 

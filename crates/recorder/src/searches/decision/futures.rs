@@ -11,12 +11,12 @@ use serde::{Deserialize, Serialize};
 use sim::World;
 use sim::check::KnownCommit;
 use sim::checked_run::CheckedRun;
-use trace::tape::{InFlightFrame, NodeSegment, TAPE_BYTES_MAX, TapeSegment};
-use trace::{InProgress, RunEventKind, SimulatedFault, UserAction};
+use trace::tape::{NodeSegment, TAPE_BYTES_MAX, TapeSegment};
+use trace::{RunEventKind, UserAction};
 
 use super::outcome::{Goal, Outcome};
 use super::watch::{Watch, has_lost, wins};
-use crate::run::EVENTS_AT_ONCE_MAX;
+use crate::run::{Continuation, EVENTS_AT_ONCE_MAX};
 
 /// What all futures of a question share.
 #[derive(Serialize, Deserialize)]
@@ -76,11 +76,8 @@ pub(super) struct Start {
     pub(super) past: Option<Excerpt>,
     /// The last commit, which can be older than `past`.
     pub(super) commit: Option<KnownCommit>,
-    pub(super) frames: Vec<InFlightFrame>,
-    pub(super) in_progress: InProgress,
+    pub(super) from: Continuation,
     pub(super) sessions: Vec<(SessionId, Sequence)>,
-    /// The faults of disks and clients so far.
-    pub(super) faults: Vec<SimulatedFault>,
 }
 
 /// A part of a tape. It begins with the states at `from`.
@@ -153,8 +150,7 @@ impl OtherLuck {
             let start: Start = codec::decode(&start).map_err(|why| why.to_string())?;
             let (state, past) = (start.state.replay(), start.past.as_ref().map(Excerpt::replay));
             for seed in seeds {
-                let mut future =
-                    World::from_tape_after(&state.tape, at, start.frames.clone(), seed, None, &start.faults);
+                let mut future = start.from.world(&state.tape, seed, |_| None);
                 // A branch's seed does not reach the nodes that run already.
                 future.change_luck(seed);
                 count(self.continue_tape(&mut future, &start, past.as_ref())?, future.now());
@@ -199,9 +195,7 @@ impl OtherLuck {
     /// Reports whether a future of a branch or of real nodes has the outcome.
     fn continue_tape(&self, world: &mut World, start: &Start, past: Option<&CheckedRun>) -> Result<bool, String> {
         let at = start.state.from;
-        world
-            .take_over(&start.in_progress, |_| None)
-            .map_err(|why| why.to_string())?;
+
         world.set_sessions(&start.sessions);
         if let Some(known) = self.follow(world)? {
             return Ok(known);

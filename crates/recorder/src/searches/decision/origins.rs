@@ -3,18 +3,16 @@
 use std::collections::BTreeMap;
 
 use cluster::codec;
-use cluster::node::Node;
 use ftqueue::{Sequence, SessionId};
 use raft_core::{Duration, Instant, Timing};
 use sim::Scenario;
-use trace::tape::{NodeSegment, Origin, TapeSegment};
 use trace::{ClientEvent, InProgress, SimulatedFault, UserAction};
 
 use super::futures::{Deed, Excerpt, Plan, Setup, Start};
 use super::outcome::{Goal, Outcome, running_at};
 use crate::recording::Recording;
 use crate::run::Run;
-use crate::searches::schedule::with_recorded_actions;
+use crate::searches::schedule::recorded_actions;
 
 /// A future may reach the outcome later than the run did, by so many of the longest election timeouts, and at most by this time.
 const LATE_TIMEOUTS: u64 = 2;
@@ -99,28 +97,6 @@ fn deeds(recording: &Recording, run: &Run, from: Instant, until: Instant) -> Vec
     deeds
 }
 
-/// Returns what was done to real nodes.
-fn recorded_actions(run: &Run, from: Instant, until: Instant) -> Vec<(Instant, UserAction)> {
-    let mut acts = Vec::new();
-    for NodeSegment { node, segment, .. } in run.checked_run.tape.reader(from, until) {
-        let TapeSegment::Began { at, origin } = segment else {
-            continue;
-        };
-        // The links of a node can have changed while it was down.
-        let links = match origin {
-            Origin::Disk { config, .. } => config.links,
-            Origin::State(state) => Node::load(&state).map_or(Vec::new(), |it| it.links().collect()),
-        };
-        let from = node;
-        acts.extend((links.into_iter()).map(|(to, settings)| (at, UserAction::SetLink { from, to, settings })));
-    }
-    acts.extend(run.client_events().filter_map(|(at, _, event)| match event {
-        ClientEvent::Invoked(operation) if at > from && at <= until => Some((at, UserAction::Submit(operation))),
-        _ => None,
-    }));
-    with_recorded_actions(run, acts, from, until)
-}
-
 /// Returns an instant of a run's own tape as an encoded [`Start`]. A scenario needs none, because the Worker runs it up to there.
 pub(super) fn start(run: &Run, at: Instant, goal: &Goal) -> Result<Vec<u8>, String> {
     if run.scenario.is_some() {
@@ -141,16 +117,18 @@ pub(super) fn start(run: &Run, at: Instant, goal: &Goal) -> Result<Vec<u8>, Stri
         UserAction::Simulate(fault @ SimulatedFault::LostAnswers(_)) if *when <= at => Some(fault.clone()),
         _ => None,
     });
-    let lasting_faults = run.branch.iter().flat_map(|branch| branch.lasting_faults_at(at));
-    let in_progress = run.in_progress(at);
+    let mut from = run.continuation(at);
+    from.faults.extend(lost_answers);
     let start = codec::encode(&Start {
         state: excerpt(at),
         past: matches!(goal, Goal::Breaks(_)).then(|| excerpt(remembered)),
         commit: run.checked_run.last_commit(at),
-        frames: tape.frames_in_flight(at),
-        sessions: idle_sessions(run, at, &in_progress),
-        in_progress,
-        faults: lasting_faults.chain(lost_answers).collect(),
+        sessions: from
+            .in_progress
+            .iter()
+            .flat_map(|work| idle_sessions(run, at, work))
+            .collect(),
+        from,
     });
     if start.len() > START_BYTES_MAX {
         return Err("The logs and queues are too large to copy them for thousands of futures.".to_owned());

@@ -3,7 +3,6 @@
 use std::cell::OnceCell;
 
 use cluster::codec;
-use wasm_bindgen::prelude::*;
 
 use super::futures::{OtherLuck, Tally};
 
@@ -12,10 +11,7 @@ thread_local! {
 }
 
 /// Runs a batch for a page of this build, and returns its result. Only the setup of the first call counts.
-#[wasm_bindgen]
-#[allow(unreachable_pub, reason = "JavaScript calls it")]
-pub fn run_with_other_luck(build: &str, setup: &[u8], batch: &[u8]) -> Vec<u8> {
-    console_error_panic_hook::set_once();
+pub(crate) fn run_with_other_luck(build: &str, setup: &[u8], batch: &[u8]) -> Vec<u8> {
     let prepare = || {
         if build == crate::BUILD {
             OtherLuck::new(setup)

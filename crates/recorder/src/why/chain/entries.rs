@@ -177,7 +177,9 @@ impl Chain<'_> {
         match filled {
             Some(node) if !knows(node) => {
                 self.add(at, Claim::KnewCommit(id, index));
-                let mut boots = self.recording.commits_before_crashes(id, at);
+                let mut boots = self
+                    .recording
+                    .commits_before_crashes(self.recording.run_shown(), id, at);
                 if let Some((then, _)) = boots.find(|(_, known)| *known >= index) {
                     self.commit(id, index, then);
                 }

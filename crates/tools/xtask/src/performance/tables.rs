@@ -251,6 +251,26 @@ fn page(figures: &Figures) -> Result<Vec<Row>> {
             COMMAND,
         ]),
         row([
+            "links to 21 pushes, elections and what-ifs of five Workers, with up to about 40 entries",
+            &format!(
+                "{} characters in the median, {} at most",
+                short(of("link_median")?),
+                short(of("link_largest")?)
+            ),
+            "",
+            COMMAND,
+        ]),
+        row([
+            "until the link to an election plays, and that to a what-if",
+            &format!(
+                "{} ms and {} ms at 9 Mbit/s and 60 ms",
+                short(of("episode_plays_far_ms")?),
+                short(of("what_if_plays_far_ms")?)
+            ),
+            "",
+            COMMAND,
+        ]),
+        row([
             "the whole site, with the recorder, all lessons and both languages",
             &format!("{} kB (brotli)", short(of("whole_site_kb")?)),
             "",

@@ -1,0 +1,130 @@
+//! Draws the table of the logs into a figure, with the marks of the stage.
+
+use raft_core::{NodeId, Role};
+use story::cluster::{Cluster, Node};
+
+use super::{Colour, Figure, Translate};
+use crate::state::stage::log_table::{Cell, Content, Detail, log_table};
+
+/// The height of a row and of the line above the rows, and the widths of a node's number and of its state. In sizes of the font.
+const ROW: f64 = 1.8;
+const HEAD: f64 = 1.4;
+const NUMBER: f64 = 2.1;
+const STATE: f64 = 5.6;
+
+/// The table of one instant.
+pub struct Logs<'a> {
+    /// The instant.
+    pub cluster: &'a Cluster,
+    /// The node that the sentence is about.
+    pub lit: Option<NodeId>,
+    /// What the entries show.
+    pub detail: Detail,
+    /// The size of the font, in pixels.
+    pub em: f64,
+    /// Whether each row says the state of its node. Beside a ring, it need not.
+    pub has_states: bool,
+}
+
+/// Returns the colour of a node, whether it is filled, and the colour of a text on it.
+pub fn look_of(node: &Node) -> (Colour, bool, Colour) {
+    match (node.role(), Colour::Term(node.term())) {
+        (None, _) => (Colour::Line, true, Colour::Dim),
+        (Some(Role::Leader), colour) => (colour, true, Colour::Panel),
+        (_, colour) => (colour, false, colour),
+    }
+}
+
+/// Returns the term of a node, or why it does not work.
+pub fn state_of(node: &Node) -> String {
+    match node.role() {
+        None => "crashed".to_owned(),
+        Some(_) if node.paused => "paused".to_owned(),
+        Some(_) => node.term().to_string(),
+    }
+}
+
+impl Logs<'_> {
+    /// Returns its height in pixels.
+    pub fn height(&self) -> f64 {
+        (HEAD + ROW * self.cluster.nodes().filter(|node| !node.is_removed()).count() as f64) * self.em
+    }
+
+    /// Adds it to a figure, with its upper left corner at a place.
+    pub fn draw(&self, figure: &mut Figure, (left, top): (f64, f64), width: f64, translate: Translate) {
+        let em = self.em;
+        let names = em * if self.has_states { NUMBER + STATE } else { NUMBER };
+        let table = log_table(self.cluster, ((width - names) / em * 10.0) as u32, self.detail);
+        let pixels = |tenths: u32| f64::from(tenths) * em / 10.0;
+        let first = left + names + pixels(table.fold_width);
+        let (mut x, head) = (first, top + HEAD * em / 2.0);
+        for (index, width) in &table.indexes {
+            figure.add_mark((x + pixels(*width - 3) / 2.0, head), em, Colour::Dim, index.to_string());
+            x += pixels(*width);
+        }
+        for (terms, width) in table.terms.iter().filter(|_| table.indexes.is_empty()) {
+            let (colour, text) = match terms[..] {
+                [term] if *width >= 45 => (Colour::Term(term), translate(&term.to_string())),
+                [term] => (Colour::Term(term), term.0.to_string()),
+                _ => (
+                    Colour::Dim,
+                    Vec::from_iter(terms.iter().map(|term| term.0.to_string())).join("/"),
+                ),
+            };
+            figure.add_text((x, head), em, colour, text);
+            x += pixels(*width);
+        }
+        for (position, row) in table.rows.iter().enumerate() {
+            let Some(node) = self.cluster.node(row.id) else {
+                continue;
+            };
+            let y = top + (HEAD + ROW * (position as f64 + 0.5)) * em;
+            if self.lit == Some(row.id) {
+                figure.add_box([left, y - 0.85 * em, width, 1.7 * em], 0.5 * em, Colour::Lit, true);
+            }
+            let (colour, is_filled, ink) = look_of(node);
+            figure.add_circle((left + em, y), 0.7 * em, colour, is_filled);
+            figure.add_mark((left + em, y), em, ink, row.id.0.to_string());
+            if self.has_states {
+                let star = if node.role() == Some(Role::Leader) { " ★" } else { "" };
+                figure.add_text(
+                    (left + NUMBER * em, y),
+                    em,
+                    if node.runs() { colour } else { ink },
+                    translate(&state_of(node)) + star,
+                );
+            }
+            if row.folded > 0 {
+                figure.add_text((left + names, y), em, Colour::Dim, format!("+{}", row.folded));
+            }
+            row.cells.iter().fold(first, |x, cell| {
+                self.draw_cell(figure, cell, (x, y), pixels(cell.width - 3));
+                x + pixels(cell.width)
+            });
+        }
+    }
+
+    fn draw_cell(&self, figure: &mut Figure, cell: &Cell, (x, y): (f64, f64), width: f64) {
+        let (em, colour) = (self.em, cell.term.map_or(Colour::Dim, Colour::Term));
+        figure.add_box(
+            [x, y - 0.68 * em, width, 1.36 * em],
+            0.3 * em,
+            colour,
+            cell.is_committed,
+        );
+        let sign = match &cell.content {
+            Content::InSnapshot | Content::SetUp | Content::Blank => return,
+            Content::NoOp => "★".to_owned(),
+            Content::Members => "±".to_owned(),
+            Content::Write(sign) => sign.clone(),
+            Content::Repeat(sign) => format!("↻{sign}"),
+            Content::Term(term) => term.0.to_string(),
+        };
+        figure.add_mark(
+            (x + width / 2.0, y),
+            em,
+            if cell.is_committed { Colour::Panel } else { colour },
+            sign,
+        );
+    }
+}
