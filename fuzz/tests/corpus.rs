@@ -399,8 +399,8 @@ fn episode_of(scenario: &Scenario) -> Vec<u8> {
         run: RunId(1),
         from: Instant(300_000),
         until: Instant(600_000),
-        sentences: Vec::new(),
         has_disks: true,
+        ..Passage::default()
     };
     let question = Question::Episode(cluster::codec::encode(&EpisodeRequest::Link(passage, None)));
     recorder.receive(ToRecorder::Ask { number: 0, question });

@@ -4,7 +4,7 @@
 
 use wasm_bindgen::prelude::*;
 
-use crate::control::app::{App, app, link};
+use crate::control::app::{App, LinkKind, app, link};
 use crate::control::cluster_slot::ClusterSlot;
 use crate::control::learn::learning::Topic;
 use crate::control::{browser, previous_page, stored_settings};
@@ -52,14 +52,27 @@ async fn open() -> Result<(), String> {
     for text in [before, refused, changed].into_iter().flatten() {
         app.notify(text);
     }
+    let is_for_episode = link().is_some_and(|(kind, _)| kind != LinkKind::Instant) && browser::processes().is_none();
     match found {
         // Without a readable epoch record, nodes could start with empty logs and forget their votes.
         Err(why) => app.notify(format!("The nodes were not started: {why}.")),
+        Ok(()) if settings.start_all && is_for_episode => start_when_shown(),
         Ok(()) if settings.start_all => app.start_initial_nodes(),
         Ok(()) => {}
     }
     lazy_views::fetch_in_time();
     Ok(())
+}
+
+/// Starts the nodes when the page first shows them. An election would change the logs of a person who only watches a link.
+fn start_when_shown() {
+    let has_started = std::cell::Cell::new(false);
+    app().on_frame(move || {
+        if !has_started.get() && !app().shows_past() && browser::find("[data-link]").is_none() {
+            has_started.set(true);
+            browser::spawn(async { app().start_initial_nodes() });
+        }
+    });
 }
 
 /// Catches up when a person returns to the page: from another tab, or after the browser had frozen or cached the page.

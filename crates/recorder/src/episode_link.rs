@@ -30,6 +30,8 @@ pub(crate) const LETTERS_MAX: usize = 250_000;
 const BODY_BYTES_MAX: usize = 4 << 20;
 const MEMORY_BYTES_MAX: usize = 48 << 20;
 const INPUT_BYTES_MAX: usize = 16 << 20;
+/// The most calls in each list of a run's backstory.
+const CALLS_MAX: usize = 1_024;
 const BEST_COMPRESSION: u8 = 10;
 
 #[derive(Serialize, Deserialize)]
@@ -128,13 +130,27 @@ pub(crate) fn read(text: &str) -> Result<(SavedRun, Vec<Linked>, String), RunFil
     let Content {
         build,
         head,
-        linked,
+        mut linked,
         client_events,
         ablations,
         alterations,
         unanswered,
         root,
     } = content;
+    if build != BUILD {
+        linked.iter_mut().for_each(|it| it.episodes.clear());
+    }
+    let lengths = |it: &Linked| {
+        [
+            it.backstory.open_calls.len(),
+            it.backstory.waiting.len(),
+            it.backstory.results.len(),
+            it.backstory.calls.len(),
+        ]
+    };
+    if linked.iter().flat_map(lengths).any(|length| length > CALLS_MAX) {
+        return Err(RunFileError::TooLarge);
+    }
     if linked.len() != head.branches.len() + 1
         || build.len() > 64
         || !build.chars().all(|it| it.is_ascii_alphanumeric())

@@ -66,18 +66,16 @@ fn linked(recording: &Recording) -> Option<(Passage, Change)> {
     let own = run.linked.as_ref()?;
     // The what-if of a link comes right after its shown run.
     let change = recording.runs.range(run.id..).nth(1)?.1.linked.as_ref()?.change?;
-    let episodes = recording
-        .shown_story()
-        .episodes
-        .into_iter()
-        .filter(|it| !it.is_stand_in());
-    let sentences = episodes.flat_map(|episode| episode.sentences).collect();
+    let mut episodes = recording.shown_story().episodes;
+    episodes.retain(|it| !it.is_stand_in());
+    let sentences = episodes.iter().flat_map(|episode| episode.sentences.clone()).collect();
     Some((
         Passage {
             run: run.id,
             from: own.from,
             until: own.until,
             sentences,
+            episodes,
             has_disks: false,
         },
         change,

@@ -103,14 +103,15 @@ pub struct Episode {
     pub began: Instant,
     /// `None` while the consequence goes on.
     pub ended: Option<Instant>,
-    /// At most [`SENTENCES_MAX`] and two surprises. An episode that the next deed closed at once can have none.
+    /// At most [`SENTENCES_MAX`], and its surprises. An episode that the next deed closed at once can have none.
     pub sentences: Vec<Sentence>,
 }
 
 impl Episode {
-    /// Counts its sentences, apart from the surprises.
+    /// Counts its sentences, apart from the surprises. Each further winner of an election is one, too.
     pub fn places_taken(&self) -> usize {
-        self.sentences.iter().filter(|told| !told.claim.is_surprise()).count()
+        let count = |is_it: fn(&Claim) -> bool| self.sentences.iter().filter(|told| is_it(&told.claim)).count();
+        count(|claim| !claim.is_surprise()) - count(|claim| matches!(claim, Claim::Wins { .. })).saturating_sub(1)
     }
 
     /// Reports whether it only collects the result of a call whose own episode is in an earlier story.

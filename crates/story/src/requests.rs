@@ -12,7 +12,7 @@ use crate::what_if::{Change, Ending, Kind};
 const TAIL: Duration = Duration::from_millis(30);
 
 /// One or several episodes in a row.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Default, Serialize, Deserialize)]
 pub struct Passage {
     /// Their run.
     pub run: RunId,
@@ -22,6 +22,8 @@ pub struct Passage {
     pub until: Instant,
     /// What the person has read of it.
     pub sentences: Vec<Sentence>,
+    /// The same with its headings.
+    pub episodes: Vec<Episode>,
     /// Whether the live nodes keep their logs in files. Their inputs do not say so.
     pub has_disks: bool,
 }
@@ -58,12 +60,17 @@ impl Passage {
             .map_or(end, |ended| ended + TAIL)
             .min(next)
             .max(closing.began);
-        let sentences = episodes.iter().flat_map(|episode| &episode.sentences);
+        let mut episodes = episodes.to_vec();
+        for episode in &mut episodes {
+            episode.sentences.retain(|told| told.at <= until);
+            episode.ended = Some(episode.ended.map_or(until, |ended| ended.min(until)));
+        }
         Some(Passage {
             run,
             from,
             until,
-            sentences: sentences.filter(|told| told.at <= until).cloned().collect(),
+            sentences: episodes.iter().flat_map(|episode| episode.sentences.clone()).collect(),
+            episodes,
             has_disks: true,
         })
     }

@@ -3,13 +3,14 @@
 use std::fmt;
 
 use cluster::protocol::QueueSummary;
-use raft_core::{Duration, Instant, NodeId, Rule, Standing, Term};
+use ftqueue::Operation;
+use raft_core::{Duration, Instant, NodeId, Rule, Rules, Standing, Term};
 use serde::{Deserialize, Serialize};
 use trace::Guarantee;
 
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{is_reached, reaches_majority, takes_part, works};
-use crate::episodes::{NAMED_MAX, listed, named};
+use crate::episodes::{NAMED_MAX, call_name, listed, named};
 
 /// A kind of [`Change`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -110,13 +111,15 @@ pub struct Outcome {
     pub queues: Option<Vec<QueueSummary>>,
     /// The first guarantee that was violated.
     pub violation: Option<Guarantee>,
-    /// Whether the checkers have judged it.
+    /// A call without an answer.
+    pub waiting: Option<Operation>,
+    /// Whether the checkers have judged it, and all rules are on.
     pub is_judged: bool,
 }
 
 impl Outcome {
     /// Returns the outcome of a cluster with this verdict.
-    pub fn of(cluster: &Cluster, violation: Option<Guarantee>, is_judged: bool) -> Outcome {
+    pub fn of(cluster: &Cluster, violation: Option<Guarantee>, is_judged: bool, waiting: Option<Operation>) -> Outcome {
         let leader = cluster
             .leader()
             .filter(|node| works(node) && reaches_majority(cluster, node));
@@ -129,7 +132,8 @@ impl Outcome {
             leader: leader.map(|node| (node.id, node.term())),
             queues: informed.map(|node| node.queues.queues.iter().filter(|it| it.size > 0).cloned().collect()),
             violation,
-            is_judged,
+            waiting,
+            is_judged: is_judged && cluster.rules == Rules::default(),
         }
     }
 
@@ -162,12 +166,26 @@ impl Ending {
             (Some((_, was)), Some((node, now))) if was != now => {
                 Some(format!("{node} leads in {now} instead of {was}."))
             }
-            (Some((was, _)), None) => Some(format!("No node leads a majority in place of {was}.")),
-            (None, Some((now, _))) => Some(format!("{now} leads, where no node led a majority.")),
+            (Some((was, _)), None) => Some(format!("Neither {was} nor any other leader has a majority.")),
+            (None, Some((now, _))) => Some(format!(
+                "{now} leads. The episode itself ended before a leader had a majority."
+            )),
             _ => None,
         };
         let counts = real.items().zip(other.items()).filter(|(was, now)| was != now);
-        let items = counts.map(|(was, now)| format!("The number of items is {now} instead of {was}."));
+        let items = counts.map(
+            |(was, now)| match (&other.waiting, real.queues.as_deref(), other.queues.as_deref()) {
+                (Some(call @ Operation::Write(_)), ..) if real.waiting.is_none() => {
+                    format!("“{}” has no answer yet, and no effect.", call_name(call))
+                }
+                (_, Some([one]), Some([two])) if was.max(now) <= 5 => format!(
+                    "The queue has {} instead of {}.",
+                    listed(&two.items),
+                    listed(&one.items)
+                ),
+                _ => format!("The number of items is {now} instead of {was}."),
+            },
+        );
         [verdict, leader, items].into_iter().flatten().collect()
     }
 

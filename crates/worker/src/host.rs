@@ -15,7 +15,8 @@ use cluster::disk::DiskError;
 use cluster::pending_flush::RETRY_PAUSE_MS;
 use cluster::protocol::{Boot, FromNode, Recovery, Remedy, Storage, ToNode};
 use cluster::record::Durability;
-use cluster::run_loop::{self, Arrival, NextTurn, RunLoop};
+use cluster::record::TapeSegment;
+use cluster::run_loop::{self, Arrival, NextTurn, Platform, RunLoop};
 use raft_core::{Instant, NodeId};
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
@@ -202,6 +203,13 @@ impl Host {
                 let next = run_loop.turn(arrivals.drain(..), &self.send);
                 // Nothing can arrive during a turn, so the buffer can be reused.
                 self.arrivals.replace(arrivals);
+                // While time stands, no later turn would send these inputs, such as a cut, to the recorder.
+                if run_loop.clock.paused_at().is_some()
+                    && let steps = run_loop.node.take_steps()
+                    && !steps.is_empty()
+                {
+                    run_loop.platform.record(&TapeSegment::Steps(steps));
+                }
                 let has_reported = matches!(next, Ok(NextTurn::At { .. })) && !run_loop.node.has_urgent_news();
                 if has_reported && let Some(called) = self.roll_call.take() {
                     let sent_at = run_loop.clock.paused_at().map_or(called, |paused| paused.max(called));

@@ -121,8 +121,6 @@ fn the_instant_of_a_cut_has_the_whole_wall_although_a_node_learns_of_it_late() {
              await Promise.all(workers.slice(1).map(answer));",
             );
             says(page, ".sentence", "The network is cut.");
-            // The recording has an instant only when all nodes have passed it.
-            page.click("[data-do=slow-skip]");
             let sides = "[...document.querySelectorAll('.episode button')].findLast((it) => it.textContent.includes('is cut')).click();
             for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
             return document.querySelector('.pace-state').textContent.includes('earlier')

@@ -30,9 +30,14 @@ pub(crate) fn story_of(page: &Page, heading: &str) -> String {
              return [...episode.querySelectorAll('li span')].map((it) => it.textContent);"
         ));
         let sentences: Vec<String> = serde_json::from_value(told).ok()?;
+        let further_wins = sentences
+            .iter()
+            .filter(|it| it.contains("becomes leader"))
+            .skip(1)
+            .count();
         let is_surprise = |it: &&String| it.contains("the votes may split") || it.contains("has other entries there");
         assert!(
-            sentences.len() <= 6 + sentences.iter().filter(is_surprise).count(),
+            sentences.len() <= 6 + sentences.iter().filter(is_surprise).count() + further_wins,
             "{sentences:?}"
         );
         (!sentences.is_empty()).then(|| sentences.join(" "))

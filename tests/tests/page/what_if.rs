@@ -69,15 +69,15 @@ fn an_election_has_a_what_if_and_the_links_to_both_play_for_a_reader() {
             for (story, link) in [push, election] {
                 assert!(link.len() <= 4_000, "{}", link.len());
                 page.eval(&format!("location.hash = '{link}'"));
-                // The live story can lack a detail whose report came late.
-                let turns = story
+                story
                     .split_inclusive('.')
-                    .map(str::trim)
-                    .filter(|it| it.contains("42") || it.contains("becomes leader"));
-                turns.for_each(|sentence| says(page, ".story-log", sentence));
+                    .for_each(|sentence| says(page, ".story-log", sentence.trim()));
                 // A notice would say that the states differ.
                 assert_eq!(page.text(".notices"), "");
             }
+            assert_eq!(page.status().up().count(), 0, "the reader's own nodes rest");
+            page.click("[data-do=back-to-now]");
+            page.leader_within(30.0);
         },
     );
 }

@@ -1,6 +1,6 @@
 //! Writes the questions that the values on the page stand for. The recorder parses them.
 
-use ftqueue::{Answer, QueueId, Write};
+use ftqueue::{Answer, Operation, QueueId, Write};
 use raft_core::{Instant, LogIndex, NodeId};
 use story::cluster::{Cluster, Node};
 use story::{Claim, Detour, Headline, Sentence};
@@ -48,9 +48,7 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         (cluster::command_line::parse(&operation).is_ok()).then(|| format!("{which} call: {operation}"))
     };
     let question = match &sentence.claim {
-        C::Gone { nodes, .. } | C::Wiped { nodes } | C::Paused { nodes, .. } | C::Start { nodes } => {
-            of_state(*nodes.first()?)
-        }
+        C::Gone { nodes, .. } | C::Wiped { nodes } | C::Paused { nodes, .. } => of_state(*nodes.first()?),
         C::Back { node, .. } | C::Rejoins { node } | C::Learns { node, .. } | C::Members { node, .. } => {
             of_state(*node)
         }
@@ -75,7 +73,12 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
             value(&format!("overwritten entry {index}"), node)
         }
         C::LogEnds { node, index } | C::GetsSnapshot { node, index } => value(&format!("entry {index}"), node),
-        C::CaughtUp { nodes, index, .. } => value(&format!("entry {index}"), nodes.first()?),
+        C::CaughtUp {
+            nodes, index, missed, ..
+        } => value(
+            &format!("caught up from entry {}", index.0.saturating_sub(*missed) + 1),
+            nodes.first()?,
+        ),
         C::Committed { leader, index, .. } | C::CannotCommit { leader, index, .. } => {
             value(&format!("committed entry {index}"), leader)
         }
@@ -97,6 +100,11 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
             nodes,
             ..
         } => of_item(*item, *qid, nodes.first().copied()),
+        C::Answered {
+            operation: Operation::Write(Write::Push { qid, item }),
+            result: Ok(_),
+            ..
+        } => of_item(*item, *qid, None),
         C::Done { write, .. } => call("last", write.to_string())?,
         C::Answered { operation, .. } | C::Retried { operation, .. } | C::OnlyReads { operation } => {
             call("last", operation.to_string())?
@@ -109,7 +117,8 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         | C::NoLeaderYet
         | C::VotesTooLate { .. } => CLUSTER.to_owned(),
         C::Violated { .. } => "verdict".to_owned(),
-        C::CutOff { .. }
+        C::Start { .. }
+        | C::CutOff { .. }
         | C::Links { .. }
         | C::Split { .. }
         | C::Set(_)

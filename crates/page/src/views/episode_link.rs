@@ -4,12 +4,14 @@ use leptos::html::Input;
 use leptos::prelude::*;
 use story::requests::{EpisodeRequest, Link, Passage};
 use story::what_if::Change;
+use trace::protocol::LIVE;
 use web_sys::Event;
 
 use super::dialog;
 use super::widgets::{self, Flag, act, flag, item, list, text};
 use crate::control::browser;
 use crate::control::episodes::{Episodes, ask};
+use crate::control::learn::learning::learning;
 
 const DIALOG: &str = "link-dialog";
 /// Many chats take no longer message.
@@ -44,7 +46,13 @@ pub(super) fn open() {
     browser::spawn(async move {
         match Episodes::of_shown_run().await {
             Ok(episodes) => {
-                let ends = episodes.with_cause(episodes.shown);
+                // A lesson is about its whole run.
+                let is_lesson = learning().lesson.read_untracked().is_some() && episodes.run != LIVE;
+                let ends = if is_lesson {
+                    (0, episodes.all.len() - 1)
+                } else {
+                    episodes.with_cause(episodes.shown)
+                };
                 sharing.episodes.set(episodes);
                 sharing.choose(ends);
             }

@@ -6,6 +6,7 @@ use leptos::prelude::*;
 use raft_core::NodeId;
 use story::requests::{EpisodeRequest, Offer, Passage};
 use story::what_if::{Change, Hindrance, Kind};
+use trace::protocol::RunId;
 use web_sys::{Event, KeyboardEvent};
 
 use self::tools::Tools;
@@ -76,7 +77,7 @@ impl Offers {
         self.episodes.set(episodes);
         self.chosen.set(position);
         if goes_on {
-            return Ok("This episode has not ended yet.");
+            return Ok("This episode has not ended yet. Let it go on, or choose an earlier one.");
         }
         self.passage.set(Some(passage.clone()));
         let mut in_vain = Vec::new();
@@ -132,20 +133,17 @@ impl Offers {
                 (app.shown_run(), episode)
             })
         });
-        Effect::new(move |was_open: Option<bool>| {
-            let is_open = subject.get().is_some();
+        Effect::new(move |before: Option<Option<RunId>>| {
+            let (before, run) = (before.flatten(), subject.get().map(|(run, _)| run));
+            let (was_open, is_open) = (before.is_some(), run.is_some());
             let goes_on = matches!(subject.get(), Some((_, Some((_, None)))));
             untrack(|| {
-                // A new action needs the place for its story.
-                if goes_on && was_open == Some(true) && app().is_simple() {
+                // A new action or another run needs the place for its story.
+                if (goes_on || run != before) && was_open && is_open && app().is_simple() {
                     return app().signals.side_tab.set(SideTab::Console);
                 }
                 // A replay would go on to the next episode.
-                if is_open
-                    && was_open != Some(true)
-                    && app().shows_past()
-                    && app().slowed().is_some_and(|it| !it.is_paused)
-                {
+                if is_open && !was_open && app().shows_past() && app().slowed().is_some_and(|it| !it.is_paused) {
                     app().toggle_time();
                 }
                 if is_open {
@@ -154,7 +152,7 @@ impl Offers {
                     self.clear();
                 }
             });
-            is_open
+            run
         });
     }
 }

@@ -271,7 +271,7 @@ fn on_sentence(sentence: &Sentence) -> Option<Click> {
             format!("entry {index},"),
         ),
         Claim::GetsSnapshot { node, index } => (format!("Why does {node} have entry {index}?"), "snapshot".to_owned()),
-        Claim::CaughtUp { nodes, index, .. } => (format!("Why does {} have entry {index}?", nodes[0]), String::new()),
+        Claim::CaughtUp { nodes, .. } => (format!("How did {} catch up?", nodes[0]), String::new()),
         Claim::Committed { leader, index, .. } => (
             format!("Why does {leader} know that entry {index} is committed?"),
             String::new(),
@@ -297,6 +297,11 @@ fn on_sentence(sentence: &Sentence) -> Option<Click> {
             answer: ftqueue::Answer::Item(item),
             ..
         } => (format!("Why is item {item} "), item.to_string()),
+        Claim::Answered {
+            operation: Operation::Write(ftqueue::Write::Push { item, .. }),
+            result: Ok(_),
+            ..
+        } => (format!("Why is item {item} "), String::new()),
         Claim::Done { write, .. } => ("this call".to_owned(), name(&Operation::Write(write.clone()))),
         Claim::Answered { operation, .. } => ("this call".to_owned(), name(operation)),
         Claim::Waits { operation, .. } => ("Why has this call no answer?".to_owned(), name(operation)),

@@ -11,8 +11,8 @@ use sim::{Scenario, ScenarioOptions};
 use story::requests::{EpisodeRequest as Ask, Link, Offer, Pair, Passage, Still};
 use story::what_if::{Change, Ending, Hindrance, Kind};
 use story::{Episode, ToldRun};
-use trace::UserAction;
 use trace::protocol::{LIVE, Request, ToRecorder};
+use trace::{ClientEvent, UserAction};
 
 use crate::tab::{Tab, seeded_run};
 
@@ -59,8 +59,8 @@ fn last_live(tab: &mut Tab) -> Passage {
         run: LIVE,
         from: Instant(800_000),
         until: Instant(1_900_000),
-        sentences: Vec::new(),
         has_disks: true,
+        ..Passage::default()
     };
     let told = story(&mut reader(&link(tab, &whole, None)));
     Passage {
@@ -88,7 +88,13 @@ fn stills(tab: &mut Tab, passage: &Passage) -> Vec<Still> {
 
 /// Checks that the link to a passage has its states and its sentences, and returns its length.
 fn check_link(tab: &mut Tab, passage: &Passage, seed: u64) -> usize {
-    let link = link(tab, passage, None);
+    // Without the sender's words, the reader's page tells the run anew, as a later build does.
+    let wordless = Passage {
+        episodes: Vec::new(),
+        ..passage.clone()
+    };
+    let (whole, link) = (link(tab, passage, None), link(tab, &wordless, None));
+    assert_eq!(story(&mut reader(&whole)).episodes, passage.episodes, "seed {seed}");
     let mut reader = reader(&link);
     let told = story(&mut reader);
     let hashes = |stills: Vec<Still>| Vec::from_iter(stills.iter().map(|it| it.shown.hash));
@@ -109,7 +115,7 @@ fn check_link(tab: &mut Tab, passage: &Passage, seed: u64) -> usize {
         "seed {seed}"
     );
     assert!(!reader.verdict().contains('✗'), "seed {seed}: {}", reader.verdict());
-    link.fragment.len()
+    whole.fragment.len()
 }
 
 fn assert_short(what: &str, mut lengths: Vec<usize>) {
@@ -361,4 +367,71 @@ fn a_figure_has_the_colours_of_the_page_and_its_texts_stay_text() {
     let mut figure = Figure::default();
     figure.add_text((0.0, 0.0), 10.0, Colour::Ink, "<b>&".to_owned());
     assert!(figure.svg().contains(">&lt;b&gt;&amp;<"));
+}
+
+#[test]
+fn a_what_if_of_a_link_continues_a_push_from_before_the_link() {
+    let mut tab = live_tab(1, 1, &[(10, UserAction::Crash(ONE))]);
+    let passage = last_live(&mut tab);
+    let (at, push): (_, ftqueue::Operation) = (Instant(passage.from.0 - 100), "push 1 7".parse().unwrap());
+    tab.send(ToRecorder::Confined(at, push.clone(), ONE));
+    tab.send(ToRecorder::ClientEvents(vec![(at, 0, ClientEvent::Invoked(push))]));
+    let mut reader = reader(&link(&mut tab, &passage, None));
+    let theirs = passages(&story(&mut reader)).remove(0);
+    let (_, change, ending) = offers(&mut reader, &theirs).remove(0);
+    assert!(
+        ending
+            .differences()
+            .concat()
+            .contains("The queue has 42 and 7 instead of 42."),
+        "{ending:?}"
+    );
+    let pair = check_ending(&mut reader, &theirs, change, &ending);
+    let told: String = pair.tracks[1]
+        .iter()
+        .flat_map(|(claim, _)| claim)
+        .map(ToString::to_string)
+        .collect();
+    assert!(told.contains("is done") && !told.contains("client"), "{told}");
+}
+
+/// The link to the election of five Workers and to its what-if, in the first version of the format.
+const STORED: &str = include_str!("../../../../tests/recorded/what-if.link");
+
+#[test]
+fn a_stored_link_of_real_workers_keeps_its_states_and_its_ending() {
+    let mut reader = reader(&Link {
+        fragment: format!("what-if={STORED}"),
+        from: Instant(0),
+    });
+    let (passage, change) = decode::<Option<(Passage, Change)>>(&reader.ask(&Ask::Linked))
+        .unwrap()
+        .unwrap();
+    assert_eq!(
+        passage.sentences[0].claim.to_string(),
+        "Node 5 has crashed. Its heartbeats stop."
+    );
+    let pair: Pair = decode(&reader.ask(&Ask::Compare(passage.clone(), change))).unwrap();
+    assert_eq!(pair.ending.differences(), ["Node 1 leads instead of Node 3."]);
+    assert_eq!(pair.ending.common().unwrap(), "In both, 42 is kept.");
+    // Node 3 has handled its timer late. It must not compete when another node is first.
+    for node in [NodeId(2), NodeId(4)] {
+        let change = decode::<Result<Change, Hindrance>>(&reader.ask(&Ask::LetWin(passage.clone(), node)))
+            .unwrap()
+            .unwrap();
+        let pair: Pair = decode(&reader.ask(&Ask::Compare(passage.clone(), change))).unwrap();
+        assert_eq!(pair.ending.other.leader, Some((node, Term(2))));
+    }
+}
+
+#[test]
+fn a_link_with_changed_bytes_is_shown_or_refused() {
+    let body = recorder::episode_body_of(STORED).unwrap();
+    for round in 0..600 {
+        let (mut changed, mut reader) = (body.clone(), Tab::new());
+        changed[round * 7_919 % body.len()] ^= 1 << (round / 3 % 8);
+        reader.send(ToRecorder::Do(Request::SendStories(true)));
+        reader.send(ToRecorder::OpenLink(recorder::episode_link_with(&changed)));
+        assert!(reader.shown.is_some() || !reader.notices.is_empty(), "round {round}");
+    }
 }

@@ -243,9 +243,7 @@ fn call_at_a_cut(stage: &mut Stage, dice: &mut Dice, timeout: Duration) {
 
 /// Returns what is wrong with the lengths of episodes and sentences, and with the nodes that these light.
 fn faults_of_form(episodes: &[Episode]) -> Vec<String> {
-    let too_long = episodes
-        .iter()
-        .filter(|episode| episode.places_taken() > 6 || episode.sentences.len() > 8);
+    let too_long = episodes.iter().filter(|episode| episode.places_taken() > 6);
     let mut errors: Vec<String> = too_long.map(|episode| format!("too long: {episode:?}")).collect();
     for Sentence { claim, .. } in episodes.iter().flat_map(|episode| &episode.sentences) {
         let text = claim.to_string();

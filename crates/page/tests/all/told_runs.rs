@@ -393,6 +393,30 @@ fn the_runs_of_typed_logs_are_told() {
 }
 
 #[test]
+fn the_run_of_typed_logs_tells_each_leader() {
+    let (mut tab, mut most) = (tab(), 0);
+    // Each try has other timeouts.
+    for _ in 0..60 {
+        let question = Question::RunLogs("1 1 2\n1 1 3 3\n1 1 3".to_owned(), LogsRun::Start(None));
+        tab.send(ToRecorder::Ask { number: 1, question });
+        let (told, mut won) = (checked_story(&mut tab), Vec::new());
+        for sentence in told.episodes.iter().flat_map(|episode| &episode.sentences) {
+            if let Claim::Wins { unwon: Some(unwon), .. } = sentence.claim {
+                assert!(unwon.0 > 3, "{}", text(&told));
+            }
+            match sentence.claim {
+                Claim::Wins { leader, .. } | Claim::Elected { leader, .. } => won.push(leader),
+                Claim::GoesOn { leader, .. } => assert_eq!(won.last(), Some(&leader), "{}", text(&told)),
+                _ => {}
+            }
+        }
+        most = most.max(won.len());
+        tab.send(ToRecorder::Do(Request::Delete(told.run)));
+    }
+    assert!(most >= 2);
+}
+
+#[test]
 fn a_person_who_acts_in_a_prepared_run_has_not_made_its_earlier_actions() {
     for is_at_once in [true, false] {
         let mut tab = tab();

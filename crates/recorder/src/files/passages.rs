@@ -48,6 +48,8 @@ pub(crate) fn link_to_passage(
         branch.acts.retain(|(at, _)| at <= end);
         branch.notes.retain(|(at, _)| (from..=until).contains(at));
     }
+    let episodes = Vec::from_iter(passage.episodes.iter().filter(|it| it.began >= from));
+    let episodes = postcard::to_allocvec(&episodes).unwrap_or_default();
     let describe = |(run, until): (&&Run, _)| Linked {
         from,
         until,
@@ -61,6 +63,11 @@ pub(crate) fn link_to_passage(
             .filter(|(_, branch)| branch.id == run.id)
             .map(|(change, _)| change),
         backstory: Backstory::default(),
+        episodes: if run.id == shown.id {
+            episodes.clone()
+        } else {
+            Vec::new()
+        },
     };
     let mut linked: Vec<Linked> = runs.iter().zip(ends).map(describe).collect();
     linked[0].backstory = completed(

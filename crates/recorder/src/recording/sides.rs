@@ -43,7 +43,8 @@ impl Recording {
     pub(crate) fn backstory(&self, run: &Run, after: Instant, until: Instant) -> Backstory {
         let mut known = run.linked.as_ref().map(|it| it.backstory.clone()).unwrap_or_default();
         if after > run.first_state() {
-            known.waiting = self.confinements(run, after, &run.in_progress(after).calls);
+            known.open_calls = run.in_progress(after).calls;
+            known.waiting = self.confinements(run, after, &known.open_calls);
         }
         known.calls = self.confined_in(run).to_vec();
         known.calls.retain(|(at, ..)| after < *at && *at <= until);
@@ -67,12 +68,19 @@ impl Recording {
     pub(super) fn confinements(&self, parent: &Run, at: Instant, calls: &[OpenCall]) -> Vec<UserAction> {
         let live = self.confined_in(parent).iter();
         let acts = parent.branch.iter().flat_map(|branch| &branch.acts);
-        let own = acts.filter_map(|(then, act)| match act {
-            UserAction::Simulate(
-                SimulatedFault::SubmitBeside(id, operation) | SimulatedFault::Confine(_, operation, id),
-            ) => Some((then, operation, id)),
-            _ => None,
-        });
+        let waiting = parent
+            .linked
+            .iter()
+            .flat_map(|it| &it.backstory.waiting)
+            .map(|act| (&Instant(0), act));
+        let own = waiting
+            .chain(acts.map(|(then, act)| (then, act)))
+            .filter_map(|(then, act)| match act {
+                UserAction::Simulate(
+                    SimulatedFault::SubmitBeside(id, operation) | SimulatedFault::Confine(_, operation, id),
+                ) => Some((then, operation, id)),
+                _ => None,
+            });
         let all = live.map(|(then, operation, id)| (then, operation, id)).chain(own);
         let mut known: Vec<_> = all.filter(|(then, ..)| **then <= at).collect();
         let confine = |call: &OpenCall| {

@@ -15,7 +15,7 @@ use trace::protocol::{FromRecorder, LIVE, RunId};
 pub(crate) use self::limit::StoryLimit;
 use self::replay::Replay;
 use super::Recording;
-use crate::run::{GOES_ON, Run};
+use crate::run::{GOES_ON, Linked, Run};
 
 /// The most bytes of recorded inputs that the recorder replays for a story. The story of a longer run begins later.
 const TOLD_BYTES_MAX: usize = 2 * 1024 * 1024;
@@ -258,13 +258,23 @@ impl Recording {
             episodes.retain(|it| it.began >= from || it.ended.is_none_or(|ended| ended > from));
         }
         episodes.drain(..episodes.len().saturating_sub(EPISODES_MAX));
+        // The live story follows the order of the nodes' reports, which a replay cannot know.
+        let of_sender = run
+            .linked
+            .as_ref()
+            .filter(|linked| linked.until == until && !run.is_acted_on)
+            .and_then(Linked::episodes);
+        let leaves_link = run.linked.as_ref().map_or_else(
+            || self.lineage(run, until).any(|(part, _)| part.linked.is_some()),
+            |linked| linked.change.is_some(),
+        );
         ToldRun {
             run: subject.run,
             shared_until: subject.shared_until,
-            is_what_if: subject.shared_until.is_some() || is_changed_by_person,
+            is_what_if: subject.shared_until.is_some() || is_changed_by_person || leaves_link,
             until,
             node_count: node_count.unwrap_or_default(),
-            episodes,
+            episodes: of_sender.unwrap_or(episodes),
             lanes,
         }
     }

@@ -26,8 +26,16 @@ impl Run {
     /// side of a cut. That would reach all nodes.
     pub(crate) fn in_progress(&self, at: Instant) -> InProgress {
         let queued = self.queued_operations(at).into_iter();
+        let earlier = self
+            .linked
+            .iter()
+            .flat_map(|linked| linked.backstory.calls_open_at(at))
+            .cloned();
+        let all = earlier.chain(self.open_calls(at).into_values().map(|(_, call)| call));
+        let mut calls = BTreeMap::new();
+        calls.extend(all.map(|call| (call.client, call)));
         InProgress {
-            calls: self.open_calls(at).into_values().map(|(_, call)| call).collect(),
+            calls: calls.into_values().collect(),
             queued: queued
                 .filter_map(|(operation, beside)| beside.is_none().then_some(operation))
                 .collect(),

@@ -3,9 +3,9 @@
 use ftqueue::Operation;
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
-use story::Setting;
 use story::what_if::Change;
-use trace::{ClientEvent, UserAction};
+use story::{Episode, Setting};
+use trace::{ClientEvent, OpenCall, UserAction};
 
 /// What a link says of one of its runs.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -23,6 +23,8 @@ pub(crate) struct Linked {
     /// The change, if it is a what-if.
     pub(crate) change: Option<Change>,
     pub(crate) backstory: Backstory,
+    /// The episodes as the sender has read them, encoded. They are no stored format: any other build tells the run anew.
+    pub(crate) episodes: Vec<u8>,
 }
 
 /// What only the page has known of a part of a run.
@@ -30,6 +32,8 @@ pub(crate) struct Linked {
 pub(crate) struct Backstory {
     /// The person's calls that wait at its beginning, as the actions with which a branch would continue them.
     pub(crate) waiting: Vec<UserAction>,
+    /// All calls that are open then. A branch continues them.
+    pub(crate) open_calls: Vec<OpenCall>,
     /// The results of these calls. The checkers do not get them, because they lack the beginnings.
     pub(crate) results: Vec<(Instant, u16, ClientEvent)>,
     /// The person's further calls, each with a node of its side.
@@ -38,4 +42,30 @@ pub(crate) struct Backstory {
     pub(crate) settings: Vec<(Instant, Setting)>,
     /// Whether the nodes are known to keep their logs in files.
     pub(crate) has_disks: bool,
+}
+
+impl Linked {
+    /// Returns the sender's episodes, if it has any and they lie in order within the link.
+    pub(crate) fn episodes(&self) -> Option<Vec<Episode>> {
+        const BYTES_MAX: usize = 1 << 20;
+        let (all, _) = cluster::bounded_decode::take_within::<Vec<Episode>>(&self.episodes, BYTES_MAX).ok()?;
+        let fits = |it: &Episode| {
+            it.began >= self.from
+                && it.ended.is_some_and(|ended| (it.began..=self.until).contains(&ended))
+                && it.sentences.iter().all(|told| told.at <= self.until)
+        };
+        (!all.is_empty() && all.iter().all(fits) && all.is_sorted_by_key(|it| it.began)).then_some(all)
+    }
+}
+
+impl Backstory {
+    /// Returns the calls from before its beginning that are still open at an instant.
+    pub(crate) fn calls_open_at(&self, at: Instant) -> impl Iterator<Item = &OpenCall> {
+        self.open_calls.iter().filter(move |call| {
+            !self
+                .results
+                .iter()
+                .any(|(ended, client, _)| *ended <= at && *client == call.client)
+        })
+    }
 }

@@ -127,7 +127,7 @@ impl fmt::Display for RunFileError {
             ),
             RunFileError::CutLink { missing } => write!(
                 f,
-                "about {missing} characters are missing, so a chat or a mail program has cut or wrapped it. Copy all its lines into the address line, or ask for it again"
+                "a chat has cut or wrapped it, and about {missing} characters are missing"
             ),
             RunFileError::NewerLink => {
                 f.write_str("a later version of FTQueue has made it. Reload this page to get a newer build")

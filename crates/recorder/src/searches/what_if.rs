@@ -213,8 +213,14 @@ impl<'a> WhatIfs<'a> {
 
     fn outcome(&self, run: &Run, at: Instant) -> Outcome {
         let violation = run.first_violation().filter(|it| it.at <= at).map(|it| it.guarantee);
+        let open = self.recording.run_at(run, at).in_progress(at).calls;
         let is_judged = run.unjudged_since().is_none_or(|since| since > at);
-        Outcome::of(&self.recording.still(run, at).cluster(), violation, is_judged)
+        Outcome::of(
+            &self.recording.still(run, at).cluster(),
+            violation,
+            is_judged,
+            open.into_iter().next().map(|call| call.operation),
+        )
     }
 }
 

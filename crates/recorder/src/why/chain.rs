@@ -83,6 +83,7 @@ pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Resul
         Topic::Item(node, queue, item) => chain.item(node, queue, item, at),
         Topic::NothingLost(node) => chain.nothing_lost(node, at),
         Topic::Detour(ref operation) => chain.detour(operation, at)?,
+        Topic::CaughtUp(node, index) => chain.catching_up(node, index, at),
         Topic::Verdict => chain.verdict(at),
         Topic::Call(which, ref operation) => chain.call(which, operation.as_ref(), at)?,
     }

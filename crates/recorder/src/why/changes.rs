@@ -65,7 +65,7 @@ fn value(topic: &Topic, node: &Node) -> (u64, u64) {
         Topic::Vote(_) => view.voted_for.map_or((0, 0), |NodeId(id)| (view.term.0, id.into())),
         Topic::Timer(_) => (view.deadline.0, 0),
         Topic::CommitIndex(_) => (view.commit_index.0, 0),
-        Topic::Entry(_, index) | Topic::Overwritten(_, index) => (
+        Topic::Entry(_, index) | Topic::Overwritten(_, index) | Topic::CaughtUp(_, index) => (
             view.entry(index).map_or(0, |entry| entry.term.0),
             (index <= view.snapshot_index()).into(),
         ),

@@ -109,6 +109,8 @@ pub enum Claim {
     HasAllCommits(NodeId, LogIndex),
     /// The leader won a term, and its voters compared its log with their own.
     HadGoodLog(NodeId, Term),
+    /// The node refused an append, and answered that its log ends with this index.
+    ShowedGap(NodeId, LogIndex),
     /// The leader has this entry from an earlier term.
     Inherited(NodeId, LogIndex),
     /// The leader was elected without the entry in which another node stored a write.

@@ -130,6 +130,8 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
         },
         Topic::Item(_, queue, item) if Wanted(queue, item).is_on(node) => format!("Why is item {item} on {id}?"),
         Topic::Item(_, _, item) => format!("Why is item {item} not on {id}?"),
+        Topic::CaughtUp(_, index) if index <= view.last_index() => format!("How did {id} catch up?"),
+        Topic::CaughtUp(_, index) => format!("Why does {id} lack entry {index}?"),
         Topic::NothingLost(_) => format!("Why does {id} lack a committed entry?"),
         Topic::Cluster | Topic::Verdict | Topic::Call(..) | Topic::Detour(_) => title_without_node(topic, answer),
     }

@@ -9,7 +9,7 @@ use ftqueue::{Operation, QueueId};
 use raft_core::{Instant, LogIndex, NodeId};
 
 /// One question of each kind.
-pub const EXAMPLES: [&str; 20] = [
+pub const EXAMPLES: [&str; 21] = [
     "state of the cluster",
     "state of node 2",
     "role of node 2",
@@ -24,6 +24,7 @@ pub const EXAMPLES: [&str; 20] = [
     "nextIndex of node 1 for node 2",
     "item 42 in queue 1 on node 2",
     "nothing is lost on node 2",
+    "node 2 has caught up from entry 7",
     "verdict",
     "slowest call",
     "last call: pop 1",
@@ -63,6 +64,8 @@ pub enum Topic {
     NextIndex(NodeId, NodeId),
     /// Whether a node has an item in a queue; without a queue, in any.
     Item(NodeId, Option<QueueId>, i64),
+    /// How a node has got the entries from this one on, which it had missed.
+    CaughtUp(NodeId, LogIndex),
     /// Whether a node has every committed entry.
     NothingLost(NodeId),
     /// What a new leader or a retry has done to the last call of this operation. If nothing, the same as [`Topic::Call`].
@@ -100,6 +103,7 @@ impl Topic {
             | Topic::Entry(node, _)
             | Topic::Overwritten(node, _)
             | Topic::NothingLost(node)
+            | Topic::CaughtUp(node, _)
             | Topic::NextIndex(node, _)
             | Topic::Item(node, ..) => Some(node),
             Topic::Committed(node, _) => node,
@@ -192,6 +196,7 @@ impl FromStr for Topic {
             Some(LogIndex::ZERO) => return Err("The first entry has the index 1.".to_owned()),
             Some(index) if is_about_commit => Topic::Committed(node().ok(), index),
             Some(index) if words.has(&["overwrite", "overwrites", "overwritten"]) => Topic::Overwritten(node()?, index),
+            Some(index) if words.has(&["caught", "catch"]) => Topic::CaughtUp(node()?, index),
             Some(index) => Topic::Entry(node()?, index),
             None if nodes.is_empty() && words.has(&["cluster"]) => Topic::Cluster,
             None if words.has(&["nextindex", "next"]) => Topic::NextIndex(node()?, *nodes.get(1).ok_or_else(unknown)?),
@@ -229,6 +234,7 @@ impl fmt::Display for Topic {
             Topic::Item(NodeId(node), Some(queue), item) => write!(f, "item {item} in queue {queue} on node {node}"),
             Topic::NothingLost(NodeId(node)) => write!(f, "nothing is lost on node {node}"),
             Topic::Detour(operation) => write!(f, "detour of the call: {operation}"),
+            Topic::CaughtUp(NodeId(node), index) => write!(f, "node {node} has caught up from entry {index}"),
             Topic::Verdict => f.write_str("verdict"),
             Topic::Call(which, operation) => {
                 match which {

@@ -118,7 +118,7 @@ impl Display for Claim {
                 write!(f, "{leader} added the empty entry {index} when it won {term}.")
             }
             Claim::AddedForClient(leader, index, Some(operation)) => {
-                write!(f, "{leader} added entry {index} for the request “{}”.", name(operation))
+                write!(f, "{leader} stored “{}” in entry {index}.", name(operation))
             }
             Claim::AddedForClient(leader, index, None) => write!(f, "{leader} added entry {index} for a new client."),
             Claim::AddedForMembers(leader, index) => {
@@ -162,6 +162,10 @@ impl Display for Claim {
                 f,
                 "On {node}, entries {first} and {second} have the same request number of the same client."
             ),
+            Claim::ShowedGap(node, last) => write!(
+                f,
+                "{node} answered that its log ends with entry {last}. So the leader found the gap."
+            ),
             Claim::InSnapshot(node, index) => write!(f, "{node} has entry {index} only as a part of its snapshot."),
             Claim::InstalledSnapshot(node, index, leader) => {
                 write!(f, "{leader} sent {node} a snapshot of all entries up to {index}.")
@@ -191,7 +195,9 @@ impl Display for Claim {
                     "{node} has learned of no commit since it started: Raft does not store the commit index."
                 )
             }
-            Claim::Pushed(node, index, item) => write!(f, "{node} applied entry {index}, which pushes {item}."),
+            Claim::Pushed(node, index, item) => {
+                write!(f, "{item} joined the queue of {node} when it applied entry {index}.")
+            }
             Claim::Popped(node, index, item) => write!(f, "{node} applied entry {index}, a pop that took {item}."),
             Claim::ItemInSnapshot(node, item) => write!(f, "{node} has item {item} from an entry in its snapshot."),
             Claim::NextBegan(leader, follower, next) => {

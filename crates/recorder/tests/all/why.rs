@@ -53,6 +53,7 @@ fn topics(truth: &Truth, id: NodeId, at: Instant) -> Vec<Topic> {
         topics.extend([
             Topic::Entry(id, index),
             Topic::Overwritten(id, index),
+            Topic::CaughtUp(id, index),
             Topic::Committed(Some(id), index),
             Topic::Committed(None, index),
         ]);

@@ -15,6 +15,9 @@ use crate::diagnosis::{has_unseen, reaches_majority, works};
 use crate::members::goals;
 use crate::quorum::Tally;
 
+/// The most elections that one episode tells.
+const WINS_MAX: usize = 8;
+
 impl Telling<'_> {
     /// Drafts sentences for the events since the last update.
     pub(super) fn draft_events(&mut self) {
@@ -171,7 +174,7 @@ impl Telling<'_> {
             at,
             term,
             Rank::Turn,
-            2,
+            WINS_MAX,
             Claim::Wins {
                 leader: node.id,
                 term,

@@ -42,7 +42,7 @@ pub(super) struct Scene {
     pub(super) explains_majority: bool,
     /// Whether any timer has run out.
     pub(super) has_timeout: bool,
-    /// The latest term that a node has won in this episode.
+    /// The latest term that a node is known to have won.
     pub(super) last_won: Term,
     /// Whether most nodes were without their data at some time.
     pub(super) has_lacked_data: bool,
@@ -77,7 +77,7 @@ impl Scene {
             held_until: began,
             explains_majority: false,
             has_timeout: false,
-            last_won: Term(0),
+            last_won: cluster.nodes().map(Node::last_term).max().unwrap_or_default(),
             has_lacked_data: false,
             goal: None,
         }
@@ -298,7 +298,9 @@ impl Telling<'_> {
     fn tell_at(&mut self, at: Instant, term: Term, rank: Rank, claim: Claim) {
         // A detail whose report came late would be out of order.
         let is_late = rank == Rank::Detail && self.episode.sentences.last().is_some_and(|last| last.at > at);
-        if (claim.is_surprise() || self.has_room(rank)) && !is_late {
+        let wins = |claim: &Claim| matches!(claim, Claim::Wins { .. });
+        let wins_again = wins(&claim) && self.told(&wins) > 0;
+        if (claim.is_surprise() || wins_again || self.has_room(rank)) && !is_late {
             self.episode.sentences.push(Sentence { at, term, claim });
         }
     }

@@ -10,8 +10,8 @@ use site::files;
 use crate::sections::Sections;
 use crate::{imports, order};
 
-/// The module that a visitor waits for.
-const FIRST: &str = "page_bg.wasm";
+/// The modules that a visitor and the reader of a link wait for.
+const AWAITED: [&str; 2] = ["page_bg.wasm", "recorder_bg.wasm"];
 /// The end of the name of a module that has a script.
 const BOUND: &str = "_bg.wasm";
 
@@ -38,7 +38,7 @@ fn shrink(folder: &Path, name: &str) -> Result<()> {
     let bytes = if let Some(stem) = name.strip_suffix(BOUND) {
         let script = folder.join(stem).with_extension("js");
         files::write(&script, &imports::shorten(&mut module, &files::read(&script)?)?)?;
-        if name == FIRST {
+        if AWAITED.contains(&name) {
             order::by_likeness(&module)?
         } else {
             module.encode()

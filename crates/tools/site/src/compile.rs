@@ -257,7 +257,7 @@ fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'s
         } else {
             // These two share most of their dependencies.
             cargo.args(["--package", VIEWER, "--features", "recorder/split"]);
-            // The loops that replay and simulate are in other crates.
+            // Replays and searches spend their time in the nodes and the simulator, which stay fast.
             cargo.args(["--config", "profile.release.package.recorder.opt-level=\"s\""]);
         }
         run(&mut cargo, &format!("compiling {name} to WebAssembly"))?;

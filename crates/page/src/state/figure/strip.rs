@@ -131,6 +131,16 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
         Some((same.iter().map(|(position, _)| *position).min_by_key(rank)?, newest))
     };
     let mut points: Vec<_> = all.chunk_by(|one, next| one.1 == next.1).filter_map(best).collect();
+    // With several terms, the paper's figures have one frame for each, and begin where the logs first differ.
+    let mut of_terms = Vec::from_iter(
+        points
+            .chunk_by(|one, next| one.1 == next.1)
+            .map(|same| same[same.len() - 1]),
+    );
+    if of_terms.len() > 3 {
+        let are_equal = all[of_terms[0].0].1.windows(2).all(|two| two[0] == two[1]);
+        points = of_terms.split_off(are_equal.into());
+    }
     while points.len() > FRAMES_USUAL {
         points.remove(points.windows(2).position(|two| two[0].1 == two[1].1).unwrap_or(0));
     }

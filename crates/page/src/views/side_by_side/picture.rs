@@ -26,6 +26,8 @@ struct Ring<'a> {
     corner: (f64, f64),
     width: f64,
     em: f64,
+    /// The node that the sentence is about.
+    lit: Option<NodeId>,
 }
 
 /// Paints an instant. `motion` says how far the messages have moved to their places, from 0 to 1; without it, there are none.
@@ -67,10 +69,10 @@ pub(super) fn paint(element: &HtmlCanvasElement, still: &Still, lit: Option<Node
         cluster: &cluster,
         corner,
         width: ring_width,
+        lit,
         em,
     };
-    ring.nodes()
-        .for_each(|node| ring.add_node(&mut shapes, node, lit == Some(node.id)));
+    ring.nodes().for_each(|node| ring.add_node(&mut shapes, node));
     let halo = canvas::resolved("--lit");
     canvas::with_palette(|palette| {
         let value = |colour| {
@@ -125,10 +127,10 @@ impl Ring<'_> {
         }
     }
 
-    fn add_node(&self, shapes: &mut Figure, node: &Node, is_lit: bool) {
+    fn add_node(&self, shapes: &mut Figure, node: &Node) {
         let ((x, y), radius, em) = (self.centre(node.id), self.radius(), self.em);
         let (colour, is_filled, ink) = look_of(node);
-        if is_lit {
+        if self.lit == Some(node.id) {
             shapes.add_circle((x, y), 1.36 * radius, Colour::Lit, true);
         }
         shapes.add_circle((x, y), radius, colour, is_filled);
@@ -147,7 +149,8 @@ impl Ring<'_> {
             shapes.add_mark((x, y + 0.85 * em), em, ink, state);
         } else {
             shapes.add_mark((x, y), (0.65 * radius).max(em), ink, number);
-            if self.count() <= 9 {
+            // In a small ring, the word would run into the next node.
+            if text_width(&state, em) < 1.5 * self.width / self.count() as f64 {
                 shapes.add_mark(
                     (x.max(text_width(&state, em) / 2.0), y + radius + 0.9 * em),
                     em,
@@ -179,7 +182,8 @@ impl Ring<'_> {
         }
     }
 
-    /// Paints the trails of the messages that matter, and adds their pills. One whose word would cover something is a dot.
+    /// Paints the trails of the messages that matter, and adds their pills. One of another node than the lit one is a dot, and so is
+    /// one whose word would cover something.
     fn add_messages(
         &self,
         context: &CanvasRenderingContext2d,
@@ -210,12 +214,12 @@ impl Ring<'_> {
             let place = [0.5, 0.62, 0.38]
                 .into_iter()
                 .find(is_free)
-                .filter(|_| radius >= 1.5 * em);
+                .filter(|_| radius >= 1.5 * em && self.lit.is_none_or(|id| id == flight.id.from));
             taken.extend(place.map(|part| (along(part), half)));
             let (x, y) = along(place.unwrap_or(0.55) - 0.15 * (1.0 - motion) * (1.0 - motion));
             let (colour, is_request) = (Colour::Term(flight.term()), !flight.is_reply());
-            line(context, from, (x, y), 2.5, &value(colour));
             if place.is_some() {
+                line(context, from, (x, y), 2.5, &value(colour));
                 shapes.add_box(
                     [x - half.0, y - half.1, 2.0 * half.0, 2.0 * half.1],
                     em,
@@ -225,6 +229,8 @@ impl Ring<'_> {
                 shapes.add_mark((x, y), em, if is_request { Colour::Panel } else { colour }, word);
             } else {
                 shapes.add_circle((x, y), 0.3 * em, colour, is_request);
+                // A dot lies below all pills.
+                shapes.shapes.rotate_right(1);
             }
         }
     }

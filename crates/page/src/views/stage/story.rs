@@ -10,6 +10,7 @@ use story::{Episode, Place, Sentence};
 use super::last_visit::LastVisit;
 use crate::control::app::{App, app};
 use crate::control::browser;
+use crate::state::questions;
 use crate::views::canvas;
 use crate::views::widgets::{Item, act, flag, item, list, text};
 
@@ -107,6 +108,7 @@ fn episode(episode: &Episode) -> Item {
 
 fn sentence(place: Place, began: Instant, told: &Sentence) -> Item {
     let (at, words) = (told.at.max(began), told.claim.to_string());
+    let question = questions::of_sentence(told).unwrap_or(questions::NO_CAUSE.to_owned());
     item(format!("{} {} {words}", place.told, at.0), move || {
         let class = text(move |app| {
             match app.shown_place() {
@@ -122,7 +124,7 @@ fn sentence(place: Place, began: Instant, told: &Sentence) -> Item {
         let is_unread = flag(move |app| !app.is_looking_back() && app.shown_place().is_some_and(|shown| shown < place));
         view! {
             <li class=class hidden=is_unread>
-                <button title="Show this instant" on:click=act(move || app().go_to_sentence(place, at))
+                <button title="Show this instant" data-why=question on:click=act(move || app().go_to_sentence(place, at))
                     tabindex=text(move |app| if is_current(app, place.episode) { "0" } else { "-1" }.to_owned())>
                     <span>{words}</span>
                 </button>

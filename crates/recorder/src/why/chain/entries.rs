@@ -4,7 +4,7 @@ use cluster::client::number_of;
 use cluster::node::Node;
 use cluster::protocol::{MessageSummary, NodeEvent};
 use ftqueue::Command;
-use raft_core::{Event, Instant, LogIndex, NodeId, Payload, Progress, Role, Term};
+use raft_core::{AppendRefusal, Event, Instant, LogIndex, NodeId, Payload, Progress, Role, Term};
 use story::cluster::Node as KnownNode;
 use trace::Alteration;
 
@@ -48,6 +48,30 @@ impl Chain<'_> {
                 self.commit(id, index, at);
             }
             None => self.missing_entry(&node, index, at),
+        }
+    }
+
+    /// Explains how a node has got the first entry that it had missed, how the leader found the gap, and what had kept the entry away.
+    pub(super) fn catching_up(&mut self, id: NodeId, index: LogIndex, at: Instant) {
+        self.entry(id, index, at);
+        let gap = |event: &Event| match *event {
+            Event::AppendRefused {
+                reason: AppendRefusal::Gap { last_index, .. },
+                ..
+            } if last_index.next() == index => Some(last_index),
+            _ => None,
+        };
+        if let Some(step) = self.past(id).last_step(at, |event| gap(event).is_some())
+            && let Some((position, last)) = step.find(gap)
+        {
+            self.add_step(&step, step.message(position), Claim::ShowedGap(id, last));
+        }
+        let added = self.reasons.links.iter().find_map(|link| match link.claim {
+            Claim::AddedForClient(leader, ..) | Claim::AddedNoOp(leader, ..) => Some((leader, link.at)),
+            _ => None,
+        });
+        if let Some((leader, then)) = added.filter(|(leader, _)| *leader != id) {
+            self.fault_on_the_way(leader, id, then);
         }
     }
 

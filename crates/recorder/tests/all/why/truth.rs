@@ -285,6 +285,7 @@ impl Truth {
 Claim::HasAllCommits(id, index) => {
     self.nodes(at).map(|node| node.view().commit_index).max() == Some(*index) && is(id, &|node| node.view().last_index() >= *index)
 }
+Claim::ShowedGap(id, last) => self.node(*id, before(at)).is_some_and(|node| node.view().last_index() == *last),
 Claim::HadGoodLog(id, term) => becomes(id, &|node| leads(node) && node.view().term == *term),
 Claim::Inherited(id, index) => is(id, &|node| leads(node) && node.view().entry(*index).is_some_and(|entry| entry.term < node.view().term)),
 Claim::Missed(id, index, other) => {

@@ -129,6 +129,10 @@ impl Narrator {
     }
 
     fn begin_call(&mut self, client: u16, operation: Operation) {
+        // A branch reports a call from before the beginning of its link as a new one.
+        if self.callers.open.contains_key(&client) && self.errands.iter().any(|(of, _)| *of == client) {
+            return;
+        }
         let episode = self
             .episode_in_line(client, &operation)
             .or_else(|| self.begin_episode(&operation));

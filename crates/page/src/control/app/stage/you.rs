@@ -30,12 +30,31 @@ impl App {
     pub(crate) fn your_node(&self) -> NodeId {
         let (cluster, trail) = (self.shown(), self.you.trail.borrow());
         let stood = if self.shows_past() {
-            self.you.in_past.get().or(trail.place_at(self.shown_at()))
+            self.you
+                .in_past
+                .get()
+                .or_else(|| self.senders_node())
+                .or(trail.place_at(self.shown_at()))
         } else {
             trail.place_at(Instant::NEVER)
         };
         let stood = stood.filter(|id| cluster.node(*id).is_some()).unwrap_or(NodeId(1));
         cluster.leader_beside(stood).map_or(stood, |leader| leader.id)
+    }
+
+    /// Returns where the person of an opened run stood: on the side of their last call, or else beside the leader.
+    fn senders_node(&self) -> Option<NodeId> {
+        let (told, at) = (
+            self.other_story().filter(|told| told.shared_until.is_none())?,
+            self.shown_at(),
+        );
+        let called = told
+            .story
+            .episodes()
+            .iter()
+            .rev()
+            .find_map(|it| it.beside.filter(|_| it.began <= at));
+        called.or(self.shown().leader().map(|leader| leader.id))
     }
 
     /// Notes where the person stands in the present, so that a replay shows them there.
