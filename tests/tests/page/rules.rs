@@ -50,7 +50,9 @@ fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule()
             (!past(page).is_null()).then_some(())
         });
 
-        page.click(".missing-rule button");
+        page.click(".missing-rule [data-do=what-if]");
+        // The offers push the tools down while they arrive.
+        crate::time::presses(page, "with-and-without");
         says(".comparison", "the lower run keeps all guarantees");
 
         page.click("[data-do=now]");

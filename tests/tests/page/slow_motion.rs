@@ -427,6 +427,9 @@ fn a_reader_pauses_turns_by_sentence_and_goes_on_after_a_replay() {
 
         // The button has the next suggestion before the second click.
         set_pace(page, "off");
+        says(page, "[data-do=suggestion]", "Push 8 items");
+        page.click("[data-do=pop]");
+        story_of(page, "take the first item");
         page.double_click("[data-do=suggestion]");
         story_of(page, "You started");
         assert_eq!(page.status().up().count(), 5);

@@ -103,7 +103,8 @@ fn the_slowest_call_is_found_and_its_time_is_divided() {
         page.click("[data-do=sort-results]");
         let slowest = page.eval("return await ftqueue.why('slowest call')");
         let called = slowest["answer"].as_str().unwrap().split(['“', '”']).nth(1).unwrap();
-        says(page, ".empty + .res-line", called);
+        // The console shows a call as it was typed. An answer leaves out the number of the first queue.
+        says(page, ".empty + .res-line", &called.replace("push", "push 1"));
         page.click(".ring-space [data-do=why]");
         page.click_text(".res-line .line", "push 1 42");
         says(page, ".time-parts", "the wait for a leader");
