@@ -314,7 +314,7 @@ impl Story {
                 detour,
                 ..
             } = &mut claim
-                && has_waited
+                && (has_waited || !(is_call || is_usual))
             {
                 // The list would else read as if the write had succeeded before the next action.
                 detour.get_or_insert(Detour::Later);

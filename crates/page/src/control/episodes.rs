@@ -20,7 +20,7 @@ pub(crate) struct Episodes {
     pub(crate) all: Vec<Episode>,
     /// The position of the one that is shown or was last told.
     pub(crate) shown: usize,
-    end: Instant,
+    pub(crate) end: Instant,
 }
 
 impl Episodes {

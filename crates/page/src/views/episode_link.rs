@@ -101,6 +101,21 @@ impl Sharing {
         browser::spawn(self.make(passage, None, contents));
     }
 
+    /// Also includes what follows the last episode, such as the calls of *Load*.
+    fn choose_whole_run(self) {
+        let episodes = self.episodes.read_untracked();
+        let (last, until) = (episodes.all.len().saturating_sub(1), episodes.end);
+        self.first.set(0);
+        self.last.set(last);
+        if let Some(passage) = episodes.passage((0, last)) {
+            let contents = vec![format!(
+                "It plays the whole run with its story, up to {}.",
+                widgets::clock(until)
+            )];
+            browser::spawn(self.make(Passage { until, ..passage }, None, contents));
+        }
+    }
+
     async fn make(self, passage: Passage, change: Option<Change>, mut contents: Vec<String>) {
         let (number, wanted) = (self.clear(), passage.from);
         let Link { fragment, from } = match ask(&EpisodeRequest::Link(passage, change)).await {
@@ -180,7 +195,7 @@ pub(super) fn LinkDialog() -> impl IntoView {
         let last = position(event);
         sharing.choose((first.get_untracked().min(last), last));
     });
-    let whole = act(move || sharing.choose((0, episodes.with_untracked(|it| it.all.len().saturating_sub(1)))));
+    let whole = act(move || sharing.choose_whole_run());
     let contents = list(Box::new(move || {
         sharing
             .contents
@@ -195,7 +210,7 @@ pub(super) fn LinkDialog() -> impl IntoView {
             <p class="link-status" role="status">{text(move |_| sharing.status.get())}</p>
             <input node_ref=sharing.field readonly aria-label="Link" prop:value=text(move |_| address.get()) on:click=act(move || sharing.select()) />
             <div class="link-contents" role="status">{contents}</div>
-            <div class="link-ends" hidden=flag(move |_| episodes.read().all.len() < 2)>
+            <div class="link-ends" hidden=flag(move |_| episodes.read().all.is_empty())>
                 <label><span>"First episode"</span><select on:change=set_first>{episode_options(episodes, first)}</select></label>
                 <label><span>"Last episode"</span><select on:change=set_last>{episode_options(episodes, last)}</select></label>
                 <button data-do="whole-run" on:click=whole>"Whole run"</button>

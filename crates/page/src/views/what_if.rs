@@ -130,13 +130,16 @@ impl Offers {
                     .or_else(|| app.shown_story().place_at(app.shown_at()));
                 let episode =
                     place.and_then(|place| app.shown_story().episode(place.episode).map(|it| (it.number, it.ended)));
-                (app.shown_run(), episode)
+                // The workbench has no story of a branch that could reveal a new action.
+                app.signals.panel.track();
+                let acts = app.panel.borrow().shown().map(|run| run.acts.len());
+                (app.shown_run(), episode, acts.unwrap_or(0))
             })
         });
         Effect::new(move |before: Option<Option<RunId>>| {
-            let (before, run) = (before.flatten(), subject.get().map(|(run, _)| run));
+            let (before, run) = (before.flatten(), subject.get().map(|(run, ..)| run));
             let (was_open, is_open) = (before.is_some(), run.is_some());
-            let goes_on = matches!(subject.get(), Some((_, Some((_, None)))));
+            let goes_on = matches!(subject.get(), Some((_, Some((_, None)), _)));
             untrack(|| {
                 // A new action or another run needs the place for its story.
                 if (goes_on || run != before) && was_open && is_open && app().is_simple() {

@@ -435,3 +435,12 @@ fn a_link_with_changed_bytes_is_shown_or_refused() {
         assert!(reader.shown.is_some() || !reader.notices.is_empty(), "round {round}");
     }
 }
+
+#[test]
+fn the_first_branch_of_a_link_has_the_number_one() {
+    let mut tab = live_tab(1, 1, &[(10, UserAction::Crash(ONE))]);
+    let passage = last_live(&mut tab);
+    let mut reader = reader(&link(&mut tab, &passage, None));
+    reader.send(ToRecorder::Act(UserAction::Crash(NodeId(2))));
+    assert_eq!(reader.cluster().moment.as_ref().unwrap().name, "Branch 1");
+}

@@ -130,6 +130,23 @@ fn the_cuts_of_one_gesture_share_an_episode_that_a_further_branch_keeps() {
     assert_eq!(headings(&checked_story(&mut tab).episodes), expected);
 }
 
+#[test]
+fn a_branch_does_not_tell_an_earlier_wipe_again() {
+    let mut tab = tab();
+    for (after, action) in [
+        (0, UserAction::Wipe(NodeId(2))),
+        (500_000, UserAction::Crash(NodeId(3))),
+    ] {
+        look_at(&mut tab, Instant(FORK.0 + after));
+        tab.send(ToRecorder::Act(action));
+    }
+    let sentences = checked_story(&mut tab).episodes.into_iter().flat_map(|it| it.sentences);
+    assert_eq!(
+        sentences.filter(|it| matches!(it.claim, Claim::Wiped { .. })).count(),
+        1
+    );
+}
+
 /// Cuts Node 1 off, or repairs its links.
 fn set_links(tab: &mut Tab, cut: bool) {
     let settings = netem::LinkSettings {

@@ -140,7 +140,7 @@ impl RunFiles {
                 if run.name == LIVE_NAME {
                     run.name = unused_name(recording, EARLIER_NAME);
                 }
-                recording.next_run = recording.next_run.max(run.id.0 + 1).max(number_in(&run.name) + 1);
+                recording.next_run = recording.next_run.max(run.id.0 + 1);
                 recording.runs.insert(run.id, run);
             }
         }
@@ -410,10 +410,4 @@ async fn reopened(kept: &[KeptRoot], room: usize, yielder: &Yielder) -> Reopened
         reopened.roots.push(runs);
     }
     reopened
-}
-
-/// Returns the number in the name of a branch, or 0. New branches get higher numbers.
-fn number_in(name: &str) -> u32 {
-    let number = name.strip_prefix("Branch ").and_then(|number| number.parse().ok());
-    number.filter(|number| *number < u32::MAX / 2).unwrap_or(0)
 }

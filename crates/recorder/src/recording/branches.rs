@@ -163,13 +163,18 @@ impl Recording {
     }
 
     /// Stores a branch that has the next number, if there is room.
-    pub(crate) fn add_branch(&mut self, run: Run) -> Result<RunId, String> {
+    pub(crate) fn add_branch(&mut self, mut run: Run) -> Result<RunId, String> {
         if self.room() == 0 {
             return Err(format!(
                 "There are already {RUNS_MAX} runs, the maximum. Delete a branch that you do not need, then try again."
             ));
         }
         let id = run.id;
+        // Lessons and files use up the numbers of runs, but a person counts only branches.
+        if number_in(&run.name) == id.0 {
+            let all = self.runs.values().chain(self.deleted.iter().flat_map(|it| &it.runs));
+            run.name = format!("Branch {}", all.map(|it| number_in(&it.name)).max().unwrap_or(0) + 1);
+        }
         self.next_run += 1;
         self.runs.insert(id, run);
         Ok(id)
@@ -220,4 +225,10 @@ impl Recording {
             self.view.is_stale = true;
         }
     }
+}
+
+/// Returns the number in the name of a branch, or 0. New branches get higher numbers.
+fn number_in(name: &str) -> u32 {
+    let number = name.strip_prefix("Branch ").and_then(|number| number.parse().ok());
+    number.filter(|number| *number < u32::MAX / 2).unwrap_or(0)
 }

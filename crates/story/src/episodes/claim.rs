@@ -37,7 +37,7 @@ pub enum Detour {
     Repeated,
     /// The write was committed, although no majority can work together any more.
     InTime(Shortage),
-    /// The write had to wait, and was committed after its own episode.
+    /// The write had to wait or lost its leader, and was committed after its own episode.
     Later,
 }
 

@@ -7,7 +7,7 @@ use story::cluster::Node;
 use trace::protocol::LIVE;
 
 use super::headline::{is_first_screen, slow_start};
-use crate::control::app::App;
+use crate::control::app::{App, link};
 use crate::views::dialog::{self, START_OVER};
 use crate::views::queue_box::with_queue;
 use crate::views::widgets::{act, flag, text};
@@ -28,11 +28,15 @@ pub(super) fn LastVisit() -> impl IntoView {
         let has_item = |entry: &Entry<Command>| matches!(entry.payload, Payload::Command(Command::Write { .. }));
         let is_old = |node: &Node| node.last_committed() == node.snapshot_index && node.log.iter().any(has_item);
         let is_first = || app.shown_place().is_none_or(|place| place.episode == 1);
-        app.shows_past() && app.shown_run() == LIVE && is_first() && app.shown().nodes().any(is_old)
+        let has_restarted = || {
+            let knows_no_commit = |node: &Node| node.last_committed() == node.snapshot_index;
+            app.shown_run() == LIVE || (link().is_some() && app.shown().nodes().all(knows_no_commit))
+        };
+        app.shows_past() && is_first() && has_restarted() && app.shown().nodes().any(is_old)
     };
     view! {
         <p class="old-entries" hidden=flag(move |app| !awaits_commit(app))>
-            "The older entries are from your last visit. Nodes do not store which are committed: the new leader tells them."
+            "After a restart, a node does not know which entries are committed. The leader tells it."
         </p>
         <p class="last-visit" hidden=flag(move |app| !is_shown(app))>
             <span>{note}</span>

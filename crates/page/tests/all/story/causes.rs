@@ -69,7 +69,8 @@ fn a_push_also_ends_under_its_own_heading_if_its_leader_crashes() {
         let number = last_action(&stage.story).number;
         stage.act([Deed::Crash(leader(stage))]);
         stage.run(Duration(2 * REST.0));
-        assert!(text(stage.story.episode(number).unwrap()).ends_with("“push 7” is done."));
+        let own = text(stage.story.episode(number).unwrap());
+        assert!(own.ends_with("Later, 7 is committed. Your push is done."), "{own}");
     });
 }
 

@@ -19,8 +19,8 @@ use crate::run::{Backstory, Run};
 pub(super) struct Replay {
     pub(super) run: RunId,
     reader: TapeReader,
-    /// The instant of the states with which the reader begins.
-    read_from: Instant,
+    /// Up to this instant, an empty disk is part of the first states. Later, it reveals a wipe.
+    first_states_at: Instant,
     /// The inputs that were read, by their instants. The tape gets those of one instant at a time, because it would put
     /// off a node's flush until that node's next input.
     inputs: BTreeMap<Instant, Vec<NodeSegment>>,
@@ -68,6 +68,12 @@ impl Replay {
             if run.is_by_person(position) || (run.is_by_sender(position) && matches!(act, UserAction::Submit(_))) {
                 happenings.by_reader.extend(deed_of(act));
             }
+            if let UserAction::Wipe(node) = act
+                && continues
+                && *at == from
+            {
+                happenings.deeds.push(Deed::Wipe(*node));
+            }
             note(happenings, act, position < run.inherited_acts);
         }
         // A reader begins with the states after an instant.
@@ -77,7 +83,7 @@ impl Replay {
         Replay {
             run: run.id,
             reader: run.checked_run.tape.reader(read_from, until),
-            read_from,
+            first_states_at: if run.branch.is_some() { from } else { read_from },
             inputs: BTreeMap::new(),
             read_until: BTreeMap::new(),
             tape,
@@ -146,7 +152,7 @@ impl Replay {
             match segment {
                 TapeSegment::Steps(steps) => self.plan_steps(node, boot, steps),
                 TapeSegment::Began { at, .. } | TapeSegment::Ended { at } | TapeSegment::Down { at, .. } => {
-                    if matches!(segment, TapeSegment::Down { starts_as: None, .. }) && at > self.read_from {
+                    if matches!(segment, TapeSegment::Down { starts_as: None, .. }) && at > self.first_states_at {
                         self.coming.entry(at).or_default().deeds.push(Deed::Wipe(node));
                     }
                     let at = self.input_at(node, Some(at));

@@ -3,10 +3,10 @@
 use cluster::protocol::{MessageAction, MessageSummary};
 use netem::LinkSettings;
 use raft_core::{Duration, Instant, NodeId, Role, Rule, Timing};
-use story::Claim;
 use story::diagnosis::{reaches_majority, works};
 use story::requests::just_before;
 use story::what_if::{Change, Hindrance, Kind, Messages};
+use story::{Claim, Detour};
 use timeline::{Flight, FlightEnd};
 use trace::tape::ClusterAt;
 use trace::{SimulatedFault, UserAction};
@@ -81,9 +81,19 @@ impl WhatIfs<'_> {
             }
             (Kind::Without, ..) => {
                 let rules = cluster_at(passage.from).rules;
+                // Without a repeat of its own, the passage would only show that the rule has changed amid older ones.
+                let has_repeat = (passage.sentences.iter()).any(|told| {
+                    matches!(
+                        told.claim,
+                        Claim::Answered {
+                            detour: Some(Detour::Repeated),
+                            ..
+                        }
+                    )
+                });
                 RULES
                     .into_iter()
-                    .filter(|rule| rules.has(*rule))
+                    .filter(|rule| rules.has(*rule) && (has_repeat || *rule != Rule::DeduplicateInMachine))
                     .map(Change::Without)
                     .collect()
             }
