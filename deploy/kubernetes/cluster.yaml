@@ -40,6 +40,10 @@ spec:
           image: ftqueue
           imagePullPolicy: IfNotPresent
           args: ["node", "--id-from-hostname", "--listen", "0.0.0.0", "--log-format", "json"]
+          # Of two sources with the same key, the last one counts. `ftqueue-founding` exists only during the first start.
+          envFrom:
+            - configMapRef: {name: ftqueue}
+            - configMapRef: {name: ftqueue-founding, optional: true}
           ports:
             - name: node
               containerPort: 7101
@@ -83,6 +87,14 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 1Gi}
+---
+# Pods with new volumes wait for their cluster, instead of founding an empty one.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: ftqueue
+data:
+  FTQUEUE_NEVER_FOUND: "true"
 ---
 # Gives each pod a DNS name, such as ftqueue-1.ftqueue. Nodes connect to each other before any of them is ready.
 apiVersion: v1

@@ -12,12 +12,12 @@ use std::fmt;
 
 use ftqueue::Command;
 use postcard::ser_flavors::Flavor;
-use raft_core::{Instant, Message, Term};
+use raft_core::{Instant, LogIndex, Message, Term};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
-use crate::mark::Mark;
+use crate::mark::Heading;
 use crate::protocol::{MessageId, PROTOCOL_VERSION};
 
 /// The longest message that is decoded, in bytes. The longest that a node sends describes full queues and a long log.
@@ -26,8 +26,10 @@ pub const MESSAGE_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// The longest frame that a node accepts from another, in bytes. It is well above the longest append that a leader sends.
 pub const FRAME_BYTES_MAX: usize = 1024 * 1024;
 
-/// The first byte of a frame that has the [`Mark`] of its sender before the [`Envelope`].
+/// The first byte of a frame that has the mark of its sender before the [`Envelope`].
 const MARKED: u8 = 0x80 | PROTOCOL_VERSION;
+/// The first byte of a frame that starts with the disk for which it is meant, in 8 bytes.
+const ADDRESSED: u8 = 0x40 | PROTOCOL_VERSION;
 
 /// The memory that a new message starts with, in bytes. It is enough for an append of one or two entries.
 pub(crate) const USUAL_BYTES: usize = 128;
@@ -99,21 +101,27 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
 /// # Errors
 /// See [`DecodeError`].
 pub fn decode_envelope(bytes: &[u8]) -> Result<Envelope, DecodeError> {
-    decode_unmarked(split_mark(bytes).1)
+    decode_unmarked(split_heading(bytes).1)
 }
 
-/// Returns the mark of a frame, if it has one, and the rest of the frame.
+/// Returns the heading of a frame, and the rest of the frame.
 #[inline]
-pub(crate) fn split_mark(bytes: &[u8]) -> (Option<Mark>, &[u8]) {
+pub(crate) fn split_heading(bytes: &[u8]) -> (Heading, &[u8]) {
+    let (mut heading, mut bytes) = (Heading::default(), bytes);
+    if let [ADDRESSED, rest @ ..] = bytes
+        && let Some((disk, rest)) = rest.split_first_chunk()
+    {
+        (heading.disk, bytes) = (LogIndex(u64::from_le_bytes(*disk)), rest);
+    }
     if bytes.first() == Some(&MARKED)
         && let Ok((mark, rest)) = decode_start(MARKED, FRAME_BYTES_MAX, bytes)
     {
-        return (Some(mark), rest);
+        (heading.mark, bytes) = (Some(mark), rest);
     }
-    (None, bytes)
+    (heading, bytes)
 }
 
-/// Decodes what follows the mark of a frame.
+/// Decodes what follows the heading of a frame.
 pub(crate) fn decode_unmarked(bytes: &[u8]) -> Result<Envelope, DecodeError> {
     if direct::IS_USED
         && bytes.len() <= FRAME_BYTES_MAX
@@ -125,8 +133,12 @@ pub(crate) fn decode_unmarked(bytes: &[u8]) -> Result<Envelope, DecodeError> {
 }
 
 /// Encodes a frame for another node, and appends it to `bytes`.
-pub(crate) fn append_envelope(mark: Option<Mark>, envelope: &Envelope, bytes: &mut Vec<u8>) {
-    if let Some(mark) = mark {
+pub(crate) fn append_envelope(heading: Heading, envelope: &Envelope, bytes: &mut Vec<u8>) {
+    if heading.disk > LogIndex::ZERO {
+        bytes.push(ADDRESSED);
+        bytes.extend_from_slice(&heading.disk.0.to_le_bytes());
+    }
+    if let Some(mark) = heading.mark {
         append_as(MARKED, &mark, bytes);
     }
     if direct::IS_USED {
@@ -138,7 +150,7 @@ pub(crate) fn append_envelope(mark: Option<Mark>, envelope: &Envelope, bytes: &m
 
 /// Decodes only the id of the message in a frame. Returns `None` if the frame does not start with one.
 pub fn message_of(bytes: &[u8]) -> Option<MessageId> {
-    let (&version, body) = split_mark(bytes).1.split_first()?;
+    let (&version, body) = split_heading(bytes).1.split_first()?;
     let (message, _) = postcard::take_from_bytes(body).ok()?;
     (version == PROTOCOL_VERSION).then_some(message)
 }
@@ -147,7 +159,7 @@ pub fn message_of(bytes: &[u8]) -> Option<MessageId> {
 pub fn term_of(bytes: &[u8]) -> Option<Term> {
     /// The fields of an [`Envelope`] before its message, the kind of the message, and its term.
     type Start = (MessageId, Epoch, Instant, Instant, u32, Term);
-    let ((.., term), _): (Start, _) = decode_start(PROTOCOL_VERSION, FRAME_BYTES_MAX, split_mark(bytes).1).ok()?;
+    let ((.., term), _): (Start, _) = decode_start(PROTOCOL_VERSION, FRAME_BYTES_MAX, split_heading(bytes).1).ok()?;
     Some(term)
 }
 

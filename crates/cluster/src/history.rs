@@ -3,7 +3,7 @@
 //! Raft compares logs by index and term. Two clusters with the same founders use the same indexes and terms, so their nodes would mix their
 //! logs without noticing. Therefore a leader commits a random name, the [`HistoryId`], and each frame carries the name that its sender has.
 //!
-//! A name is *settled* for a node that knows that it is committed. The leader accepts no command between the name and its commit. So a
+//! A name is *settled* for a node that knows that it is committed. The leader accepts no client's command between the name and its commit. So such a
 //! command after the name shows this, too, even after a restart: no node has acknowledged data of a named history without a settled name.
 //!
 //! `verdict` decides which frames a node accepts, and [`Choice`] which nodes a client uses. [`epochs`] keeps the times before and after

@@ -7,7 +7,7 @@ use raft_core::{Duration, Instant, Message, NodeId};
 use serde::{Deserialize, Serialize};
 
 use crate::codec::Envelope;
-use crate::history::Mark;
+use crate::mark::Heading;
 use crate::protocol::{Arriving, DropReason, MessageAction, MessageId, MessageSummary};
 
 /// The largest total size of messages in flight from one peer, in bytes. Further messages are dropped.
@@ -37,7 +37,7 @@ struct Waiting {
     bytes: usize,
     /// A node saves this after the rest, whose form is released.
     #[serde(skip)]
-    mark: Option<Mark>,
+    heading: Heading,
 }
 
 /// A message that is due.
@@ -46,14 +46,14 @@ pub(crate) struct Due {
     pub(crate) message: MessageId,
     pub(crate) from: NodeId,
     pub(crate) frame: Message<Command>,
-    pub(crate) mark: Option<Mark>,
+    pub(crate) heading: Heading,
     /// Whether the link is cut. The message then does not arrive.
     pub(crate) cut: bool,
 }
 
 impl InboundQueue {
     /// Adds a message whose frame has this size in bytes.
-    pub(crate) fn push(&mut self, mark: Option<Mark>, envelope: Envelope, bytes: usize) -> Result<(), DropReason> {
+    pub(crate) fn push(&mut self, heading: Heading, envelope: Envelope, bytes: usize) -> Result<(), DropReason> {
         let Envelope {
             message,
             epoch: _,
@@ -72,7 +72,7 @@ impl InboundQueue {
             message,
             frame,
             bytes,
-            mark,
+            heading,
         });
         Ok(())
     }
@@ -139,17 +139,17 @@ impl InboundQueue {
         waiting.chain(self.held.iter().map(move |held| describe(Instant::NEVER, held)))
     }
 
-    /// Returns the marks of all messages, in the order that [`InboundQueue::set_marks`] expects.
-    pub(crate) fn marks(&self) -> Vec<Option<Mark>> {
-        let all = self.waiting.iter().chain(&self.held);
-        all.map(|waiting| waiting.mark).collect()
+    /// Returns the headings of all messages.
+    pub(crate) fn headings(&self) -> impl Iterator<Item = Heading> {
+        self.waiting.iter().chain(&self.held).map(|waiting| waiting.heading)
     }
 
-    /// Restores the marks of a queue that was saved.
-    pub(crate) fn set_marks(&mut self, marks: Vec<Option<Mark>>) {
-        for (waiting, mark) in self.waiting.iter_mut().chain(&mut self.held).zip(marks) {
-            waiting.mark = mark;
-        }
+    /// Returns the headings in the same order, to restore those of a queue that was saved.
+    pub(crate) fn headings_mut(&mut self) -> impl Iterator<Item = &mut Heading> {
+        self.waiting
+            .iter_mut()
+            .chain(&mut self.held)
+            .map(|waiting| &mut waiting.heading)
     }
 
     /// Returns when the next message arrives.
@@ -165,7 +165,7 @@ impl InboundQueue {
             message,
             frame,
             bytes,
-            mark,
+            heading,
             ..
         } = self.waiting.pop_front_if(|waiting| waiting.deliver_at <= now)?;
         let from = message.from;
@@ -176,7 +176,7 @@ impl InboundQueue {
             message,
             from,
             frame,
-            mark,
+            heading,
             cut: self.cut.contains(&from),
         })
     }

@@ -11,6 +11,8 @@
 //! | the disk of a node | [`storage`], [`disk`], [`wal`] |
 //! | clients | [`client`], [`admin`], [`command_line`] |
 //! | clusters that must not mix | [`history`] |
+//! | which disk counts as a member | [`identity`] |
+//! | what commands check before they can destroy data | [`guards`] |
 //! | new members, addresses | [`joining`] |
 //! | a cluster that has lost too much data | [`recovery`] |
 //! | bytes from outside | [`codec`], [`bounded_decode`] |
@@ -28,7 +30,9 @@ pub mod command_line;
 pub mod disk;
 mod epoch;
 pub mod epoch_record;
+pub mod guards;
 pub mod history;
+pub mod identity;
 mod inbound_queue;
 pub mod joining;
 mod links;

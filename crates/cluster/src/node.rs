@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use crate::Epoch;
 use crate::codec;
 use crate::history::Naming;
+use crate::identity;
 use crate::inbound_queue::InboundQueue;
 use crate::links::Links;
 use crate::protocol::{Arriving, Description, NodeEvent, QueuesSummary, Recorded, Recovery, Report, Status};
@@ -81,6 +82,9 @@ pub struct Node {
     /// See [`NodeInput::NameHistory`]. It is saved after the rest, too.
     #[serde(skip)]
     naming: Option<Naming>,
+    /// See [`NodeInput::NameDisks`]. It is saved last.
+    #[serde(skip)]
+    names_disks: bool,
     /// The entry in which the node has last found the name of its history, before it applied the entry.
     #[serde(skip)]
     name_index: Option<LogIndex>,
@@ -192,6 +196,7 @@ impl Node {
             deferred: Vec::new(),
             keeps_queue_limit: false,
             naming: None,
+            names_disks: false,
             name_index: None,
             step_log: StepLog::default(),
             spare_frames: SpareFrames::default(),
@@ -267,6 +272,8 @@ impl Node {
             }
             NodeInput::KeepQueueLimit(keeps) => self.keeps_queue_limit = keeps,
             NodeInput::NameHistory(naming) => self.naming = naming,
+            NodeInput::NameDisks(names) => self.names_disks = names,
+            NodeInput::Rejoin => identity::rejoin(&mut self.raft, self.now, &mut self.core_outbox),
             NodeInput::SetRevision(revision) => self.raft.set_revision(revision),
             NodeInput::SetNextIndex(follower, index) => self.raft.set_next_index(follower, index),
             NodeInput::StepDownEarly | NodeInput::Disconnected(_) if self.paused => {}

@@ -88,7 +88,7 @@ impl<'a> RecoveryPlan<'a> {
 }
 
 /// Returns the last entry of a node's log.
-fn last_entry(node: &Node) -> TermAndIndex {
+pub(crate) fn last_entry(node: &Node) -> TermAndIndex {
     let view = node.view();
     let of_snapshot = view.snapshot.map(|snapshot| snapshot.last_included_term);
     let term = view.log.last().map(|entry| entry.term).or(of_snapshot);

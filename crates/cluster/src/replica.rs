@@ -7,9 +7,11 @@ use serde::{Deserialize, Serialize};
 use crate::codec;
 
 /// The version of the snapshot format.
-const SNAPSHOT_VERSION: u8 = 5;
-/// The version of a snapshot whose history has no name. A snapshot has the earliest version that fits, so that nodes of earlier versions can
+const SNAPSHOT_VERSION: u8 = 6;
+/// The version of a snapshot that names no disk. A snapshot has the earliest version that fits, so that nodes of earlier versions can
 /// read it.
+const WITHOUT_DISKS: u8 = 5;
+/// The version of a snapshot whose history has no name, either.
 const WITHOUT_NAME: u8 = 4;
 /// The version of a snapshot whose limit of queues is not raised, either.
 const WITH_FIRST_LIMIT: u8 = 3;
@@ -98,8 +100,10 @@ impl Machine for Replica {
     }
 
     fn snapshot(&self) -> Vec<u8> {
-        let version = if self.queues.history().is_some() {
+        let version = if self.queues.has_disks() {
             SNAPSHOT_VERSION
+        } else if self.queues.history().is_some() {
+            WITHOUT_DISKS
         } else if self.queues.is_queue_limit_raised() {
             WITHOUT_NAME
         } else if self.queues.key_count() > 0 {
@@ -133,6 +137,7 @@ impl Machine for Replica {
     fn wire_bytes(command: &Command) -> usize {
         match command {
             Command::RaiseQueueLimit => 1,
+            Command::AdmitDisk { .. } => 2,
             Command::OpenSession { .. } | Command::NameHistory { .. } => 11,
             Command::OpenKeyedSession { .. } => 26,
             Command::Write {

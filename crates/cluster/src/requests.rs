@@ -107,7 +107,7 @@ impl From<Output> for Reply {
             Output::Answered(answer) => Reply::Answered(answer),
             Output::KeyReused => Reply::KeyReused,
             Output::TooManyKeys => Reply::Busy,
-            Output::QueueLimitRaised | Output::HistoryNamed => Reply::Admin(Ok(())),
+            Output::QueueLimitRaised | Output::Named => Reply::Admin(Ok(())),
             Output::SessionExpired => Reply::SessionExpired,
             Output::OutOfSequence { next } => Reply::OutOfSequence { next },
         }

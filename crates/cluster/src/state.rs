@@ -156,9 +156,9 @@ fn describe_entry(index: LogIndex, entry: &Entry<Command>, commit_index: LogInde
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. }) => {
             ("open_session".to_owned(), None, None)
         }
-        Payload::Command(command @ (Command::RaiseQueueLimit | Command::NameHistory { .. })) => {
-            (command.to_string(), None, None)
-        }
+        Payload::Command(
+            command @ (Command::RaiseQueueLimit | Command::NameHistory { .. } | Command::AdmitDisk { .. }),
+        ) => (command.to_string(), None, None),
         Payload::Command(Command::Write {
             session,
             sequence,

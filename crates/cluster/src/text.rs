@@ -339,6 +339,7 @@ impl fmt::Display for DropReason {
             DropReason::NotAMember => write!(f, "its sender is not another member of the cluster"),
             DropReason::OtherEpoch => write!(f, "its sender is in another epoch of the cluster"),
             DropReason::OtherHistory { .. } => write!(f, "its sender lacks the name of this history"),
+            DropReason::OtherDisk => write!(f, "another disk has replaced this one"),
             DropReason::WrongSender { claimed } => write!(f, "it names {claimed} as its sender"),
             DropReason::Full => write!(f, "too many bytes from that node are in flight already"),
             DropReason::ByHand => write!(f, "a person dropped it"),

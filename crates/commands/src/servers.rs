@@ -85,6 +85,11 @@ pub(crate) struct Node {
     /// for a node that has lost its data: acknowledged operations could be lost.
     #[arg(long, conflicts_with = "join")]
     new: bool,
+    /// Without data, waits for the cluster instead of founding an empty one
+    ///
+    /// Set this once the cluster has run. Otherwise founders that have all lost their data start again with no queues.
+    #[arg(long, env = "FTQUEUE_NEVER_FOUND", value_parser = clap::builder::BoolishValueParser::new())]
+    never_found: bool,
     /// The format of the log on standard error
     #[arg(long, value_name = "text|json", default_value = "text", value_parser = ["text", "json"])]
     log_format: String,
@@ -128,6 +133,7 @@ pub(crate) fn node(args: &Node) -> Result<Exit, String> {
             priority: args.priority,
         }),
         is_new: args.new,
+        never_founds: args.never_found,
         listen: args.listen,
         supervised: args.supervised.map(|boot| Supervised {
             boot,

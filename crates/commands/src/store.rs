@@ -1,5 +1,7 @@
 //! `ftq store`: inspects, checks, copies, recovers and converts the data of nodes.
 
+mod archive;
+mod backup;
 mod recover;
 mod restore;
 
@@ -62,7 +64,7 @@ enum StoreCommand {
     Backup {
         #[command(flatten)]
         selection: NodeSelection,
-        /// The folder for the copies; each node gets a new folder in it
+        /// The folder for the copies; each node gets a new folder in it. With `-`, a tar archive goes to standard output
         #[arg(long, value_name = "DIR")]
         to: PathBuf,
     },
@@ -80,7 +82,7 @@ enum StoreCommand {
         /// The node, if each node runs on its own machine (default: all nodes)
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=MEMBERS_MAX as i64))]
         id: Option<u8>,
-        /// The folder with the copies
+        /// The folder with the copies. With `-`, the archives of `backup --to -` come from standard input
         #[arg(long, value_name = "DIR")]
         from: PathBuf,
         /// The epoch that the restore on the first machine has printed (default: a new one)
@@ -177,27 +179,7 @@ pub(crate) fn store(args: &Store) -> Result<Exit, String> {
         }
         StoreCommand::Backup { selection, to } => {
             let (config, nodes) = selection.nodes()?;
-            // One damaged node must not prevent the copies of the others.
-            let mut failures = Vec::new();
-            for node in nodes {
-                let store = store::Store::of(&config);
-                if store.lacks_promised(node) {
-                    out::warn(&format!(
-                        "the file `promised` of {node} is empty or missing, so its copy may lack acknowledged writes"
-                    ));
-                }
-                match store.backup(node, to) {
-                    Ok(copy) => out::print(&format!("{node}: {}\n", copy.display()))?,
-                    // Copies from another time must not be mixed into an earlier backup.
-                    Err(why) if to.join(format!("node-{}", node.0)).exists() => return Err(why),
-                    Err(why) => failures.push(why),
-                }
-            }
-            if !failures.is_empty() {
-                return Err(failures.join("; "));
-            }
-            let store = store::Store::of(&config);
-            store.check_current(to, store.present_members()?.as_deref())?;
+            backup::backup(&config, &nodes, to)?;
         }
         StoreCommand::Restore {
             config,

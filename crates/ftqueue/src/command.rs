@@ -204,6 +204,11 @@ pub enum Command {
         /// A random number. It becomes a part of the [`HistoryId`].
         nonce: u64,
     },
+    /// Notes that a new disk has replaced that of a member. The index of this entry names the disk. No client sends it: a leader adds it.
+    AdmitDisk {
+        /// The number of the member.
+        member: u8,
+    },
 }
 
 /// The machine's answer to a [`Command`].
@@ -227,6 +232,6 @@ pub enum Output {
     TooManyKeys,
     /// The limit of queues is [`crate::QUEUES_MAX`].
     QueueLimitRaised,
-    /// The history has a name.
-    HistoryNamed,
+    /// The history or the disk has its name.
+    Named,
 }

@@ -26,6 +26,8 @@ pub struct FtQueue {
     sessions: Sessions,
     limits: Limits,
     history: Option<HistoryId>,
+    /// By the number of a member: the index of its last [`Command::AdmitDisk`], or 0. The type is that of the serialized form.
+    disks: VecDeque<i64>,
 }
 
 /// A read-only view of a queue.
@@ -84,7 +86,14 @@ impl FtQueue {
             }
             &Command::NameHistory { nonce } => {
                 self.history.get_or_insert(HistoryId { index, nonce });
-                Output::HistoryNamed
+                Output::Named
+            }
+            &Command::AdmitDisk { member } => {
+                while self.disks.len() <= member.into() {
+                    self.disks.push_back(0);
+                }
+                self.disks[member.into()] = index as i64;
+                Output::Named
             }
         }
     }
@@ -149,6 +158,17 @@ impl FtQueue {
         self.history = None;
     }
 
+    /// Returns the index of the last [`Command::AdmitDisk`] for a member, or 0.
+    #[inline]
+    pub fn disk_of(&self, member: u8) -> u64 {
+        self.disks.get(member.into()).map_or(0, |index| *index as u64)
+    }
+
+    /// Reports whether the machine has applied any [`Command::AdmitDisk`].
+    pub fn has_disks(&self) -> bool {
+        !self.disks.is_empty()
+    }
+
     /// Returns the number of items in all queues.
     pub fn item_count(&self) -> usize {
         self.queues.items
@@ -180,6 +200,10 @@ impl FtQueue {
     pub fn digest(&self) -> u64 {
         let count_and_limit = self.queues.all.len() as u64 | u64::from(self.is_queue_limit_raised()) << 63;
         let digest = hash_words([count_and_limit, self.queues.digest, self.sessions.digest()]);
+        let digest = self
+            .disks
+            .iter()
+            .fold(digest, |digest, disk| hash_words([digest, *disk as u64]));
         self.history
             .map_or(digest, |name| hash_words([digest, name.index, name.nonce]))
     }
@@ -354,6 +378,9 @@ static RAISED_LIMIT: (Label, VecDeque<i64>) = (Label(LABEL_MIN - 1), VecDeque::n
 /// The label of a serialized queue whose two items are the name of the history. It stands before all others, for the same reason.
 const HISTORY_LABEL: Label = Label(LABEL_MIN - 2);
 
+/// The label of a serialized queue whose items are the disks of the members. It follows the name.
+const DISKS_LABEL: Label = Label(LABEL_MIN - 3);
+
 /// The serialized form of a machine. It has only what cannot be derived.
 #[derive(Serialize)]
 struct SerializedMachine<'a> {
@@ -384,6 +411,11 @@ impl<'de> Deserialize<'de> for FtQueue {
             let (index, nonce) = (items[0] as u64, items[1] as u64);
             machine.history = Some(HistoryId { index, nonce });
         }
+        let are_disks =
+            |(label, items): &(Label, VecDeque<i64>)| *label == DISKS_LABEL && (1..=256).contains(&items.len());
+        if let Some((_, disks)) = queues.next_if(are_disks) {
+            machine.disks = disks;
+        }
         if queues.next_if_eq(&RAISED_LIMIT).is_some() {
             machine.limits.queues_max = QUEUES_MAX;
         }
@@ -407,18 +439,21 @@ impl<'de> Deserialize<'de> for FtQueue {
 
 impl FtQueue {
     fn serialized(&self) -> SerializedMachine<'_> {
-        let name = self.history.map(|name| [name.index as i64, name.nonce as i64]);
-        let name = name.map(|items| (HISTORY_LABEL, Cow::Owned(items.into())));
-        let mark = self
-            .is_queue_limit_raised()
-            .then_some((RAISED_LIMIT.0, Cow::Borrowed(&RAISED_LIMIT.1)));
-        let queues = self
-            .queues
-            .all
-            .iter()
-            .map(|queue| (queue.label, Cow::Borrowed(&queue.items)));
+        let mut queues = Vec::new();
+        if let Some(name) = self.history {
+            queues.push((HISTORY_LABEL, Cow::Owned([name.index as i64, name.nonce as i64].into())));
+        }
+        if self.has_disks() {
+            queues.push((DISKS_LABEL, Cow::Borrowed(&self.disks)));
+        }
+        if self.is_queue_limit_raised() {
+            queues.push((RAISED_LIMIT.0, Cow::Borrowed(&RAISED_LIMIT.1)));
+        }
+        for queue in &self.queues.all {
+            queues.push((queue.label, Cow::Borrowed(&queue.items)));
+        }
         SerializedMachine {
-            queues: name.into_iter().chain(mark).chain(queues).collect(),
+            queues,
             sessions: self.sessions.iter().collect(),
         }
     }

@@ -139,6 +139,7 @@ impl fmt::Display for Command {
             Command::OpenKeyedSession { nonce, key, .. } => write!(f, "open session (nonce {nonce}, key {key})"),
             Command::RaiseQueueLimit => write!(f, "allow {QUEUES_MAX} queues"),
             Command::NameHistory { .. } => f.write_str("name the history"),
+            Command::AdmitDisk { member } => write!(f, "admit a new disk of Node {member}"),
             Command::Write {
                 session,
                 sequence,
@@ -157,7 +158,7 @@ impl fmt::Display for Output {
             Output::SessionExpired => f.write_str("the session has expired"),
             Output::KeyReused => f.write_str("the key belongs to another write"),
             Output::TooManyKeys => f.write_str("there are too many keys"),
-            Output::QueueLimitRaised | Output::HistoryNamed => f.write_str("ok"),
+            Output::QueueLimitRaised | Output::Named => f.write_str("ok"),
             Output::OutOfSequence { next } => write!(f, "out of sequence: the next write is {next}"),
         }
     }

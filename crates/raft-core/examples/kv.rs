@@ -6,7 +6,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use raft_core::{
-    Duration, Input, Instant, LogIndex, Machine, NodeId, NodeSettings, Outbox, Outcome, Raft, Recovered, Ticket,
+    Duration, EmptyDisk, Input, Instant, LogIndex, Machine, NodeId, NodeSettings, Outbox, Outcome, Raft, Recovered,
+    Ticket,
 };
 
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
@@ -59,6 +60,10 @@ impl Cluster {
         // A real host draws a random seed.
         let mut settings = NodeSettings::new(id, NODES, self.now.0 + u64::from(id.0));
         settings.compact_after = 4; // The default would need thousands of writes for a snapshot.
+        if self.disks.contains_key(&id) {
+            // The node has run before, so an empty disk would mean lost data. A real host gets this from its operator.
+            settings.empty_disk = EmptyDisk::Wiped;
+        }
         let disk = self.disks.entry(id).or_default().clone();
         let node = Raft::new(settings, disk, Store::default(), self.now, &mut Outbox::default());
         self.nodes

@@ -237,6 +237,11 @@ pub enum Event {
     Leadership(LeadershipEvent),
     /// A step of a change of the members, or of a node that rejoins.
     Membership(MembershipEvent),
+    /// The state of the machine exceeds [`crate::SNAPSHOT_BYTES_MAX`]. The node keeps its log, and tries again when that has doubled.
+    SnapshotTooLarge {
+        /// The size that the snapshot would have.
+        bytes: u64,
+    },
 }
 
 /// The reason why a node became a follower.

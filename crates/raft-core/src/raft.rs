@@ -114,6 +114,8 @@ pub struct Raft<M: Machine> {
     released: Vec<(NodeId, Message<M::Command>)>,
     /// Proposals of this node's clients, in the order of the log.
     proposals: VecDeque<Proposal>,
+    /// After a snapshot that was too large: the applied entry at which the node tries again. A deserialized node tries at once.
+    snapshot_retry: LogIndex,
     /// These two are not serialized, so that the bytes of a state do not depend on them.
     revision: Revision,
     reporter: Reporter,

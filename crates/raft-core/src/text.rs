@@ -317,6 +317,7 @@ impl Display for Event {
             Event::SnapshotTaken { last_included_index, bytes } => {
                 write!(f, "Took a snapshot up to entry {last_included_index}: {bytes} bytes")
             }
+            Event::SnapshotTooLarge { bytes } => write!(f, "Kept the log: {bytes} bytes are too many for a snapshot"),
             Event::Compacted { first, last } => {
                 write!(f, "Dropped {}, which the snapshot replaces", entries(*first, *last))
             }

@@ -166,7 +166,11 @@ fn entry(node: &ShownNode, index: LogIndex) -> String {
             Payload::Command(ftqueue::Command::OpenSession { .. } | ftqueue::Command::OpenKeyedSession { .. }) => {
                 format!("new session ({})", entry.term)
             }
-            Payload::Command(command @ (ftqueue::Command::RaiseQueueLimit | ftqueue::Command::NameHistory { .. })) => {
+            Payload::Command(
+                command @ (ftqueue::Command::RaiseQueueLimit
+                | ftqueue::Command::NameHistory { .. }
+                | ftqueue::Command::AdmitDisk { .. }),
+            ) => {
                 format!("{command} ({})", entry.term)
             }
             Payload::Command(ftqueue::Command::Write { write, .. }) => format!("{} ({})", write.short(), entry.term),

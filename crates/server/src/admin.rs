@@ -11,7 +11,7 @@ use cluster::protocol::{AdminRequest, Reply, Request};
 use raft_core::{NodeId, Refusal, Standing};
 use tokio::time::{sleep, timeout};
 
-pub(crate) use self::discovery::{Probe, Search, ask_contact, follow_contacts};
+pub(crate) use self::discovery::{Probe, Search, ask_contact, follow_contacts, running};
 pub use self::request::{MemberRequest, MemberRequestError, Newcomer};
 use crate::address_book::AddressBook;
 use crate::roster::{Part, Roster};

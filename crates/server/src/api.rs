@@ -123,11 +123,6 @@ struct Size {
     size: u64,
 }
 
-/// Returns the routes for the queues and the members.
-pub(crate) fn routes(book: AddressBook, access: Access, shutdown: Shutdown) -> Router {
-    routes_of(Api::new(book, access, shutdown))
-}
-
 /// Returns all routes of a front end. Call this in the task that serves them.
 pub(crate) fn front_routes(
     config: &Arc<ClusterConfig>,
@@ -138,10 +133,11 @@ pub(crate) fn front_routes(
     let api = Api::new(AddressBook::open(config), access, shutdown);
     // Connects to the nodes before the first request. If this fails, each request reports it.
     let _ = api.client();
-    health::front_routes(Arc::clone(&api), tls).merge(routes_of(api))
+    health::front_routes(Arc::clone(&api), tls).merge(routes(api))
 }
 
-fn routes_of(api: Arc<Api>) -> Router {
+/// Returns the routes for the queues and the members.
+pub(crate) fn routes(api: Arc<Api>) -> Router {
     // The router would keep several copies of the document, and few servers are ever asked for it.
     let description = || async { axum::Json(Description::openapi()) };
     Router::new()
@@ -361,7 +357,7 @@ async fn read_body<T: DeserializeOwned>(api: &Api, request: Request) -> Result<T
 }
 
 impl Api {
-    fn new(book: AddressBook, access: Access, shutdown: Shutdown) -> Arc<Api> {
+    pub(crate) fn new(book: AddressBook, access: Access, shutdown: Shutdown) -> Arc<Api> {
         Arc::new(Api {
             book,
             access,
@@ -382,6 +378,7 @@ impl Api {
     /// Submits an operation to the cluster and waits for its answer.
     async fn submit(&self, operation: Operation, headers: &HeaderMap) -> Result<Answer, Problem> {
         let key = keys::read(headers, &operation)?;
+        let is_final = key.as_ref().is_some_and(|key| key.is_refusal_final);
         let client = self.client().map_err(Problem::unavailable)?;
         let is_reachable = client.unreachable().len() < self.book.members().len();
         let patience = if is_reachable { PATIENCE } else { UNREACHABLE_MAX };
@@ -399,6 +396,7 @@ impl Api {
         let done = done.map_err(|_| Problem::unavailable(STOPS))?;
         let why = || is_given_up.then(|| STOPS.to_owned()).or_else(|| client.obstacles());
         done.result.map_err(|failure| match failure {
+            Failure::Queue(error) if is_final => Problem::of_queue(error).marked_final(),
             Failure::Queue(error) => Problem::of_queue(error),
             Failure::Cancelled => Problem::unavailable(&unavailable::explained(
                 "no leader accepted the operation in time, and nothing was done",

@@ -15,7 +15,7 @@ use tokio::time::timeout;
 
 use crate::config::{ClusterConfig, Member};
 use crate::tls::{Identity, Stream};
-use crate::{peers, system};
+use crate::{dial, system};
 
 /// The start of the text message that asks for a call. The answer starts with the same text, followed by the reason if the call has failed.
 pub(crate) const ASK_CALL: &str = "call\n";
@@ -88,7 +88,7 @@ async fn call(config: &ClusterConfig, request: &str) -> Result<(), String> {
     let request = request.strip_prefix(ASK_CALL).unwrap_or_default();
     let call: Call = serde_json::from_str(request).map_err(|error| error.to_string())?;
     let node = Member::at(raft_core::NodeId::NOBODY, call.host.clone(), call.port);
-    let mut stream = peers::open_stream(config, &node).await.map_err(|why| why.0)?;
+    let mut stream = dial::open_stream(config, &node).await.map_err(|why| why.0)?;
     let mut received = [0; CONFIRMED.len()];
     let exchanged = async {
         stream.write_all(call.greeting().as_bytes()).await?;

@@ -24,7 +24,7 @@ use crate::config::ClusterConfig;
 use crate::handshake::{ConnectionRole, Refusal};
 use crate::to_client::ToClient;
 use crate::unavailable::{self, UnavailableNodes};
-use crate::{peers, system};
+use crate::{dial, system};
 
 /// The number of operations in progress at once. Others wait.
 const CLIENTS_MAX: usize = 1_024;
@@ -93,7 +93,10 @@ impl ClusterClient {
 
     /// Returns a client that runs on the calling task's thread, so that an operation of this task wakes no other thread. It shares the known nodes
     /// with others.
-    pub(crate) fn on_this_thread(book: AddressBook) -> Result<ClusterClient, String> {
+    ///
+    /// # Errors
+    /// The system provides no random numbers.
+    pub fn on_this_thread(book: AddressBook) -> Result<ClusterClient, String> {
         let (client, work) = ClusterClient::new(book, Box::new(|_| {}))?;
         tokio::spawn(work);
         Ok(client)
@@ -233,7 +236,7 @@ impl Drop for EventSender {
 pub fn check_node(config: &ClusterConfig, id: NodeId) -> Result<(), String> {
     let node = config.local_member(id).map_err(|error| error.to_string())?;
     let connected = system::network()?.block_on(async {
-        let mut socket = peers::connect(config, &node, ConnectionRole::Client).await?;
+        let mut socket = dial::connect(config, &node, ConnectionRole::Client).await?;
         // The node accepted the connection, even if it ends before this.
         let _ = socket.close(None).await;
         Ok::<_, Refusal>(())

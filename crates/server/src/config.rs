@@ -57,6 +57,9 @@ pub struct ClusterConfig {
     pub folder: PathBuf,
     /// The hosts and ports of nodes that can tell where the members are. They are not from the file.
     pub contacts: Vec<(String, u16)>,
+    /// The address of the node of this process, and the socket at which the process reaches it. Behind a NAT, only other machines can
+    /// use that address.
+    pub own_port: Option<(String, std::net::SocketAddr)>,
 }
 
 /// The storage of everything that a node must find after a crash.
@@ -233,6 +236,7 @@ impl ClusterConfig {
             nodes,
             folder: folder.to_owned(),
             contacts: Vec::new(),
+            own_port: None,
         })
     }
 

@@ -1,4 +1,4 @@
-//! Serves the connections to this node: frames from peers, requests from clients, pages that observe the node, and questions about its health.
+//! Serves the connections to this node: frames from peers, requests from clients, and pages that observe the node.
 //!
 //! Nothing is parsed before its length is limited, and no frame or request is processed before the [handshake](crate::handshake) has shown that
 //! the other end knows the cluster's secret.
@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::SyncSender;
 use std::time::{Duration, Instant};
 
@@ -18,16 +18,15 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use cluster::codec::{self, FRAME_BYTES_MAX};
 use cluster::protocol::{Reply, Request, RequestId, ToNode};
-use raft_core::{NodeId, Standing};
+use raft_core::NodeId;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use crate::activity;
-use crate::api;
 use crate::call_back::{self, ASK_CALL};
 use crate::client_connections::{ClientConnection, ClientConnections};
-use crate::config::{ClusterConfig, StorageKind};
+use crate::config::ClusterConfig;
 use crate::directory::Directory;
+use crate::greetings;
 use crate::handshake::{self, ConnectionRole, Greeting, Refusal, ServerHandshake};
 use crate::keyed_requests::KeyedRequests;
 use crate::lag::Lag;
@@ -35,19 +34,17 @@ use crate::metrics::{self, Metrics};
 use crate::observers::Observers;
 use crate::platform::Arrival;
 use crate::roster::{ASK_ROSTER, ASK_SETTINGS, WAITS};
-use crate::shutdown::{GRACE, STOPS, Shutdown};
+use crate::shutdown::{GRACE, Shutdown};
 use crate::sockets::{READ_BYTES, SEND_MAX, left, receive, send, send_all};
 use crate::system;
 use crate::tls::Identity;
-use crate::to_client::{PROBE, ToClient};
-use crate::unavailable;
+use crate::to_client::ToClient;
+use crate::unavailable::UnavailableNodes;
 
 /// The time that the other end has for the handshake.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 /// The number of requests of one client that wait for a reply. A client with more is disconnected.
 const UNANSWERED_MAX: usize = 4_096;
-
-const REMOVED: &str = "this node was removed from the cluster";
 
 /// The context of all connections.
 pub(crate) struct ConnectionContext {
@@ -64,13 +61,17 @@ pub(crate) struct ConnectionContext {
     /// The certificate of the node, if connections are encrypted.
     pub(crate) tls: Option<Arc<Identity>>,
     pub(crate) directory: Arc<Directory>,
+    /// Why the last connection of each peer was refused.
+    pub(crate) refused: UnavailableNodes,
+    /// Why the node founds no cluster, if it has no data and a person may expect that.
+    pub(crate) why_not_founding: Option<String>,
     /// Whether the node has read its data.
     pub(crate) has_booted: AtomicBool,
     /// While the node cannot write to its disk, the reason.
     pub(crate) out_of_space: watch::Sender<Option<String>>,
 }
 
-/// Returns the routes of a node, except those of the queues ([`crate::api`]).
+/// Returns the routes for WebSockets and for the metrics.
 pub(crate) fn routes(context: Arc<ConnectionContext>) -> Router {
     let metrics_text = |State(context): State<Arc<ConnectionContext>>| async move {
         ([(header::CONTENT_TYPE, metrics::CONTENT_TYPE)], context.metrics.text())
@@ -78,89 +79,11 @@ pub(crate) fn routes(context: Arc<ConnectionContext>) -> Router {
     Router::new()
         .route("/cluster", get(upgrade))
         .route("/metrics", get(metrics_text))
-        .route("/health", get(health))
-        .route("/health/ready", get(ready))
-        .route("/health/state", get(state))
         .with_state(context)
 }
 
-/// Reports that the process runs. A full disk is mentioned, but it is not a failure: a restarted process would have the same disk.
-async fn health(State(context): State<Arc<ConnectionContext>>) -> String {
-    let out_of_space = context.out_of_space.borrow();
-    match &*out_of_space {
-        None if context.directory.is_removed() => format!("ok, but {REMOVED}\n"),
-        None => ok_with_warning(&context.directory),
-        Some(why) => format!("ok, but this node cannot write to its disk and acknowledges no new writes: {why}\n"),
-    }
-}
-
-/// Returns `ok`, and what an operator should look at. Of two histories, a node cannot tell which is meant, so it stays ready.
-fn ok_with_warning(directory: &Directory) -> String {
-    let warning = directory
-        .why_waiting()
-        .or_else(|| unavailable::summary(directory.book.histories.others()));
-    warning.map_or_else(|| "ok\n".to_owned(), |why| format!("ok, but {why}\n"))
-}
-
-/// Returns the state of the node, as its state file has it.
-async fn state(State(context): State<Arc<ConnectionContext>>) -> Response {
-    match context.directory.status() {
-        Some(status) => axum::Json(activity::State::of(context.me, &status)).into_response(),
-        None => api::readiness(Err(context
-            .directory
-            .why_waiting()
-            .unwrap_or_else(|| "this node still reads its data".to_owned()))),
-    }
-}
-
-/// Reports whether the node takes part in the cluster: it follows a leader closely, or leads a majority.
-async fn ready(State(context): State<Arc<ConnectionContext>>) -> Response {
-    match check_ready(&context).await {
-        Ok(()) => ok_with_warning(&context.directory).into_response(),
-        not_ready => api::readiness(not_ready),
-    }
-}
-
-async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
-    if context.shutdown.has_begun() {
-        return Err(STOPS.to_owned());
-    }
-    context.tls.as_deref().map_or(Ok(()), Identity::check_valid)?;
-    context.directory.why_waiting().map_or(Ok(()), Err)?;
-    if let Some(why) = context.out_of_space.borrow().as_deref() {
-        return Err(cannot_write(why));
-    }
-    if context.directory.is_removed() {
-        return Err(REMOVED.to_owned());
-    }
-    let reply = timeout(api::READY_MAX, ask_node(context, Request::Read(PROBE))).await;
-    let status = context.directory.status();
-    let is_rejoining = status.as_ref().is_some_and(|status| status.is_rejoining);
-    let is_outside = status.is_some_and(|status| status.configuration.standing(context.me) == Standing::Outside);
-    let why = match reply.ok().flatten() {
-        Some(Reply::NotLeader { leader: None }) if is_rejoining && context.config.storage != StorageKind::Memory => {
-            "this node knows no leader, and does not vote yet because it started without data, or late after a restore. If the nodes \
-             that vote are no majority, stop all nodes and run `ftq store recover`"
-        }
-        Some(Reply::NotLeader { leader: None }) if is_rejoining => {
-            "this node knows no leader, and does not vote yet because it started without data"
-        }
-        Some(Reply::NotLeader { leader: None } | Reply::Lost { leader: None }) => "this node knows no leader",
-        Some(_) if is_rejoining => "this node started without data, and still catches up",
-        Some(_) if is_outside => "this node is not a member as far as its log says",
-        Some(Reply::NotLeader { .. } | Reply::Lost { .. }) => return context.lag.check(),
-        Some(_) => return Ok(()),
-        None if !context.has_booted.load(Ordering::Relaxed) => "this node still reads its data",
-        None if context.clients.is_leading() => "this node leads, but no majority has confirmed this in time",
-        None => "this node is paused, or too busy to answer",
-    };
-    let mut peers = context.directory.book.histories.others();
-    peers.extend(context.directory.unreachable.all());
-    Err(unavailable::explained(why, unavailable::summary(peers)))
-}
-
 /// Returns the obstacle of a node that cannot write, and what helps.
-fn cannot_write(why: &str) -> String {
+pub(crate) fn cannot_write(why: &str) -> String {
     format!("it cannot write to its disk: {why}. It continues by itself when the cause is removed")
 }
 
@@ -206,7 +129,8 @@ async fn serve_socket(context: &ConnectionContext, mut socket: WebSocket) -> Res
     let role = timeout(HANDSHAKE_MAX, perform_handshake(context, &mut socket)).await;
     let role = role.unwrap_or_else(|_| Err(Refusal("the handshake took too long".to_owned())));
     let (role, greeting) = match role {
-        Ok(greeted) => greeted,
+        Ok(Some(greeted)) => greeted,
+        Ok(None) => return Ok(()),
         Err(why) => {
             // The connection ends, whether the other end reads the reason or not.
             let _ = timeout(SEND_MAX, socket.send(Message::text(handshake::refused(&why)))).await;
@@ -215,8 +139,12 @@ async fn serve_socket(context: &ConnectionContext, mut socket: WebSocket) -> Res
     };
     match role {
         ConnectionRole::Peer(peer) => {
-            let received = receive_frames(context, peer, socket).await;
-            let _ = context.node.try_send(Arrival::Closed(peer));
+            let received = receive_frames(context, peer, &greeting, socket).await;
+            if context.config.fast_failover
+                && !greetings::is_leader_still_there(&context.directory, peer, &greeting).await
+            {
+                let _ = context.node.try_send(Arrival::Closed(peer));
+            }
             received
         }
         ConnectionRole::Client => serve_client(context, context.clients.open(), &greeting, socket).await,
@@ -224,10 +152,11 @@ async fn serve_socket(context: &ConnectionContext, mut socket: WebSocket) -> Res
     }
 }
 
+/// Returns `None` if it has refused a peer.
 async fn perform_handshake(
     context: &ConnectionContext,
     socket: &mut WebSocket,
-) -> Result<(ConnectionRole, Greeting), Refusal> {
+) -> Result<Option<(ConnectionRole, Greeting)>, Refusal> {
     let ConnectionContext { config, me, .. } = context;
     let random = system::random().map_err(Refusal)?;
     let hello = receive_text(socket).await?;
@@ -237,12 +166,24 @@ async fn perform_handshake(
     let role = handshake.check(&proof)?;
     let greeting = Greeting::of(&proof);
     greeting.check(role)?;
+    let mut objection = None;
     if let ConnectionRole::Peer(peer) = role {
-        context.directory.admit(peer, &greeting)?;
-        context.keys.set_peer(peer, greeting.knows_keys);
+        objection = greetings::accept(&context.directory, peer, &greeting).await.err();
+        let why = objection.clone().map(|objection| Refusal::from(objection).0);
+        // A refused peer tries again many times a second.
+        match (context.refused.set(peer, why.as_ref()), why) {
+            (_, None) => context.keys.set_peer(peer, greeting.knows_keys),
+            (true, Some(why)) => tracing::warn!("this node refuses {peer}: {why}"),
+            (false, Some(_)) => {}
+        }
     }
-    send(socket, Message::text(handshake::welcome())).await?;
-    Ok((role, greeting))
+    let is_accepted = objection.is_none();
+    send(
+        socket,
+        Message::text(greeting.answer(context.directory.introduction(), objection)),
+    )
+    .await?;
+    Ok(is_accepted.then_some((role, greeting)))
 }
 
 async fn receive_text(socket: &mut WebSocket) -> Result<String, Refusal> {
@@ -257,11 +198,17 @@ async fn receive_text(socket: &mut WebSocket) -> Result<String, Refusal> {
 }
 
 /// Passes the frames of a peer to the node until the peer leaves.
-async fn receive_frames(context: &ConnectionContext, peer: NodeId, mut socket: WebSocket) -> Result<(), Refusal> {
+async fn receive_frames(
+    context: &ConnectionContext,
+    peer: NodeId,
+    greeting: &Greeting,
+    mut socket: WebSocket,
+) -> Result<(), Refusal> {
     loop {
         match receive(&mut socket).await {
             // If the node does not keep up, frames are lost, as on any network.
             Some(Ok(Message::Binary(frame))) => {
+                context.directory.check_counts(peer, greeting)?;
                 let _ = context.node.try_send(Arrival::Frame(peer, frame.to_vec()));
             }
             Some(Ok(Message::Close(_))) | None => return Ok(()),

@@ -7,6 +7,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use cluster::history::History;
 use cluster::joining::Addresses;
+use cluster::joining::greeting::{Gate, Occupant, Rejection};
+use cluster::node::Node;
 use cluster::protocol::Status;
 use ftqueue::{FIRST_QUEUES_MAX, HistoryId};
 use raft_core::{Change, LogIndex, NodeId, Options, Refusal, Standing};
@@ -14,9 +16,9 @@ use tokio::sync::watch;
 
 use crate::address_book::AddressBook;
 use crate::config::Member;
-use crate::handshake::{self, Greeting, Introduction};
+use crate::handshake::{self, Greeting, Introduction, Objection};
 use crate::histories::OwnHistory;
-use crate::roster::{Roster, RosterMember, numbers};
+use crate::roster::{Roster, RosterMember};
 use crate::unavailable::UnavailableNodes;
 
 /// The nodes that one node knows.
@@ -36,6 +38,12 @@ struct Inner {
     /// `None` until the node has booted.
     status: Option<Status>,
     addresses: Addresses,
+    gate: Gate,
+    /// Why this process does not count as the member.
+    displaced: Option<String>,
+    is_outdated: bool,
+    /// Whether each peer could read the entry for a new disk when it was last connected.
+    knows_disks: BTreeMap<NodeId, bool>,
     /// The peers that knew no extension when they were last connected.
     basic: BTreeSet<NodeId>,
     /// The peers that could not raise the limit of queues when they were last connected.
@@ -48,10 +56,14 @@ struct Inner {
 }
 
 impl Directory {
-    pub(crate) fn new(me: Member, book: AddressBook) -> Directory {
+    pub(crate) fn new(me: Member, book: AddressBook, gate: Gate) -> Directory {
         let inner = Inner {
             status: None,
             addresses: Addresses::new(me.clone(), book.config.nodes.clone()),
+            gate,
+            displaced: None,
+            is_outdated: false,
+            knows_disks: BTreeMap::new(),
             basic: BTreeSet::new(),
             with_first_limit: BTreeSet::new(),
             knows_names: BTreeMap::new(),
@@ -77,14 +89,15 @@ impl Directory {
 
     /// Records the status of the node.
     pub(crate) fn set_status(&self, status: Status) {
-        let name = self.inner().history.map(|id| id.to_string());
+        let mut inner = self.inner();
+        let name = inner.history.map(|id| id.to_string());
         self.book.histories.set_own(if status.last_index > LogIndex::ZERO {
             let epoch = status.term.epoch();
             OwnHistory::Known(History { epoch, name })
         } else {
             OwnHistory::Any
         });
-        let mut inner = self.inner();
+        inner.displaced.take_if(|_| status.leader.is_some());
         let before = inner.status.take();
         let has_other_members = before
             .as_ref()
@@ -136,46 +149,111 @@ impl Directory {
         self.inner().is_removed
     }
 
+    /// Records the state of the node for greetings. Returns the addresses to store in its folder, if they have changed.
+    pub(crate) fn follow(&self, node: &Node) -> Option<Vec<String>> {
+        let inner = &mut *self.inner();
+        inner.gate.follow(node, &inner.addresses).map(<[String]>::to_vec)
+    }
+
+    /// Waits until the node has read its data, if it has any.
+    pub(crate) async fn wait_until_read(&self) {
+        let mut news = self.news.subscribe();
+        while self.book.histories.is_unread() && news.changed().await.is_ok() {}
+    }
+
     /// Returns what the node says about itself to a peer.
     pub(crate) fn introduction(&self) -> Introduction {
+        let inner = self.inner();
         Introduction {
             host: self.me.host.clone(),
             port: self.me.port,
             founders: self.book.config.members(),
+            credentials: Some(Box::new(inner.gate.credentials(&inner.addresses))),
         }
     }
 
-    /// Records the greeting of a peer that has connected.
-    ///
-    /// # Errors
-    /// The peer does not belong to the same founders, so its log can be of another history.
-    pub(crate) fn admit(&self, peer: NodeId, greeting: &Greeting) -> Result<(), handshake::Refusal> {
-        let (me, founders) = (self.me.id, self.book.config.members());
-        let stranger = || handshake::Refusal(format!("{peer} is not a peer of {me}"));
-        match greeting.peer.clone() {
-            _ if peer == me => return Err(stranger()),
-            None if !founders.contains(&peer) => return Err(stranger()),
-            None => {}
-            Some(other) if other.founders != founders => {
-                return Err(handshake::Refusal(format!(
-                    "the cluster.toml of {peer} lists the nodes {}, and that of {me} lists {}. It must list the founders on every machine",
-                    numbers(other.founders),
-                    numbers(founders)
-                )));
-            }
-            Some(other) => {
-                let node = Member::at(peer, other.host, other.port);
-                node.check().map_err(|_| stranger())?;
-                self.inner().addresses.introduce(node);
-            }
+    /// Checks that a peer has the history of this node. If not, the log and `/health` say so.
+    pub(crate) fn check_history(&self, peer: NodeId, greeting: &Greeting) -> Result<(), Objection> {
+        let inner = self.inner();
+        match greeting
+            .credentials()
+            .and_then(|theirs| inner.gate.other_history(theirs))
+        {
+            Some((ours, theirs)) => self
+                .book
+                .histories
+                .check_peer(peer, ours, theirs)
+                .map_err(Objection::Stranger),
+            None => Ok(()),
         }
-        self.book.histories.forget(peer);
-        self.set_version(peer, greeting);
-        Ok(())
+    }
+
+    /// Returns a member at the address that holds.
+    pub(crate) fn latest(&self, id: NodeId) -> Option<Member> {
+        self.inner().addresses.of(id).latest()
+    }
+
+    /// See [`Gate::address_to_ask`].
+    pub(crate) fn address_to_ask(&self, peer: &Member, greeting: &Greeting) -> Option<Member> {
+        let inner = self.inner();
+        inner
+            .gate
+            .address_to_ask(&inner.addresses, peer, greeting.credentials())
+    }
+
+    /// See [`Gate::admit`].
+    pub(crate) fn admit(&self, peer: Member, greeting: &Greeting, occupant: Occupant) -> Result<(), Rejection> {
+        let inner = &mut *self.inner();
+        inner
+            .gate
+            .admit(&mut inner.addresses, peer, greeting.credentials(), occupant)
+    }
+
+    /// Checks that the process with this greeting still counts as the peer.
+    pub(crate) fn check_counts(&self, peer: NodeId, greeting: &Greeting) -> Result<(), handshake::Refusal> {
+        let counts = self.inner().gate.counts(peer, greeting.process());
+        counts
+            .then_some(())
+            .ok_or_else(|| handshake::Refusal(format!("another process is {peer} now")))
+    }
+
+    /// Records why a peer does not take this process for the member. That holds until a leader does: the peer may be behind.
+    pub(crate) fn set_displaced(&self, why: &str, is_second: bool) {
+        let mut inner = self.inner();
+        let has_leader = inner.status.as_ref().is_some_and(|status| status.leader.is_some());
+        if !has_leader && inner.displaced.replace(why.to_owned()).is_none() {
+            tracing::warn!("{why}");
+        }
+        inner.is_outdated |= is_second && !has_leader;
+    }
+
+    /// Reports once that another process has run as this member.
+    pub(crate) fn take_outdated(&self) -> bool {
+        std::mem::take(&mut self.inner().is_outdated)
+    }
+
+    /// Returns why the node takes no part: it must wait, or does not count as the member.
+    pub(crate) fn why_apart(&self) -> Option<String> {
+        self.why_waiting().or_else(|| self.inner().displaced.clone())
+    }
+
+    /// Reports whether all of these members can read the entry for a new disk, as far as their versions are known.
+    pub(crate) fn are_disks_understood(&self, mut members: impl Iterator<Item = NodeId>) -> bool {
+        let inner = self.inner();
+        members.all(|id| inner.knows_disks.get(&id) != Some(&false))
     }
 
     /// Records the version of a peer.
     pub(crate) fn set_version(&self, peer: NodeId, greeting: &Greeting) {
+        if self
+            .inner()
+            .knows_disks
+            .insert(peer, greeting.knows_disks())
+            .unwrap_or(true)
+            != greeting.knows_disks()
+        {
+            self.news.send_replace(());
+        }
         let knows_names = greeting.knows_names();
         if self.inner().knows_names.insert(peer, knows_names) != Some(knows_names) {
             if !knows_names {

@@ -35,6 +35,12 @@ const SETTING_ASIDE: &str = "setting-aside";
 /// The name of a file in a copy whose node may have acknowledged more since. No node starts from such a copy.
 pub(crate) const COPY: &str = "copy";
 
+/// The name of a file in a folder that was copied while its node went on. A node that starts from it rejoins.
+pub(crate) const OUTDATED: &str = "outdated";
+
+/// The name of the file with the addresses at which the data has served. A restore leaves it empty.
+pub(crate) const ADDRESSES: &str = "addresses";
+
 /// The name of the file that the process of a node locks.
 pub(crate) const LOCK: &str = "lock";
 
@@ -135,7 +141,7 @@ impl Files<'_> {
     /// Moves the data of a node from one folder to another.
     pub(crate) fn move_data(self, from: &Path, to: &Path) -> Result<(), String> {
         let names = [StorageKind::Sqlite, StorageKind::Log].into_iter().flat_map(names_of);
-        for name in names.chain([COPY.to_owned()]) {
+        for name in names.chain([COPY, ADDRESSES, OUTDATED].map(str::to_owned)) {
             if self.exists(&from.join(&name)) {
                 self.rename(&from.join(&name), &to.join(name))?;
                 self.flush(to)?;

@@ -3,7 +3,7 @@
 //! 1. The client sends what it wants ([`ConnectionRole`]) and a random number.
 //! 2. The node answers with a random number of its own, and proves that it knows the cluster's secret.
 //! 3. The client proves the same.
-//! 4. The node accepts the client or refuses it, with a reason.
+//! 4. The node accepts the client and introduces itself, or refuses it with a reason.
 //!
 //! A proof is an HMAC over both numbers, the side, and everything that the client claimed. So no proof can be used a second time, by the
 //! other side, or for another purpose. The messages are JSON, so that a node can refuse another version with a readable reason.
@@ -12,6 +12,7 @@
 
 use std::fmt;
 
+use cluster::joining::greeting::Credentials;
 use cluster::protocol::PROTOCOL_VERSION;
 use hmac::{Hmac, KeyInit, Mac};
 use raft_core::NodeId;
@@ -24,7 +25,8 @@ pub const HANDSHAKE_BYTES_MAX: usize = 4 * 1024;
 /// The revision of the messages within [`PROTOCOL_VERSION`]. Revision 1 has added the extensions of Raft, and the members for clients. Revision 2 has
 /// added the extension `quiet_commit`, whose switch only a page receives. Revision 3 has added the entry that raises the limit of queues.
 /// Revision 4 has added a revision of the core, which only a page receives, in the state of the node. Revision 5 has added the name of the history.
-const REVISION: u8 = 5;
+/// Revision 6 has added the identity of disks, and the [`Credentials`] of both ends.
+const REVISION: u8 = 6;
 
 /// Why a page cannot observe a node. Their messages differ between revisions.
 pub(crate) const OTHER_REVISION: &str = "page and node have different versions: install the same ftq";
@@ -39,14 +41,36 @@ pub(crate) struct Greeting {
     pub(crate) knows_keys: bool,
     revision: u8,
     pub(crate) peer: Option<Introduction>,
+    /// Why the node does not accept the caller as its peer.
+    pub(crate) objection: Option<Objection>,
 }
 
-/// What a node says about itself when it connects to a peer.
+/// Why a node does not accept a process as its peer.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Objection {
+    /// They belong to different clusters or histories.
+    Stranger(String),
+    /// Another process counts as this member.
+    Displaced(String),
+    /// The same, and that process runs.
+    Second(String),
+}
+
+impl From<Objection> for Refusal {
+    fn from((Objection::Stranger(why) | Objection::Displaced(why) | Objection::Second(why)): Objection) -> Refusal {
+        Refusal(why)
+    }
+}
+
+/// What a node says about itself to a program that knows the secret.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Introduction {
     pub(crate) host: String,
     pub(crate) port: u16,
     pub(crate) founders: Vec<NodeId>,
+    #[serde(default)]
+    pub(crate) credentials: Option<Box<Credentials>>,
 }
 
 impl Greeting {
@@ -59,9 +83,41 @@ impl Greeting {
                 knows_keys: keys,
                 revision,
                 peer,
+                objection: None,
             },
             _ => Greeting::default(),
         }
+    }
+
+    /// Adds what a node has said in its last message.
+    pub(crate) fn complete(&mut self, last: &str) {
+        if let Ok(Answer::Introduced { peer, objection }) = parse(last) {
+            (self.peer, self.objection) = (Some(peer), objection);
+        }
+    }
+
+    /// Returns the node's last message to the caller with this greeting.
+    pub(crate) fn answer(&self, me: Introduction, objection: Option<Objection>) -> String {
+        match objection {
+            _ if self.knows_disks() => text(&Answer::Introduced { peer: me, objection }),
+            Some(objection) => refused(&objection.into()),
+            None => welcome(),
+        }
+    }
+
+    /// Returns the credentials of the other end, unless it has an earlier version.
+    pub(crate) fn credentials(&self) -> Option<&Credentials> {
+        self.peer.as_ref()?.credentials.as_deref()
+    }
+
+    /// Returns the number of the process at the other end, unless it has an earlier version.
+    pub(crate) fn process(&self) -> Option<u64> {
+        self.credentials().map(|credentials| credentials.process)
+    }
+
+    /// Reports whether the other end can read [`ftqueue::Command::AdmitDisk`], and frames that name a disk.
+    pub(crate) fn knows_disks(&self) -> bool {
+        self.revision >= 6
     }
 
     /// Reports whether the other end knows the extensions of Raft.
@@ -155,6 +211,11 @@ enum Answer {
         peer: Option<Introduction>,
     },
     Welcome,
+    /// The last message to a caller of revision 6 or later.
+    Introduced {
+        peer: Introduction,
+        objection: Option<Objection>,
+    },
     Refused(String),
 }
 
@@ -228,7 +289,7 @@ impl<'a> ClientHandshake<'a> {
     /// The node refuses the connection.
     pub fn finish(&self, answer: &str) -> Result<(), Refusal> {
         match parse_answer(answer)? {
-            Answer::Welcome => Ok(()),
+            Answer::Welcome | Answer::Introduced { .. } => Ok(()),
             _ => Err(unexpected()),
         }
     }

@@ -93,6 +93,28 @@ impl Histories {
         why.map_or(Ok(()), Err)
     }
 
+    /// Reports whether the node of the process has data, and has not booted.
+    pub(crate) fn is_unread(&self) -> bool {
+        matches!(self.met().own, OwnHistory::Unread)
+    }
+
+    /// Checks whether the node may talk to a peer although their histories differ. A cluster in memory enters new epochs by itself.
+    pub(crate) fn check_peer(&self, peer: NodeId, ours: &History, theirs: &History) -> Result<(), String> {
+        if self.met().is_in_memory
+            && ours.matches(&History {
+                epoch: ours.epoch,
+                ..theirs.clone()
+            })
+        {
+            return Ok(());
+        }
+        let why = epochs::compare(ours.epoch, theirs.epoch)
+            .err()
+            .unwrap_or_else(|| OTHER_NAME.to_owned());
+        self.record(peer, &why);
+        Err(self.for_storage(&why).to_owned())
+    }
+
     /// Records that a node is in another history. Logs a warning if this is new.
     pub(crate) fn record(&self, node: NodeId, why: &str) {
         let why = self.for_storage(why);

@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use cluster::joining::greeting::Rejection;
 use cluster::joining::placement::{self, Objection, Place, Wish};
 use raft_core::{NodeId, Standing};
 use tokio::net::TcpStream;
@@ -25,7 +26,8 @@ use crate::address_book::AddressBook;
 use crate::admin::{self, MemberRequest, MemberRequestError, Newcomer, Probe, Search};
 use crate::call_back::Call;
 use crate::config::{ClusterConfig, DEFAULT_PORT, Member};
-use crate::files::{Files, LOCK};
+use crate::files::{Files, LOCK, OUTDATED};
+use crate::greetings::OCCUPANT_MAX;
 use crate::roster::{Roster, RosterMember, numbers};
 use crate::store::Store;
 use crate::system;
@@ -37,6 +39,9 @@ const MOVE_CONTACT_MAX: Duration = Duration::from_secs(2);
 const PATIENCE: Duration = Duration::from_secs(30);
 /// The time in which the named node must open its port. It may be starting, too.
 const CONTACT_MAX: Duration = Duration::from_secs(5);
+
+/// How often the contact is asked. It can be a load balancer, which picks another backend each time.
+const BACKENDS_MAX: usize = 12;
 
 /// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -61,7 +66,8 @@ impl Join {
     pub(crate) fn write_config(&self, file: &Path) -> Result<(), String> {
         let (text, _) = system::block_on(async {
             self.own_host().await?;
-            let fetched = settings::fetch(&self.contact(), self.secret_file.as_deref(), file).await;
+            let contact = self.contact();
+            let fetched = at_any_backend(|| settings::fetch(&contact, self.secret_file.as_deref(), file)).await;
             fetched.map_err(|why| self.failed(&why))
         })??;
         let comment = "# The configuration of an FTQueue cluster, as `ftq node --join` has fetched it.";
@@ -139,9 +145,13 @@ impl Join {
         if runs(config, node.id) {
             return Err(refused(&"it runs. Stop it first"));
         }
+        let (book, contact) = (AddressBook::open(config), self.contact());
+        if !system::block_on(admin::running(&book, std::slice::from_ref(&node), OCCUPANT_MAX))?.is_empty() {
+            write_durably(&config.folder_of(node.id).join(OUTDATED), "")?;
+            return Err(refused(&Rejection::Occupied(node.clone())));
+        }
         let listener = open_port(config, &mut moved, &[port], listen)?;
         certificate(config, &moved).map_err(|why| refused(&why))?;
-        let (book, contact) = (AddressBook::open(config), self.contact());
         system::block_on(async {
             match timeout(MOVE_CONTACT_MAX, admin::ask_contact(&book, &contact)).await {
                 Ok(Ok(roster)) => self.check_reached(config, &roster, &moved, &listener).await,
@@ -149,13 +159,19 @@ impl Join {
             }
         })??;
         write_durably(&config.joined_file(moved.id), &moved.to_toml())?;
-        tracing::info!("{} has moved from {} to {}", node.id, node.address(), moved.address());
+        tracing::info!(
+            "{} has moved from {} to {}. If its folder was copied, delete the original: starting that again can lose operations",
+            node.id,
+            node.address(),
+            moved.address()
+        );
         Ok((moved, Some(listener)))
     }
 
     /// Returns the members that the leader knows, or without a leader, the latest that another node knows.
     async fn members(&self, book: &AddressBook) -> Result<Roster, String> {
-        let roster = admin::ask_contact(book, &self.contact()).await;
+        let contact = self.contact();
+        let roster = at_any_backend(|| admin::ask_contact(book, &contact)).await;
         check_founders(&book.config, &roster.map_err(|why| self.failed(&why))?)?;
         let mut search = Search::default();
         // A search that waits for a hanging leader can miss the election of the next one.
@@ -287,6 +303,18 @@ impl Join {
     }
 }
 
+/// Repeats a question to the contact until it succeeds. Returns the last error otherwise.
+async fn at_any_backend<T, F: Future<Output = Result<T, String>>>(ask: impl Fn() -> F) -> Result<T, String> {
+    let until = Instant::now() + PATIENCE;
+    for _ in 1..BACKENDS_MAX {
+        match ask().await {
+            Err(_) if Instant::now() < until => sleep(PAUSE).await,
+            answer => return answer,
+        }
+    }
+    ask().await
+}
+
 /// Listens on the first of these ports that is free, and gives it to the node.
 fn open_port(
     config: &ClusterConfig,
@@ -364,7 +392,7 @@ pub(crate) fn check_founders(config: &ClusterConfig, roster: &Roster) -> Result<
 }
 
 /// Writes a file that only its owner can read. After a crash, it is complete or missing.
-fn write_durably(file: &Path, text: &str) -> Result<(), String> {
+pub(crate) fn write_durably(file: &Path, text: &str) -> Result<(), String> {
     Files::REAL.make_private(system::folder_of(file))?;
     let new = file.with_extension(format!("new-{}", std::process::id()));
     let write = || -> io::Result<()> {

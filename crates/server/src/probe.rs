@@ -10,7 +10,7 @@ use raft_core::NodeId;
 use tokio::time::timeout;
 
 use crate::config::{ClusterConfig, Member};
-use crate::{peers, system};
+use crate::{dial, system};
 
 /// The time for the connection and the answer.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -30,7 +30,7 @@ pub fn check_ready(config: &ClusterConfig, id: NodeId) -> Result<(), String> {
 }
 
 async fn ask(config: &ClusterConfig, node: &Member) -> Result<(), Box<dyn Error>> {
-    let stream = peers::open_stream(config, node).await?;
+    let stream = dial::open_stream(config, node).await?;
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     tokio::spawn(connection);
     let request = Request::get("/health/ready").header(header::HOST, node.address());

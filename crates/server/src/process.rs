@@ -5,6 +5,7 @@
 //! the activity log and read the messages of a supervisor.
 
 mod admission;
+mod health;
 mod members;
 mod moves;
 mod page;
@@ -30,7 +31,9 @@ use cluster::batch::Batch;
 use cluster::clock::ClockSetting;
 use cluster::codec::{self, FRAME_BYTES_MAX};
 use cluster::disk::DiskError;
+use cluster::guards;
 use cluster::history::epochs::EpochGuard;
+use cluster::node::NodeInput;
 use cluster::protocol::{AdminRequest, Boot, FromNode, Remedy, Reply, Request, ToNode};
 use cluster::record::Durability;
 use cluster::run_loop::{self, NextTurn, Platform, RunLoop};
@@ -48,7 +51,7 @@ use crate::config::{ClusterConfig, StorageKind};
 use crate::connections::{self, ConnectionContext};
 use crate::directory::Directory;
 use crate::file_system::Lock;
-use crate::files::{NodeFolder, SYSTEM};
+use crate::files::{Files, NodeFolder, OUTDATED, SYSTEM};
 use crate::join::Join;
 use crate::keyed_requests::KeyedRequests;
 use crate::lag::Lag;
@@ -78,6 +81,8 @@ pub struct Options {
     pub join: Option<Join>,
     /// Whether the node is a founder that has never run, so it cannot have lost any data.
     pub is_new: bool,
+    /// Whether the node waits for its cluster if it has no data, even if all other founders have none.
+    pub never_founds: bool,
     /// The address to listen on. `None`: the node's host in `cluster.toml` if that is a loopback address, else 127.0.0.1.
     pub listen: Option<IpAddr>,
     /// The settings of the supervisor that started the process, if there is one.
@@ -124,8 +129,10 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         listener,
         empty_disk,
         other_members,
+        why_not_founding,
     } = repair::prepare_and_repair(options)?;
     let config = Arc::clone(&book.config);
+    let gate = moves::open_gate(&config, me.id, folder.is_empty)?;
     let (inbox, arrivals) = mpsc::sync_channel(ARRIVALS_MAX);
     let stream = match options.supervised {
         Some(_) => connect_supervisor(inbox.clone(), stop.clone())?,
@@ -143,7 +150,9 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         metrics: Metrics::default(),
         observers: Observers::new(options.supervised.is_some(), &config),
         tls: tls.transpose()?,
-        directory: Arc::new(Directory::new(me.clone(), book)),
+        directory: Arc::new(Directory::new(me.clone(), book, gate)),
+        refused: Default::default(),
+        why_not_founding,
         has_booted: AtomicBool::new(false),
         out_of_space: tokio::sync::watch::Sender::new(None),
     });
@@ -240,7 +249,8 @@ fn start_network(
         network.handle().clone(),
     );
     let (tls, shutdown) = (context.tls.clone(), context.shutdown.clone());
-    let routes = api::routes(directory.book.clone(), access, shutdown.clone());
+    let api = api::Api::new(directory.book.clone(), access, shutdown.clone());
+    let routes = health::routes(Arc::clone(context), Arc::clone(&api)).merge(api::routes(api));
     let routes = connections::routes(Arc::clone(context)).merge(routes);
     system::spawn("network", move || {
         let ended = network.block_on(async move {
@@ -364,11 +374,26 @@ impl Process<'_> {
         let (mut waiting, mut applied, mut pace) = (Vec::new(), LogIndex::ZERO, Throttle::default());
         let directory = &self.context.directory;
         let (mut news, mut published) = (directory.news.subscribe(), None);
+        moves::follow_node(directory, &run_loop.node);
         directory.set_history(run_loop.node.history());
         directory.set_status(run_loop.node.status());
         superseded::watch(directory)?;
         run_loop.carry_out(&post).map_err(|error| self.disk_failed(&error))?;
+        let mut outdated = Some(self.config.folder_of(self.context.me).join(OUTDATED)).filter(|file| file.exists());
+        if outdated.is_some()
+            || guards::is_late_after_restore(run_loop.node.view().term, prepare::served_terms(self.config))
+        {
+            members::give(&mut run_loop, NodeInput::Rejoin);
+        }
         loop {
+            if let Some(file) =
+                outdated.take_if(|_| run_loop.node.view().durable_hard_state.voted_for == Some(NodeId::NOBODY))
+            {
+                Files::REAL.remove(&file)?;
+            }
+            if directory.take_outdated() {
+                members::give(&mut run_loop, NodeInput::Rejoin);
+            }
             if news.has_changed().unwrap_or(false) {
                 news.mark_unchanged();
                 members::follow_directory(self.context, &mut run_loop);
@@ -388,6 +413,7 @@ impl Process<'_> {
                 directory.set_history(run_loop.node.history());
                 directory.set_status(run_loop.node.status());
             }
+            moves::follow_node(directory, &run_loop.node);
             let now = std::time::Instant::now();
             if std::mem::replace(&mut applied, view.last_applied) != applied {
                 pace.changed(now);
@@ -433,7 +459,7 @@ impl Process<'_> {
                     },
                     Arrival::Frame(peer, frame) if !self.is_in_epoch(&mut epoch, peer, &frame) => {}
                     // An attached page shows the timeouts of the paper.
-                    Arrival::Closed(_) if !self.config.fast_failover || self.stream.borrow().sends_output() => {}
+                    Arrival::Closed(_) if self.stream.borrow().sends_output() => {}
                     arrival => waiting.push(arrival),
                 }
             }

@@ -13,6 +13,7 @@ mod running;
 use std::path::Path;
 
 use cluster::Epoch;
+use cluster::guards::{Doubt, StoredCopy};
 use cluster::history;
 use cluster::node::OpenDisk;
 use cluster::protocol::Remedy;
@@ -29,6 +30,7 @@ use crate::sqlite;
 pub(crate) use damage::Damage;
 pub use recover::{Condition, Finding, RecoveryPlan, Source, Summary, Survey};
 pub use restore::Restored;
+pub use running::Present;
 
 /// The data of a cluster's nodes on this machine. The nodes must not run, except during [`Store::backup`].
 #[derive(Clone, Copy)]
@@ -74,11 +76,16 @@ impl StoredState {
 
     /// Returns the last configuration with the index of its entry, if the members have ever changed.
     pub fn configuration(&self) -> Option<(LogIndex, Configuration)> {
-        let in_log = self
-            .entries()
-            .rev()
-            .find_map(|(index, entry)| Some((index, entry.configuration()?.clone())));
-        in_log.or_else(|| self.snapshot.as_ref()?.contents()?.0)
+        self.as_copy().configuration()
+    }
+
+    fn as_copy(&self) -> StoredCopy<'_> {
+        StoredCopy {
+            node: self.node,
+            hard_state: self.hard_state,
+            snapshot: self.snapshot.as_ref(),
+            log: &self.log,
+        }
     }
 
     /// Returns the term and index of the last entry.
@@ -208,6 +215,11 @@ impl<'a> Store<'a> {
                 "{node} has both kinds of storage, because `ftq store convert` was interrupted: run it again"
             )),
         }
+    }
+
+    /// Returns why a copy may lack what its member has acknowledged. `latest` has the latest log.
+    fn doubt(self, copy: &StoredState, latest: &StoredState) -> Option<Doubt> {
+        copy.as_copy().doubt(latest.as_copy(), &self.config.nodes)
     }
 
     fn identity(self, node: NodeId) -> Identity {

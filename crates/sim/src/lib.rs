@@ -10,7 +10,7 @@
 //!
 //! A scenario can be saved in a file ([`mod@file`]). A [`World`] can also continue any recorded run from one of its
 //! instants; such a branch has no plan, and a person acts on it. [`checked_run`] runs the same checkers on live runs and
-//! on branches. [`joins`] simulates servers that join and move.
+//! on branches. [`joins`] simulates servers that join and move, and [`operator`] the person who runs them.
 //!
 //! *Architecture Invariant:* the checkers share no logic with the core. They read what nodes show, send and write.
 //! [`ablations`] proves that they can fail: without any one of Raft's rules, some seed violates a guarantee. A second
@@ -37,6 +37,7 @@ pub mod joins;
 mod leader_time;
 mod lineages;
 mod moves;
+pub mod operator;
 mod run;
 mod scenario;
 mod settings;

@@ -27,7 +27,7 @@ fn the_manifests_are_valid() {
         .args(manifests())
         .code_and_text();
     assert_eq!(code, 0, "{output_text}");
-    assert_eq!(output_text.matches("passed for resource").count(), 6, "{output_text}");
+    assert_eq!(output_text.matches("passed for resource").count(), 7, "{output_text}");
 }
 
 /// No schema knows the arguments of `ftq`. So each command runs until it misses a file.

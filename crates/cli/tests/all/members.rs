@@ -30,6 +30,10 @@ impl Node {
         self.0.id()
     }
 
+    pub(crate) fn printed(&self) -> String {
+        self.0.printed()
+    }
+
     pub(crate) fn wait_for_end(&mut self) {
         self.0.exit_code();
     }

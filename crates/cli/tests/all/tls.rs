@@ -277,3 +277,30 @@ fn clients_that_leave_are_not_logged() {
         }
     }
 }
+
+#[test]
+fn a_node_with_an_expired_intermediate_certificate_is_not_ready() {
+    let servers = Servers::new(1);
+    let (node, folder) = (servers.config.nodes[0].clone(), servers.folder().join("tls"));
+    let mut middle = CertificateParams::new(Vec::new()).unwrap();
+    middle.distinguished_name.push(rcgen::DnType::CommonName, "middle");
+    (middle.is_ca, middle.not_after) = (
+        IsCa::Ca(BasicConstraints::Unconstrained),
+        (SystemTime::now() - DAY).into(),
+    );
+    let middle =
+        CertifiedIssuer::signed_by(middle, KeyPair::generate().unwrap(), &certify(&node.host, &folder)).unwrap();
+    issue(&middle, &node.host, SystemTime::now() + DAY * 365, &folder);
+    fs::write(
+        folder.join("node.pem"),
+        fs::read_to_string(folder.join("node.pem")).unwrap() + &middle.pem(),
+    )
+    .unwrap();
+    let servers = servers.with_config(TLS).start_all();
+    // The check for readiness gives this warning.
+    logged(
+        &servers,
+        "debug/node-1.err",
+        "others refuse new connections to this server: its certificate expired",
+    );
+}

@@ -48,7 +48,14 @@ fn relay(caller: TcpStream, address: &str, third: &Third) -> Option<()> {
     node.send(hello).ok()?;
     caller.send(greeting(node.read().ok()?, is_to_old)?).ok()?;
     node.send(greeting(caller.read().ok()?, is_from_old)?).ok()?;
-    caller.send(node.read().ok()?).ok()?;
+    let last = node.read().ok()?;
+    caller
+        .send(if is_to_old {
+            Message::text(server::handshake::welcome())
+        } else {
+            last
+        })
+        .ok()?;
     loop {
         let message = caller.read().ok()?;
         if let (Message::Binary(frame), true) = (&message, is_to_old) {

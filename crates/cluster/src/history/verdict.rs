@@ -7,7 +7,7 @@ use raft_core::{Entry, LogIndex, Message, Payload, Term, View};
 
 use super::restored::is_restored;
 use crate::Replica;
-use crate::mark::{Mark, nonce_in};
+use crate::mark::{Mark, admitted_in, nonce_in};
 
 /// What a node does with a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,7 +21,9 @@ pub(crate) enum Verdict {
 
 /// Reports whether a node has more than the entries with which its history has started.
 pub(crate) fn has_data(view: &View<'_, Replica>) -> bool {
-    let is_data = |entry: &Entry<Command>| entry.payload != Payload::NoOp && nonce_in(entry).is_none();
+    let is_data = |entry: &Entry<Command>| {
+        entry.payload != Payload::NoOp && nonce_in(entry).is_none() && admitted_in(entry).is_none()
+    };
     let mut own = view.log.iter().rev().take_while(|entry| !is_restored(entry.term));
     view.snapshot.is_some_and(|it| !is_restored(it.last_included_term)) || own.any(is_data)
 }

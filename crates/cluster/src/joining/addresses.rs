@@ -46,7 +46,12 @@ impl Addresses {
             let highest = address.as_ref().map_or(NodeId::NOBODY, |it| NodeId(it.highest_id));
             self.highest = self.highest.max(highest).max(member.id);
             if let Some(node) = address.and_then(|address| address.of(member.id))
-                && self.logged.insert(node.id, node.clone()).is_some_and(|old| old != node)
+                && let founder = self.founders.iter().find(|founder| founder.id == node.id).cloned()
+                && self
+                    .logged
+                    .insert(node.id, node.clone())
+                    .or(founder)
+                    .is_some_and(|old| old != node)
                 && leader != Some(node.id)
             {
                 self.introduced.remove(&node.id);
@@ -54,7 +59,12 @@ impl Addresses {
         }
     }
 
-    /// Records the address that a peer gives in its greeting.
+    /// Returns the number and the address of this node.
+    pub fn me(&self) -> &Member {
+        &self.me
+    }
+
+    /// Records the address of a peer whose [greeting](super::greeting) was accepted.
     pub fn introduce(&mut self, peer: Member) {
         self.introduced.insert(peer.id, peer);
     }

@@ -1,7 +1,7 @@
 //! Decides which address of a member holds.
 //!
 //! The log has the address of each member; until the first change, `cluster.toml` has. A member that moves names its new address when it connects
-//! to a peer. The leader commits this address once it has reached the member there. All other addresses are only hints, because each connection
+//! to a peer, which [tests](super::greeting) it. The leader commits this address once it has reached the member there. All other addresses are only hints, because each connection
 //! checks which node it has reached.
 
 use std::collections::BTreeSet;

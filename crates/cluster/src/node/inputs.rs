@@ -54,7 +54,7 @@ impl Node {
         if !self.raft.accepts_sender(from) {
             return self.drop_frame(None, from, DropReason::NotAMember);
         }
-        let (mark, unmarked) = codec::split_mark(bytes);
+        let (heading, unmarked) = codec::split_heading(bytes);
         let envelope = match codec::decode_unmarked(unmarked) {
             Ok(envelope) => envelope,
             Err(error) => {
@@ -70,7 +70,7 @@ impl Node {
             return self.drop_frame(Some(message), from, DropReason::OtherEpoch);
         }
         out.witnessed = out.witnessed.max(Some(envelope.sent_at));
-        if let Err(reason) = self.inbound.push(mark, envelope, bytes.len()) {
+        if let Err(reason) = self.inbound.push(heading, envelope, bytes.len()) {
             self.drop_frame(Some(message), from, reason);
         }
     }

@@ -130,6 +130,10 @@ pub enum NodeInput {
     SetNextIndex(NodeId, LogIndex),
     /// A person makes a removed leader step down before its removal is committed.
     StepDownEarly,
+    /// Whether the node gives each disk that it admits an [identity](crate::identity). `false` while a member cannot read the entry.
+    NameDisks(bool),
+    /// Another process has served with a copy of this disk. The node votes again only when a leader has admitted it.
+    Rejoin,
 }
 
 /// What the host has to do after a step. Each step adds to the fields, so one outbox can serve many steps.

@@ -6,6 +6,7 @@ use raft_core::{Input, LogIndex, Role};
 use super::{Node, NodeOutbox};
 use crate::history::restored_with_name::{self, Reaction};
 use crate::history::{self, Mark, Naming, Verdict};
+use crate::identity;
 use crate::inbound_queue::Due;
 use crate::protocol::{DropReason, NodeEvent};
 
@@ -18,6 +19,11 @@ impl Node {
     /// Returns the name that the node would give to its history. See [`super::NodeInput::NameHistory`].
     pub fn naming(&self) -> Option<Naming> {
         self.naming
+    }
+
+    /// Reports whether the node names new disks. See [`super::NodeInput::NameDisks`].
+    pub fn names_disks(&self) -> bool {
+        self.names_disks
     }
 
     /// Returns the mark for the frames of the node.
@@ -69,27 +75,37 @@ impl Node {
         self.mark().is_some_and(|mark| !mark.is_settled) && self.view().role == Role::Leader
     }
 
-    /// Gives the core a message, unless it belongs to another history.
+    /// Gives the core a message, unless it belongs to another history or is meant for another disk.
     #[inline]
     pub(super) fn deliver(&mut self, due: Due, out: &mut NodeOutbox) {
         let ours = self.mark();
-        let is_other_name = ours.map(|mark| mark.id) != due.mark.map(|mark| mark.id);
+        let is_other_name = ours.map(|mark| mark.id) != due.heading.mark.map(|mark| mark.id);
         if is_other_name && !self.admits(ours, &due, out) {
             return;
         }
+        if !identity::accepts(
+            &mut self.raft,
+            self.now,
+            due.heading.disk,
+            &due.frame,
+            &mut self.core_outbox,
+        ) {
+            return self.drop_frame(Some(due.message), due.from, DropReason::OtherDisk);
+        }
         self.report_builder
             .add(self.now, NodeEvent::Received { message: due.message });
-        if ours.is_some() && due.mark.is_some() {
+        if ours.is_some() && due.heading.mark.is_some() {
             let view = self.view();
             match restored_with_name::reaction(view.term, view.last_index(), &due.frame) {
                 Reaction::Accept => {}
                 Reaction::Rejoin => self.step_core(Input::Rejoin, out),
-                Reaction::Ignore => return,
+                Reaction::Ignore => return self.drain_core_outbox(out),
             }
         }
         let (from, message) = (due.from, due.frame);
+        identity::name_disk(&mut self.raft, from, &message, self.names_disks, &mut self.core_outbox);
         self.step_core(Input::Receive { from, message }, out);
-        if is_other_name && due.mark.is_some() {
+        if is_other_name && due.heading.mark.is_some() {
             self.find_name();
         }
     }
@@ -98,11 +114,11 @@ impl Node {
     #[cold]
     fn admits(&mut self, ours: Option<Mark>, due: &Due, out: &mut NodeOutbox) -> bool {
         let is_settled = |mark: Option<Mark>| mark.is_some_and(|mark| mark.is_settled);
-        if is_settled(due.mark) && !is_settled(ours) && !history::has_data(&self.view()) {
+        if is_settled(due.heading.mark) && !is_settled(ours) && !history::has_data(&self.view()) {
             // The node may have had data of the sender's history, lost it, and started to found another.
             self.step_core(Input::Rejoin, out);
         }
-        let is_certain = match history::judge(&self.view(), ours, due.mark, &due.frame) {
+        let is_certain = match history::judge(&self.view(), ours, due.heading.mark, &due.frame) {
             Verdict::Accept => return true,
             Verdict::Ignore => false,
             Verdict::Stranger => true,

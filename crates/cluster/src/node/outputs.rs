@@ -6,6 +6,8 @@ use raft_core::{Event, HardState, Input, Instant, Message, NodeId, Persist, Pers
 
 use super::{Node, NodeOutbox, PendingWrite, WriteId};
 use crate::codec::{self, Envelope};
+use crate::identity;
+use crate::mark::Heading;
 use crate::protocol::{MessageId, MessageSummary, NodeEvent};
 
 impl Node {
@@ -142,16 +144,20 @@ impl Node {
             deliver_at: Instant(at_us),
             frame,
         };
-        out.frames.push((to, self.encode_frame(&envelope)));
+        out.frames.push((to, self.encode_frame(to, &envelope)));
         if let Some(again_us) = again_at_us {
             envelope.deliver_at = Instant(again_us);
-            out.frames.push((to, self.encode_frame(&envelope)));
+            out.frames.push((to, self.encode_frame(to, &envelope)));
         }
     }
 
-    fn encode_frame(&mut self, envelope: &Envelope) -> Vec<u8> {
+    fn encode_frame(&mut self, to: NodeId, envelope: &Envelope) -> Vec<u8> {
+        let heading = Heading {
+            mark: self.mark(),
+            disk: identity::addressee(&self.raft, to, &envelope.frame),
+        };
         let mut bytes = self.spare_frames.take();
-        codec::append_envelope(self.mark(), envelope, &mut bytes);
+        codec::append_envelope(heading, envelope, &mut bytes);
         bytes
     }
 }

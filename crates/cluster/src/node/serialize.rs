@@ -1,6 +1,6 @@
 //! Saves a node as bytes, and restores it. Each addition follows the parts whose form is released.
 
-use raft_core::Revision;
+use raft_core::{LogIndex, Revision};
 
 use super::Node;
 use crate::codec::{self, DecodeError};
@@ -12,9 +12,14 @@ impl Node {
         let mut bytes = codec::encode(self);
         codec::append_as(PROTOCOL_VERSION, &self.raft.revision(), &mut bytes);
         codec::append_as(PROTOCOL_VERSION, &self.keeps_queue_limit, &mut bytes);
-        let marks = self.inbound.marks();
-        if self.naming.is_some() || marks.iter().any(Option::is_some) {
+        let marks: Vec<_> = self.inbound.headings().map(|heading| heading.mark).collect();
+        let disks: Vec<_> = self.inbound.headings().map(|heading| heading.disk).collect();
+        let has_disks = self.names_disks || disks.iter().any(|disk| *disk > LogIndex::ZERO);
+        if has_disks || self.naming.is_some() || marks.iter().any(Option::is_some) {
             codec::append_as(PROTOCOL_VERSION, &(self.naming, marks), &mut bytes);
+        }
+        if has_disks {
+            codec::append_as(PROTOCOL_VERSION, &(self.names_disks, disks), &mut bytes);
         }
         bytes
     }
@@ -41,9 +46,18 @@ impl Node {
         };
         node.keeps_queue_limit = keeps_queue_limit;
         if !rest.is_empty() {
-            let (naming, marks) = codec::decode(rest)?;
-            node.naming = naming;
-            node.inbound.set_marks(marks);
+            let ((naming, marks), rest): ((_, Vec<_>), _) =
+                codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, rest)?;
+            let (names_disks, disks): (_, Vec<_>) = if rest.is_empty() {
+                Default::default()
+            } else {
+                codec::decode(rest)?
+            };
+            (node.naming, node.names_disks) = (naming, names_disks);
+            let mut disks = disks.into_iter();
+            for (heading, mark) in node.inbound.headings_mut().zip(marks) {
+                (heading.mark, heading.disk) = (mark, disks.next().unwrap_or_default());
+            }
         }
         node.writer.set_members(&node.members);
         if node.is_sound() {

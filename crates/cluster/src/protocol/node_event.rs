@@ -193,6 +193,8 @@ pub enum DropReason {
         /// Whether the sender belongs to another history. Otherwise it may only be behind.
         is_certain: bool,
     },
+    /// The message is meant for a [disk](crate::identity) that has replaced the one of this node.
+    OtherDisk,
 }
 
 /// The contents of a message, without its entries.

@@ -55,7 +55,9 @@ fn plausible() -> impl Strategy<Value = Message<Command>> {
 fn request() -> impl Strategy<Value = Request> {
     command().prop_map(|command| match command {
         Command::OpenKeyedSession { nonce, key, elapsed_ms } => Request::OpenKeyedSession { nonce, key, elapsed_ms },
-        Command::RaiseQueueLimit | Command::NameHistory { .. } => unreachable!("no client sends it"),
+        Command::RaiseQueueLimit | Command::NameHistory { .. } | Command::AdmitDisk { .. } => {
+            unreachable!("no client sends it")
+        }
         Command::OpenSession { nonce } => Request::OpenSession { nonce },
         Command::Write {
             session,

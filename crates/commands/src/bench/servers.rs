@@ -3,12 +3,14 @@
 //! Both answer a write when two of three nodes have flushed it. The same clients write to both. The clusters take turns, so a machine that becomes slower
 //! affects both. Each client has one connection to the leader, and one write in progress.
 //!
-//! Over HTTP, etcd translates each request to gRPC first. So `ftq-peers` also measures it over gRPC, with shared connections.
+//! Over HTTP, etcd translates each request to gRPC first. So `ftq-peers` also measures it over gRPC, with shared connections. The row
+//! `ftq, shared` is its equal: the clients share as many connections of the protocol that front ends use.
 
 mod etcd;
 mod full;
 mod load;
 mod ours;
+mod shared;
 
 use std::fs;
 use std::thread;
@@ -21,6 +23,7 @@ use tempfile::TempDir;
 use self::etcd::{Etcd, Interface};
 use self::full::Full;
 use self::ours::Ours;
+use self::shared::Shared;
 use super::peers;
 use crate::args::BenchServers;
 use crate::exit::Exit;
@@ -41,6 +44,8 @@ const IDLE: Duration = Duration::from_secs(2);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Target {
     Ours(StorageKind),
+    /// SQLite, with clients that share connections.
+    Shared,
     Etcd(Interface),
 }
 
@@ -79,6 +84,7 @@ pub(crate) fn bench(args: &BenchServers) -> Result<Exit, String> {
             )),
         }
     }
+    targets.push(Target::Shared);
     // Ctrl-C also ends the nodes. The errors that follow from this must not hide what is already measured.
     let unless_interrupted = |result: Result<(), String>| if signals.received() { Ok(()) } else { result };
     let mut rows: Vec<Row> = targets.into_iter().map(Row::of).collect();
@@ -145,6 +151,7 @@ impl Row {
     fn name(&self) -> String {
         match self.target {
             Target::Ours(storage) => format!("ftq, {storage}"),
+            Target::Shared => "ftq, shared".to_owned(),
             Target::Etcd(Interface::Json) => "etcd".to_owned(),
             Target::Etcd(Interface::Grpc) => "etcd, gRPC".to_owned(),
         }
@@ -155,6 +162,7 @@ impl Row {
         let folder = TempDir::new_in(&args.dir).map_err(|error| format!("{}: {error}", args.dir.display()))?;
         let cluster: Box<dyn RunningCluster> = match self.target {
             Target::Ours(storage) => Box::new(Ours::start(folder.path(), storage, signals)?),
+            Target::Shared => Box::new(Shared(Ours::start(folder.path(), StorageKind::Sqlite, signals)?)),
             Target::Etcd(interface) => Box::new(Etcd::start(&args.etcd, folder.path(), interface)?),
         };
         thread::sleep(IDLE);

@@ -87,10 +87,8 @@ pub(super) fn recover(args: &Recover) -> Result<Exit, String> {
             "Recover each other node from the same copies, with --epoch {}\n",
             restored.epoch
         );
-    } else if nodes.len() > 1 && config.nodes.iter().any(|node| !node.is_local()) {
-        text += "The folders of all nodes are on this machine. If a node runs elsewhere, move its node-N there, in the place of its old one\n";
     }
-    out::print(&(text + &next_steps(&restored)))?;
+    out::print(&(text + &next_steps(&config, &nodes, &restored)))?;
     Ok(Exit::Clean)
 }
 
@@ -119,12 +117,10 @@ fn check(
             ))?;
         }
     }
-    // With an epoch, nodes that are recovered already may run.
-    if epoch.is_none() {
-        store.check_stopped(plan)
-    } else {
-        Ok(())
-    }
+    store
+        .check_stopped(&plan.state, nodes, epoch)?
+        .inspect(|warning| out::warn(warning));
+    Ok(())
 }
 
 /// Asks the person at the terminal.
@@ -147,7 +143,7 @@ fn finding_text(Finding { node, condition }: &Finding) -> String {
     match condition {
         Condition::Empty => format!("{node}: empty\n"),
         Condition::Intact(log) => format!("{node}: intact; {}\n", summary_text(log)),
-        Condition::CatchingUp(log) => format!("{node}: still catching up; {}\n", summary_text(log)),
+        Condition::InDoubt(log, doubt) => format!("{node}: {doubt}; {}\n", summary_text(log)),
         Condition::Damaged {
             why,
             reaches,

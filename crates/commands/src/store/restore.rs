@@ -6,6 +6,7 @@ use raft_core::NodeId;
 use server::config::ClusterConfig;
 use server::store::{Restored, Store};
 
+use super::archive;
 use crate::out;
 
 /// Returns the nodes whose data is replaced: all, or one if no other has data on this machine or it joins a named epoch.
@@ -30,7 +31,15 @@ pub(super) fn restore(
     epoch: Option<u64>,
 ) -> Result<String, String> {
     let nodes = targets(config, id, epoch)?;
-    let restored = Store::of(config).restore(&nodes, from, epoch)?;
+    let unpacked = archive::is_stream(from).then(|| archive::read(config)).transpose()?;
+    let (store, from) = (
+        Store::of(config),
+        unpacked.as_ref().map_or(from, |folder| folder.path()),
+    );
+    store
+        .check_stopped(&store.latest_copy(from)?.0, &nodes, epoch)?
+        .inspect(|warning| out::warn(warning));
+    let restored = store.restore(&nodes, from, epoch)?;
     let mut text = format!(
         "restored {} from the copy of {}, up to entry {}, in epoch {}\n",
         out::counted(nodes.len() as u64, "node"),
@@ -44,7 +53,7 @@ pub(super) fn restore(
             restored.epoch
         );
     }
-    text += &next_steps(&restored);
+    text += &next_steps(config, &nodes, &restored);
     let members = restored.members;
     if 2 * restored.copies <= members {
         text += &format!(
@@ -55,14 +64,28 @@ pub(super) fn restore(
     Ok(text)
 }
 
-/// Returns what a person must do about the former members on other machines.
-pub(super) fn next_steps(restored: &Restored) -> String {
+/// Returns where the replaced data is, and what a person must do on other machines. `nodes` have got the new data.
+pub(super) fn next_steps(config: &ClusterConfig, nodes: &[NodeId], restored: &Restored) -> String {
     let mut text = String::new();
+    for folder in &restored.replaced {
+        text += &format!("The replaced data is in {}\n", folder.display());
+    }
+    let has_several_hosts = config.nodes.iter().any(|node| node.name() != config.nodes[0].name());
+    if nodes.len() > 1 && (has_several_hosts || config.nodes.iter().any(|node| !node.is_local())) {
+        text += "The folders of all nodes are on this machine. If a node runs elsewhere, move its node-N there, in the place of its old one, \
+                 and leave no copy here\n";
+    }
+    if has_several_hosts {
+        text += "Nodes that keep their old data can continue the old cluster beside the new one\n";
+    }
+    for node in &restored.dropped {
+        text += &format!("{node} is no longer a member\n");
+    }
     for node in &restored.left_out {
         text += &format!("{} at {} is no longer a member\n", node.id, node.address());
     }
-    if !restored.left_out.is_empty() {
-        text += "With their data, these nodes can continue the old cluster. Stop each, delete its node-N, joined and members.json, and run \
+    if !(restored.left_out.is_empty() && restored.dropped.is_empty()) {
+        text += "With their data, these nodes can continue the old cluster. Stop each, move its node-N, joined and members.json away, and run \
                  `ftq node --join` again. Delete the members.json of clients and front ends, too\n";
     }
     text

@@ -30,7 +30,10 @@ impl Model {
     fn apply(&mut self, index: u64, command: &Command) -> Output {
         let (id, sequence, write) = match command.clone() {
             Command::OpenSession { nonce } => return self.open(SessionId { index, nonce }),
-            Command::OpenKeyedSession { .. } | Command::RaiseQueueLimit | Command::NameHistory { .. } => {
+            Command::OpenKeyedSession { .. }
+            | Command::RaiseQueueLimit
+            | Command::NameHistory { .. }
+            | Command::AdmitDisk { .. } => {
                 unreachable!("it has tests of its own")
             }
             Command::Write {

@@ -21,6 +21,7 @@ pub fn short(entry: &Entry<Command>) -> String {
         }
         Payload::Command(Command::RaiseQueueLimit) => return "new limit".to_owned(),
         Payload::Command(Command::NameHistory { .. }) => return "new name".to_owned(),
+        Payload::Command(Command::AdmitDisk { .. }) => return "new disk".to_owned(),
         Payload::Command(Command::Write {
             write: Write::CreateQueue { label },
             ..

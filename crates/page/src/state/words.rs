@@ -58,7 +58,7 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: EntryPart) 
         Payload::NoOp => "no-op",
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. }) => "session",
         Payload::Command(Command::RaiseQueueLimit) => "queue",
-        Payload::Command(Command::NameHistory { .. }) => "log",
+        Payload::Command(Command::NameHistory { .. } | Command::AdmitDisk { .. }) => "log",
         Payload::Command(Command::Write { write, .. }) => match write {
             Write::CreateQueue { .. } => "label",
             Write::Push { .. } | Write::PushAll { .. } => "push",

@@ -190,7 +190,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Returns the entry that the node needs, if the leader of its term has admitted it. Only this leader is known not to count it.
-    fn admitted_at(&self) -> Option<LogIndex> {
+    pub fn admitted_at(&self) -> Option<LogIndex> {
         let (term, index) = self.rejoining.as_ref()?.admitted?;
         (term == self.hard_state.term).then_some(index)
     }
@@ -221,12 +221,7 @@ impl<M: Machine> Raft<M> {
         if self.is_in_memory() && !request.needs_admission {
             self.stand_for_recovery(request.term, out);
         }
-        let term = self.hard_state.term;
-        let admitted_at = if request.needs_admission && request.term == term {
-            self.admit(from, request.nonce, out)
-        } else {
-            None
-        };
+        let admitted_at = self.admit(from, request, Payload::NoOp, out);
         let reply = RejoinReply { admitted_at, ..self.own_answer(request.nonce) };
         self.released.push((from, Message::RejoinReply(Box::new(reply))));
     }
@@ -244,7 +239,22 @@ impl<M: Machine> Raft<M> {
         }
     }
 
-    fn admit(&mut self, node: NodeId, nonce: u64, out: &mut Out<M>) -> Option<LogIndex> {
+    /// Makes a leader admit the sender of `request` with this entry, unless it has done so. Returns the index of the admission.
+    ///
+    /// A leader does this by itself, with a no-op. A host whose log must show who was admitted calls this before it gives the node the
+    /// message. The payload must not be a configuration.
+    #[cold]
+    pub fn admit(
+        &mut self,
+        node: NodeId,
+        request: Rejoin,
+        entry: Payload<M::Command>,
+        out: &mut Out<M>,
+    ) -> Option<LogIndex> {
+        let Rejoin { term, nonce, needs_admission } = request;
+        if !needs_admission || term != self.hard_state.term || matches!(entry, Payload::Configuration(_)) {
+            return None;
+        }
         let RoleState::Leader(leader) = &mut self.role else {
             return None;
         };
@@ -262,7 +272,7 @@ impl<M: Machine> Raft<M> {
         self.assign_seats();
         self.reporter
             .report(out, Event::Membership(MembershipEvent::RejoinAdmitted { node, index }));
-        Some(self.append_own(Payload::NoOp, out))
+        Some(self.append_own(entry, out))
     }
 
     /// Makes a leader count the followers again that have rejoined.

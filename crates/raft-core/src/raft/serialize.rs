@@ -14,7 +14,7 @@ use super::extensions::timeouts::Delays;
 use super::members::Members;
 use super::rejoin::Rejoining;
 use super::{Raft, RoleState};
-use crate::{Config, Duration, ExtendedConfig, Machine, Options, Revision};
+use crate::{Config, Duration, ExtendedConfig, LogIndex, Machine, Options, Revision};
 
 #[derive(PartialEq, Serialize, Deserialize)]
 struct Extension {
@@ -139,6 +139,7 @@ impl<'de, M: Machine<Command: Deserialize<'de>> + Deserialize<'de>> Deserialize<
             withheld,
             released,
             proposals,
+            snapshot_retry: LogIndex::ZERO,
             revision: Revision::default(),
             reporter: Default::default(),
         };

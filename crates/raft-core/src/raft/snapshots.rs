@@ -120,7 +120,7 @@ impl<M: Machine> Raft<M> {
     #[cold]
     pub(super) fn take_snapshot(&mut self, out: &mut Out<M>) {
         let index = self.last_applied;
-        if self.next_snapshot.is_some() || !self.is_snapshot_due() {
+        if self.next_snapshot.is_some() || index < self.snapshot_retry || !self.is_snapshot_due() {
             return;
         }
         let Some(term) = self.log.term_at(index) else { return };
@@ -130,7 +130,11 @@ impl<M: Machine> Raft<M> {
             .filter(|_| self.config.rules.configuration_in_snapshot);
         let data = Snapshot::pack(configuration, self.machine.snapshot());
         if data.len() > SNAPSHOT_BYTES_MAX {
-            return; // The node retains its log instead.
+            // The node retains its log instead. It tries again when that has doubled, so the attempts cost little for each entry.
+            self.snapshot_retry = LogIndex(index.0.saturating_add(index.0 - self.log.base().0));
+            return self
+                .reporter
+                .report(out, Event::SnapshotTooLarge { bytes: data.len() as u64 });
         }
         self.reporter.report(
             out,

@@ -34,7 +34,7 @@ impl Event {
             Event::CommitHeld { reason: CommitHold::OlderTerm { .. }, .. } => "§5.4.2, figure 8",
             Event::CommitAdvanced { .. } | Event::CommitHeld { .. } => "§5.3, §5.4.2",
             Event::Applied { .. } => "§5.3, figure 2",
-            Event::SnapshotTaken { .. } | Event::Compacted { .. } => "§7, figure 12",
+            Event::SnapshotTaken { .. } | Event::SnapshotTooLarge { .. } | Event::Compacted { .. } => "§7, figure 12",
             Event::SnapshotNeeded { .. } | Event::SnapshotInstalled { .. } => "§7, figure 13",
             Event::PersistRequested { .. } | Event::PersistCompleted { .. } | Event::PersistStale { .. } => "figure 2",
             Event::ReadStarted { .. } | Event::ReadConfirmed { .. } => "§8",

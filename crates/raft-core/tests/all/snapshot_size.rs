@@ -9,7 +9,7 @@ const SNAPSHOT_BYTES: usize = 32_000;
 const COMPACT_AFTER: u64 = 10;
 
 /// A machine that no command changes, like a full queue. A command is its own size in bytes.
-struct Full;
+struct Full(usize);
 
 impl Machine for Full {
     type Command = usize;
@@ -18,11 +18,11 @@ impl Machine for Full {
     fn apply(&mut self, _: LogIndex, _: &usize) {}
 
     fn snapshot(&self) -> Vec<u8> {
-        vec![7; SNAPSHOT_BYTES]
+        vec![0; self.0]
     }
 
     fn restored(&self, _: &[u8]) -> Option<Full> {
-        Some(Full)
+        Some(Full(self.0))
     }
 
     fn wire_bytes(command: &usize) -> usize {
@@ -30,8 +30,8 @@ impl Machine for Full {
     }
 }
 
-/// Commits entries of this size on a single node. Returns the numbers of entries between its snapshots.
-fn intervals(revision: Revision, bytes: usize) -> Vec<u64> {
+/// Commits 4,000 entries of this size on a single node. Returns its events.
+fn events(revision: Revision, machine: Full, bytes: usize) -> Vec<Event> {
     let config = Config {
         id: NodeId(1),
         members: vec![NodeId(1)],
@@ -42,7 +42,7 @@ fn intervals(revision: Revision, bytes: usize) -> Vec<u64> {
     };
     let empty = Recovered { hard_state: HardState::default(), snapshot: None, log: Vec::new() };
     let mut out = Outbox::default();
-    let mut core = Raft::boot(config, empty, Full, Instant(0), &mut out).unwrap();
+    let mut core = Raft::boot(config, empty, machine, Instant(0), &mut out).unwrap();
     core.set_revision(revision);
     let proposals = (0..4_000).map(|ticket| Input::Propose { ticket: Ticket(ticket), command: bytes });
     for input in [Input::Expire].into_iter().chain(proposals) {
@@ -52,7 +52,13 @@ fn intervals(revision: Revision, bytes: usize) -> Vec<u64> {
             core.step(Instant(0), Input::Persisted(write.id), &mut out);
         }
     }
-    let taken = out.events.iter().filter_map(|event| match event {
+    out.events
+}
+
+/// Returns the numbers of entries between the snapshots.
+fn intervals(revision: Revision, bytes: usize) -> Vec<u64> {
+    let events = events(revision, Full(SNAPSHOT_BYTES), bytes);
+    let taken = events.iter().filter_map(|event| match event {
         Event::SnapshotTaken { last_included_index, .. } => Some(last_included_index.0),
         _ => None,
     });
@@ -70,4 +76,13 @@ fn large_entries_lead_to_a_snapshot_sooner() {
     assert_eq!(intervals(latest, 1_000), [128]);
     assert_eq!(intervals(latest, 60_000), [COMPACT_AFTER]);
     assert_eq!(intervals(Revision::OnePartFirst, 1_000), [1_000]);
+}
+
+#[test]
+fn a_state_that_is_too_large_is_reported_and_tried_again_only_when_the_log_has_doubled() {
+    let events = events(Revision::default(), Full(raft_core::SNAPSHOT_BYTES_MAX + 1), 50);
+    let attempts = events
+        .iter()
+        .filter(|event| matches!(event, Event::SnapshotTooLarge { .. }));
+    assert_eq!(attempts.count(), 9, "at the entries 10, 20, 40 and so on, up to 2,560");
 }

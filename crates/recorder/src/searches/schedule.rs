@@ -331,6 +331,8 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         | NodeInput::KeepQueueLimit(_)
         | NodeInput::Disconnected(_)
         | NodeInput::NameHistory(_)
+        | NodeInput::NameDisks(_)
+        | NodeInput::Rejoin
         | NodeInput::SetRevision(_)
         | NodeInput::SetNextIndex(..)
         | NodeInput::StepDownEarly

@@ -4,19 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use cluster::codec;
+use cluster::guards::Running;
 use cluster::protocol::{Reply, Request, RequestId};
 use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
-use raft_core::NodeId;
-use tokio::time::{sleep, timeout};
+use raft_core::{NodeId, Term};
+use tokio::time::{sleep, timeout, timeout_at};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::address_book::AddressBook;
 use crate::call_back::{ASK_CALL, Call};
 use crate::config::{ClusterConfig, Member};
-use crate::handshake::{ConnectionRole, Refusal};
-use crate::peers::{self, Socket};
+use crate::dial::{self, Socket};
+use crate::handshake::{ConnectionRole, Greeting, Refusal};
 use crate::roster::{ASK_ROSTER, ASK_SETTINGS, Roster, WAITS};
 use crate::to_client::{PROBE, ToClient};
 
@@ -39,7 +40,11 @@ pub(crate) struct Probe {
 impl Probe {
     /// Connects to a node. Returns the connection with the members that the node knows.
     pub(crate) async fn open(config: &ClusterConfig, node: &Member) -> Result<(Probe, Roster), Refusal> {
-        let (socket, greeting) = peers::connect_and_greet(config, node, ConnectionRole::Client, None).await?;
+        let (socket, greeting) = dial::connect_and_greet(config, node, ConnectionRole::Client, None).await?;
+        Probe::over(config, socket, &greeting).await
+    }
+
+    async fn over(config: &ClusterConfig, socket: Socket, greeting: &Greeting) -> Result<(Probe, Roster), Refusal> {
         if !greeting.has_extensions() {
             return Err(Refusal(EARLIER_VERSION.to_owned()));
         }
@@ -51,7 +56,7 @@ impl Probe {
 
     /// Returns the `cluster.toml` for a node that joins, without the secret.
     pub(crate) async fn settings(&mut self) -> Result<String, Refusal> {
-        peers::send(&mut self.socket, Message::text(ASK_SETTINGS)).await?;
+        dial::send(&mut self.socket, Message::text(ASK_SETTINGS)).await?;
         self.receive(|message| Some(message.to_text().ok()?.strip_prefix(ASK_SETTINGS)?.to_owned()))
             .await
     }
@@ -60,7 +65,7 @@ impl Probe {
     pub(crate) async fn call_back(&mut self, call: &Call) -> Result<Option<String>, Refusal> {
         // A node answers in order, and every version answers the second question.
         let questions = [Message::text(call.request()), Message::text(ASK_SETTINGS)];
-        peers::send_all(&mut self.socket, questions).await?;
+        dial::send_all(&mut self.socket, questions).await?;
         self.receive(|message| {
             let text = message.to_text().ok()?;
             let why = text
@@ -73,7 +78,7 @@ impl Probe {
 
     /// Sends a request, and returns the reply.
     pub(super) async fn request(&mut self, request: Request) -> Result<Reply, Refusal> {
-        peers::send(
+        dial::send(
             &mut self.socket,
             Message::binary(codec::encode(&(RequestId(0), request))),
         )
@@ -90,7 +95,7 @@ impl Probe {
         let Ok(Reply::Answered(_)) = self.request(Request::Read(PROBE)).await else {
             return None;
         };
-        peers::send(&mut self.socket, Message::text(ASK_ROSTER)).await.ok()?;
+        dial::send(&mut self.socket, Message::text(ASK_ROSTER)).await.ok()?;
         self.next_roster().await.ok().filter(Roster::is_from_leader)
     }
 
@@ -110,7 +115,7 @@ impl Probe {
         let socket = &mut self.socket;
         let received = timeout(self.patience, async move {
             while let Some(message) = socket.next().await {
-                if let Some(parsed) = parse(message.map_err(|error| peers::broken(&error))?) {
+                if let Some(parsed) = parse(message.map_err(|error| dial::broken(&error))?) {
                     return Ok(parsed);
                 }
             }
@@ -184,6 +189,30 @@ pub(crate) async fn ask_contact(book: &AddressBook, contact: &Member) -> Result<
     let answer = answer.map(|(_, roster)| roster).map_err(|why| why.0);
     book.note_answer(contact, answer.as_ref().map_err(String::as_str));
     answer
+}
+
+/// Returns those of these nodes that answer in time, whatever their history is.
+pub(crate) async fn running(book: &AddressBook, nodes: &[Member], patience: Duration) -> Vec<Running> {
+    let until = tokio::time::Instant::now() + patience;
+    let answers = nodes.iter().map(|node| async move {
+        let greeted = dial::connect_and_greet(&book.config, node, ConnectionRole::Client, None);
+        let (socket, greeting) = timeout_at(until, greeted).await.ok()?.ok()?;
+        let asked = timeout_at(until, Probe::over(&book.config, socket, &greeting)).await;
+        let roster = asked
+            .ok()
+            .and_then(Result::ok)
+            .map(|(_, roster)| roster)
+            .filter(Roster::has_entries);
+        // The check records another history for the log and for `/health`.
+        let _ = roster.as_ref().map(|roster| book.check(roster));
+        Some(Running {
+            node: node.clone(),
+            epoch: roster.as_ref().map(|roster| Term(roster.term).epoch()),
+            has_leader: roster.as_ref().is_some_and(|roster| roster.leader.is_some()),
+            founders: roster.map(|roster| roster.founders).unwrap_or_default(),
+        })
+    });
+    join_all(answers).await.into_iter().flatten().collect()
 }
 
 /// Asks the contacts of the book again and again, because the members can move. Never returns.

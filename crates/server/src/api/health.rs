@@ -42,13 +42,20 @@ async fn check_front(api: &Api, tls: Option<&Identity>) -> Result<(), String> {
         return Err(STOPS.to_owned());
     }
     tls.map_or(Ok(()), Identity::check_valid)?;
-    let client = api.client()?;
-    let (sender, result) = oneshot::channel();
-    client.start(Operation::Read(PROBE), None, READY_MAX, move |done| {
-        drop(sender.send(done));
-    });
-    match result.await.map(|done| done.result) {
-        Ok(Ok(_) | Err(Failure::Queue(_))) => Ok(()),
-        _ => Err(unavailable::explained("no leader answers", client.obstacles())),
+    api.check_served().await
+}
+
+impl Api {
+    /// Checks that a leader answers, on the path that each request takes.
+    pub(crate) async fn check_served(&self) -> Result<(), String> {
+        let client = self.client()?;
+        let (sender, result) = oneshot::channel();
+        client.start(Operation::Read(PROBE), None, READY_MAX, move |done| {
+            drop(sender.send(done));
+        });
+        match result.await.map(|done| done.result) {
+            Ok(Ok(_) | Err(Failure::Queue(_))) => Ok(()),
+            _ => Err(unavailable::explained("no leader answers", client.obstacles())),
+        }
     }
 }

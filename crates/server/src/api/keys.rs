@@ -26,7 +26,7 @@ pub(super) struct KeyHeader {
         rename = "Idempotency-Key",
         min_length = 1,
         max_length = 255,
-        pattern = r#"^([!-~]+|"([ !#-\[\]-~]|\\["\\])*")$"#,
+        pattern = r#"^([!-~]|[!#-~][!-~]|"[!#-~]|[!-~]{3,}|"([ !#-\[\]-~]|\\["\\])+")$"#,
         example = "\"8e03978e-40d5-43e8-bc93-6894a57f9324\""
     )]
     key: Option<String>,
@@ -41,6 +41,12 @@ pub(super) fn read(headers: &HeaderMap, operation: &Operation) -> Result<Option<
         return Ok(None);
     };
     let key = key.as_bytes();
+    if key == b"\"\"" {
+        // All writes of a client with an unset variable would be one write.
+        return Err(Problem::bad_request(
+            "Idempotency-Key is empty: send a new string for each write",
+        ));
+    }
     let is_quoted = is_quoted(key);
     if !(1..=KEY_LENGTH_MAX).contains(&key.len()) || !(is_quoted || key.iter().all(u8::is_ascii_graphic)) {
         let why = "Idempotency-Key must be printable ASCII in double quotes, such as \"order 17\", with at most 255 characters in all";
@@ -102,9 +108,18 @@ mod tests {
     #[test]
     fn a_key_is_quoted_or_bare_or_refused() {
         let (longest, too_long) = (format!("{:?}", "k".repeat(253)), format!("{:?}", "k".repeat(254)));
-        let quoted = [r#""k""#, r#""a b""#, r#""a\" \\""#, r#""""#, &longest];
+        let quoted = [r#""k""#, r#""a b""#, r#""a\" \\""#, &longest];
         let bare = ["k", r#"""#, r#""k"#, r#""k\""#, r#""a"b""#, r#""\n""#, r#""k";a=1"#];
-        let refused = ["", "a b", r#""a b"#, r#""a" "b""#, "\"a\tb\"", "\"ö\"", &too_long];
+        let refused = [
+            "",
+            r#""""#,
+            "a b",
+            r#""a b"#,
+            r#""a" "b""#,
+            "\"a\tb\"",
+            "\"ö\"",
+            &too_long,
+        ];
         for (keys, is_final) in [
             (&quoted[..], Some(true)),
             (&bare[..], Some(false)),

@@ -44,7 +44,8 @@ pub(super) enum Problems {
     /// There is no such queue, label or member
     #[response(status = 404, content_type = "application/problem+json")]
     NotFound(Problem),
-    /// The label already has a queue, the queue is empty, or the cluster refuses the change of its members or leader
+    /// The label already has a queue, the queue is empty, or the cluster refuses the change of its members or leader. Under a key in
+    /// quotes, this answer is final: try again with a new key
     #[response(status = 409, content_type = "application/problem+json")]
     Conflict(Problem),
     /// The body is too long
@@ -83,6 +84,16 @@ impl Problem {
             detail: Some(detail.to_owned()),
             ..self
         }
+    }
+
+    /// Adds that a repetition gets the same refusal. In the IETF draft, 409 asks for a repetition.
+    pub(super) fn marked_final(self) -> Problem {
+        let advice = "this answer is final for its Idempotency-Key: try again with a new key";
+        let detail = self
+            .detail
+            .as_ref()
+            .map_or_else(|| advice.to_owned(), |detail| format!("{detail}; {advice}"));
+        self.with_detail(&detail)
     }
 
     pub(super) fn bad_request(detail: &str) -> Problem {

@@ -14,8 +14,8 @@ use tokio_tungstenite::tungstenite::Message;
 use crate::address_book::AddressBook;
 use crate::admin;
 use crate::config::Member;
+use crate::dial::{self, KeepAlive, Socket};
 use crate::handshake::{self, Greeting, Refusal};
-use crate::peers::{self, KeepAlive, Socket};
 use crate::roster::{Roster, WAITS};
 use crate::to_client::ToClient;
 
@@ -105,9 +105,9 @@ async fn keep_connected(
     let mut changes = book.changes();
     loop {
         let addresses = book.addresses(node);
-        let ended = match peers::connect_to_any(&book.config, &addresses, handshake::ConnectionRole::Client, None).await
-        {
-            Ok((socket, greeting, _)) => {
+        let connect = |at| dial::connect_and_greet(&book.config, at, handshake::ConnectionRole::Client, None);
+        let ended = match dial::connect_to_any(&addresses, connect).await {
+            Ok(((socket, greeting), _)) => {
                 // Requests from before are too old: the clients send them again.
                 while requests.try_recv().is_ok() {}
                 match exchange_messages(socket, &book, &addresses[0], &greeting, &mut requests, &handle).await {
@@ -170,7 +170,7 @@ async fn exchange_messages(
                     let request = (id, if greeting.knows_keys { body } else { body.without_key() });
                     Message::binary(codec::encode(&request))
                 });
-                if let Err(why) = peers::send_all(&mut socket, messages).await {
+                if let Err(why) = dial::send_all(&mut socket, messages).await {
                     return Some(why.into());
                 }
             }
@@ -197,7 +197,7 @@ async fn exchange_messages(
                     events.push(NetworkEvent::Obstacle(node, why));
                 }
                 Some(Ok(message)) if !message.is_close() => keep_alive.received(),
-                Some(Err(error)) => return Some(peers::broken(&error).into()),
+                Some(Err(error)) => return Some(dial::broken(&error).into()),
                 _ => return Some(Cause::NoConnection.with("the node closed the connection")),
             },
         }

@@ -13,9 +13,9 @@ use tokio_tungstenite::tungstenite::Message;
 use super::RemoteStart;
 use crate::config::{ClusterConfig, Member};
 use crate::controller;
+use crate::dial::{self, KeepAlive, Socket};
 use crate::handshake::{ConnectionRole, OTHER_REVISION, Refusal};
 use crate::observers::KILL;
-use crate::peers::{self, KeepAlive, Socket};
 use crate::sockets::close;
 
 /// The time that a stopped node has to start.
@@ -51,7 +51,7 @@ pub(super) async fn reachable(nodes: &[Member]) -> Vec<u8> {
 /// # Errors
 /// The node does not run. The error says how to start it.
 async fn connect(config: &ClusterConfig, node: &Member, start: Option<&RemoteStart>) -> Result<Socket, Refusal> {
-    match peers::connect(config, node, ConnectionRole::Observer).await {
+    match dial::connect(config, node, ConnectionRole::Observer).await {
         Err(why) if !why.0.ends_with(OTHER_REVISION) => {}
         connected => return connected,
     }
@@ -69,7 +69,7 @@ async fn connect(config: &ClusterConfig, node: &Member, start: Option<&RemoteSta
     }
     let since = Instant::now();
     loop {
-        match peers::connect(config, node, ConnectionRole::Observer).await {
+        match dial::connect(config, node, ConnectionRole::Observer).await {
             Err(_) if since.elapsed() < START_MAX => sleep(PAUSE).await,
             Err(Refusal(why)) => {
                 let why = format!(
@@ -108,10 +108,10 @@ async fn exchange_messages(mut node: Socket, page: &mut WebSocket) -> Option<Str
                 Some(Err(_)) | None => break "its process has ended, or the network is down".to_owned(),
             },
             received = page.recv() => match received? {
-                Ok(ws::Message::Binary(message)) => peers::send(&mut node, Message::binary(message)).await,
+                Ok(ws::Message::Binary(message)) => dial::send(&mut node, Message::binary(message)).await,
                 Ok(ws::Message::Text(message)) if message.as_str() == KILL => {
                     is_killed = true;
-                    peers::send(&mut node, Message::text(KILL)).await
+                    dial::send(&mut node, Message::text(KILL)).await
                 }
                 Ok(ws::Message::Close(_)) | Err(_) => return None,
                 Ok(_) => Ok(()),

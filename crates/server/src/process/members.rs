@@ -11,7 +11,10 @@ use crate::system;
 
 /// Connects to all members, and tells the node their priorities and versions.
 pub(super) fn follow_directory(context: &ConnectionContext, run_loop: &mut RunLoop<ProcessPlatform>) {
-    for peer in run_loop.node.view().configuration.ids().filter(|id| *id != context.me) {
+    // The log of a node without data names only the founders, and the leader must learn its address.
+    let view = run_loop.node.view();
+    let named = context.directory.book.ids().into_iter().filter(|_| view.is_rejoining);
+    for peer in view.configuration.ids().chain(named).filter(|id| *id != context.me) {
         run_loop.platform.peers.open(peer);
     }
     set_options(run_loop, context.directory.options(run_loop.node.options()));
@@ -20,6 +23,12 @@ pub(super) fn follow_directory(context: &ConnectionContext, run_loop: &mut RunLo
         .has_first_limit(run_loop.node.view().configuration.ids());
     if keeps != run_loop.node.keeps_queue_limit() {
         give(run_loop, NodeInput::KeepQueueLimit(keeps));
+    }
+    let names = context
+        .directory
+        .are_disks_understood(run_loop.node.view().configuration.ids());
+    if names != run_loop.node.names_disks() {
+        give(run_loop, NodeInput::NameDisks(names));
     }
     let understood = context
         .directory
@@ -53,7 +62,7 @@ pub(super) fn set_options(run_loop: &mut RunLoop<ProcessPlatform>, options: Opti
 }
 
 /// Gives the node an input, which is recorded like any other.
-fn give(run_loop: &mut RunLoop<ProcessPlatform>, input: NodeInput) {
+pub(super) fn give(run_loop: &mut RunLoop<ProcessPlatform>, input: NodeInput) {
     let now = run_loop.clock.now(run_loop.platform.wall_ms());
     run_loop.node.handle_input(now, input, &mut run_loop.outbox);
 }

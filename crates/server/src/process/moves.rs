@@ -3,16 +3,19 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use cluster::joining::greeting::Gate;
+use cluster::node::Node;
 use cluster::protocol::{AdminRequest, Reply, Request};
 use futures_util::future::join_all;
 use raft_core::{Change, NodeId};
 use tokio::time::{sleep, timeout};
 
 use crate::admin::{self, Probe};
-use crate::config::Member;
+use crate::config::{ClusterConfig, Member, StorageKind};
 use crate::connections::{ConnectionContext, ask_node};
 use crate::directory::Directory;
-use crate::system;
+use crate::files::{ADDRESSES, Files};
+use crate::{join, system};
 
 /// The interval between two checks.
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -20,6 +23,32 @@ const INTERVAL: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 /// The number of peers that one search asks. In a large cluster, more would be a load while any member is down.
 const ASKED_MAX: usize = 2;
+
+/// Returns the gate of a process, with the addresses at which its data has served.
+pub(super) fn open_gate(config: &ClusterConfig, id: NodeId, is_empty: bool) -> Result<Gate, String> {
+    let file = config.folder_of(id).join(ADDRESSES);
+    if is_empty {
+        Files::REAL.remove(&file)?;
+    }
+    let served_at = system::read_short(&file).unwrap_or_default();
+    Ok(Gate::new(
+        u64::from_le_bytes(system::random()?),
+        served_at.lines().map(str::to_owned).collect(),
+    ))
+}
+
+/// Tells the gate the state of the node, and stores the addresses at which it has served.
+pub(super) fn follow_node(directory: &Directory, node: &Node) {
+    let config = &directory.book.config;
+    if let Some(served_at) = directory.follow(node).filter(|_| config.storage != StorageKind::Memory)
+        && let Err(why) = join::write_durably(
+            &config.folder_of(directory.me.id).join(ADDRESSES),
+            &(served_at.join("\n") + "\n"),
+        )
+    {
+        tracing::warn!("this node cannot store its address: {why}");
+    }
+}
 
 /// Starts the thread that follows the members.
 pub(super) fn watch(context: Arc<ConnectionContext>) -> Result<(), String> {

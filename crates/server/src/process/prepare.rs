@@ -1,11 +1,12 @@
 //! Finds out which node a process runs and what an empty disk means for it, and opens its folder and its port.
 
 use std::collections::BTreeSet;
-use std::net::{SocketAddr, TcpListener};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_core::{EmptyDisk, LogIndex, NodeId};
+use cluster::guards::FirstStart;
+use raft_core::{EmptyDisk, LogIndex, NodeId, Term};
 use tokio::time::timeout;
 
 use super::Options;
@@ -13,7 +14,7 @@ use crate::activity::{State, state_file};
 use crate::address_book::AddressBook;
 use crate::admin::Search;
 use crate::config::{ClusterConfig, Member, StorageKind};
-use crate::files::{Files, NodeFolder};
+use crate::files::{ADDRESSES, Files, NodeFolder};
 use crate::histories::OwnHistory;
 use crate::store::Store;
 use crate::{join, system};
@@ -31,6 +32,8 @@ pub(super) struct Prepared {
     pub(super) empty_disk: EmptyDisk,
     /// The last known members, if the node is a founder without data, and they are not the founders.
     pub(super) other_members: Option<Vec<NodeId>>,
+    /// Why the node founds no cluster, if it has no data and a person may expect that.
+    pub(super) why_not_founding: Option<String>,
 }
 
 /// Reads `cluster.toml`, joins the cluster if the options ask for it, and opens the folder and the port.
@@ -45,16 +48,21 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     config
         .contacts
         .extend(options.join.iter().map(|join| join.contact.clone()));
-    let config = Arc::new(config);
+    if options.never_founds && config.storage == StorageKind::Memory {
+        return Err(
+            "with storage = \"memory\", each start of all nodes founds the cluster: leave --never-found out".to_owned(),
+        );
+    }
+    let mut config = Arc::new(config);
     let chooses = options.join.is_some() || (options.id.is_none() && !config.joined().is_empty());
     let _choice = chooses.then(|| join::lock(&config)).transpose()?;
     let (me, listener) = identify(&config, options)?;
     let address = SocketAddr::new(options.listen.unwrap_or_else(|| me.loopback()), me.port);
     config.check_listen(address.ip())?;
+    Arc::make_mut(&mut config).own_port = Some((me.address(), reachable(address)));
     Store::of(&config).check_replaced_members()?;
     let book = AddressBook::open(&config);
-    let state = system::read_short(&state_file(&config.folder, me.id)).unwrap_or_default();
-    let state: Option<State> = serde_json::from_str(&state).ok();
+    let state = state_of(&config, me.id);
     let is_in_doubt = config.member(me.id).is_ok()
         && (other_members(&book, state.as_ref()).is_some() || state.as_ref().is_some_and(|state| state.is_rejoining));
     let is_empty =
@@ -63,7 +71,7 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
         book.histories.set_own(OwnHistory::Unread);
     }
     let before = other_members(&book, state.as_ref());
-    let empty_disk = empty_disk(&book, me.id, options, state.as_ref(), is_empty)?;
+    let (empty_disk, why_not_founding) = empty_disk(&book, me.id, options, state.as_ref(), is_empty)?;
     // The book now has the answers of the other nodes, too.
     let other_members = before
         .or_else(|| other_members(&book, None))
@@ -81,6 +89,37 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
         listener,
         empty_disk,
         other_members,
+        why_not_founding,
+    })
+}
+
+/// Returns where this machine reaches a port that listens on `address`.
+fn reachable(address: SocketAddr) -> SocketAddr {
+    match address.ip() {
+        IpAddr::V4(ip) if ip.is_unspecified() => (Ipv4Addr::LOCALHOST, address.port()).into(),
+        IpAddr::V6(ip) if ip.is_unspecified() => (Ipv6Addr::LOCALHOST, address.port()).into(),
+        _ => address,
+    }
+}
+
+fn state_of(config: &ClusterConfig, id: NodeId) -> Option<State> {
+    serde_json::from_str(&system::read_short(&state_file(&config.folder, id)).ok()?).ok()
+}
+
+/// Returns the last known term of each node that has served from this folder.
+pub(super) fn served_terms(config: &ClusterConfig) -> impl Iterator<Item = Term> {
+    let nodes = Store::of(config).nodes().into_iter();
+    let served = nodes.filter(|id| Files::REAL.has_bytes(&config.folder_of(*id).join(ADDRESSES)));
+    served.filter_map(|id| Some(state_of(config, id)?.term))
+}
+
+/// Returns another node whose entries are in this folder. It reads no data, because that would lock a node out that starts now.
+fn neighbour_with_entries(config: &ClusterConfig, id: NodeId) -> Option<NodeId> {
+    Store::of(config).nodes().into_iter().find(|other| {
+        let folder = config.folder_of(*other);
+        let has_served = folder.join(ADDRESSES).exists()
+            || state_of(config, *other).is_some_and(|it| it.last_index > LogIndex::ZERO);
+        *other != id && has_served && !Files::REAL.kinds_in(&folder).is_empty()
     })
 }
 
@@ -138,7 +177,7 @@ fn identify(config: &Arc<ClusterConfig>, options: &Options) -> Result<(Member, O
     }
 }
 
-/// Returns what it means if the node finds no data.
+/// Returns what it means if the node finds no data, and why it founds no cluster if a person may expect that.
 ///
 /// # Errors
 /// The node has no data, and the cluster runs with other founders than `cluster.toml` lists.
@@ -148,12 +187,12 @@ fn empty_disk(
     options: &Options,
     state: Option<&State>,
     is_empty: bool,
-) -> Result<EmptyDisk, String> {
+) -> Result<(EmptyDisk, Option<String>), String> {
     let config = &book.config;
     let is_new = options.is_new && (options.supervised.is_none() || other_members(book, state).is_none());
     // A supervisor says this only while it founds the cluster, so there is nobody to ask.
     if is_new && options.supervised.is_some() {
-        return Ok(EmptyDisk::New);
+        return Ok((EmptyDisk::New, None));
     }
     let had_entries = state.is_some_and(|state| state.last_index > LogIndex::ZERO);
     if is_new && had_entries {
@@ -161,7 +200,7 @@ fn empty_disk(
     }
     // A node that joins can have the number of a former member.
     if config.joined_file(id).exists() {
-        return Ok(EmptyDisk::Wiped);
+        return Ok((EmptyDisk::Wiped, None));
     }
     let mut search = Search::default();
     let mut leader = None;
@@ -182,12 +221,34 @@ fn empty_disk(
     founded
         .iter()
         .try_for_each(|roster| join::check_founders(config, roster))?;
-    let has_had_others = book.members() != config.nodes;
-    Ok(if is_new && !had_entries {
-        EmptyDisk::New
-    } else if !founded.is_empty() || ((had_entries || has_had_others) && config.storage != StorageKind::Memory) {
-        EmptyDisk::Wiped
-    } else {
-        EmptyDisk::Unknown
-    })
+    let is_new = is_new && !had_entries;
+    let has_run = !is_new && (had_entries || book.members() != config.nodes) && config.storage != StorageKind::Memory;
+    let neighbour = neighbour_with_entries(config, id).filter(|_| is_empty);
+    let start = FirstStart {
+        is_new,
+        never_founds: options.never_founds,
+        has_traces: has_run || neighbour.is_some(),
+        hears_data: !founded.is_empty(),
+        hears_leader: leader.is_some(),
+    };
+    let why = match neighbour {
+        _ if start.hears_data || has_run || !is_empty => None,
+        Some(other) => Some(format!(
+            "{id} founds no cluster, because {} has the data of {other}. If each node has a folder of its own, check --id and --data",
+            config.folder_of(other).display()
+        )),
+        None => options.never_founds.then(|| {
+            format!(
+                "{id} founds no cluster, because of --never-found. Start the nodes that have data, or restore a backup"
+            )
+        }),
+    };
+    if let Some(why) = &why {
+        tracing::warn!("{why}");
+    } else if start.hears_data && start.meaning() == EmptyDisk::New {
+        tracing::warn!(
+            "{id} votes at once, because of --new. If it has run before, acknowledged operations can be lost"
+        );
+    }
+    Ok((start.meaning(), why))
 }

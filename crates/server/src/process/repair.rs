@@ -23,7 +23,7 @@ use crate::files::Files;
 use crate::handshake::ConnectionRole;
 use crate::roster::Roster;
 use crate::store::{Damage, Store};
-use crate::{peers, system};
+use crate::{dial, system};
 
 /// The shortest and the longest time for which a damaged node waits for a leader. All nodes may have started at once.
 const WAIT: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(60)];
@@ -83,7 +83,7 @@ async fn check_repairable(config: &Arc<ClusterConfig>, id: NodeId, damage: &Dama
     check_leader(&leader, &config.members(), id, damage)?;
     let others = leader.members.iter().filter(|member| member.id != id.0);
     let earlier = others.map(|member| async move {
-        let greeted = peers::connect_and_greet(config, &member.node(), ConnectionRole::Client, None).await;
+        let greeted = dial::connect_and_greet(config, &member.node(), ConnectionRole::Client, None).await;
         greeted.is_ok_and(|(_, greeting)| !greeting.has_extensions())
     });
     if join_all(earlier).await.contains(&true) {

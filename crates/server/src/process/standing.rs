@@ -32,6 +32,10 @@ const WAITS_IN_MEMORY: &str = "this node started without data, so it does not vo
 const HAS_NO_LEADER: &str = "no leader answers. Start the other nodes. Only if a majority of the voters has lost its data or its machine \
     for good, stop all nodes and run `ftq store recover`";
 
+/// What a node says whose former folder was put back.
+const REPLACED: &str = "the data of this node was replaced by another disk, so it does not vote. Start the node from that disk. Or \
+    start the other nodes: it rejoins when they have a leader";
+
 /// Starts the thread that stores the addresses of the members, and notices when the node was removed.
 pub(super) fn watch(directory: Arc<Directory>) -> Result<(), String> {
     let network = system::network()?;
@@ -61,7 +65,7 @@ async fn check_for_ever(directory: &Directory) {
         } else if let Some((_, roster)) = Search::default().find_leader(&directory.book).await {
             roster.member(me.id).is_none()
         } else {
-            if !is_in_doubt && !std::mem::replace(&mut has_explained, true) {
+            if !is_in_doubt && directory.why_apart().is_none() && !std::mem::replace(&mut has_explained, true) {
                 match (
                     status.is_rejoining,
                     directory.book.config.storage == StorageKind::Memory,
@@ -90,13 +94,19 @@ async fn check_for_ever(directory: &Directory) {
 /// Logs the events of a report that an operator should see.
 pub(super) fn log_events(directory: &Directory, report: &Report) {
     for (_, fact) in &report.facts {
-        if let NodeEvent::Dropped {
-            from,
-            why: DropReason::OtherHistory { is_certain: true },
-            ..
-        } = fact
-        {
-            directory.book.histories.record_other_name(*from);
+        match fact {
+            NodeEvent::Dropped {
+                from,
+                why: DropReason::OtherHistory { is_certain: true },
+                ..
+            } => {
+                directory.book.histories.record_other_name(*from);
+            }
+            NodeEvent::Dropped {
+                why: DropReason::OtherDisk,
+                ..
+            } if !report.status.is_rejoining => directory.set_displaced(REPLACED, false),
+            _ => {}
         }
         let NodeEvent::Raft(event) = fact else { continue };
         match event {
@@ -110,6 +120,7 @@ pub(super) fn log_events(directory: &Directory, report: &Report) {
             | Event::Leadership(LeadershipEvent::TransferStarted { .. } | LeadershipEvent::TransferFailed(_)) => {
                 tracing::info!("{event}")
             }
+            Event::SnapshotTooLarge { .. } => tracing::warn!("{event}"),
             // The activity log has the smaller factors, which any busy moment causes.
             Event::Leadership(LeadershipEvent::TimeoutsStretched {
                 tenths: 30..,

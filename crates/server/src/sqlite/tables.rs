@@ -393,7 +393,10 @@ impl Tables {
                 let mut insert = transaction.prepare_cached(columns)?;
                 for entry in append {
                     self.last = self.last.next();
-                    if let Payload::Command(Command::RaiseQueueLimit | Command::NameHistory { .. }) = entry.payload {
+                    if let Payload::Command(
+                        Command::RaiseQueueLimit | Command::NameHistory { .. } | Command::AdmitDisk { .. },
+                    ) = entry.payload
+                    {
                         // Otherwise an earlier version would call this entry damaged.
                         transaction.execute_batch(&format!("PRAGMA user_version = {VERSION}"))?;
                     }
@@ -558,6 +561,7 @@ fn for_people(payload: &Payload<Command>) -> (&'static str, Option<String>) {
                 Command::Write { .. } => "write",
                 Command::RaiseQueueLimit => "limit",
                 Command::NameHistory { .. } => "history",
+                Command::AdmitDisk { .. } => "disk",
             };
             (kind, serde_json::to_string(command).ok())
         }

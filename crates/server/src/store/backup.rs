@@ -2,10 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use cluster::history::{self, History};
 use cluster::wal::HEADER_BYTES;
 use raft_core::NodeId;
 
-use super::{Owner, ReadError, Store, StoredState};
+use super::{Owner, Present, ReadError, Store, StoredState};
 use crate::config::StorageKind;
 use crate::files::{COPY, LOG_FILES};
 use crate::sqlite;
@@ -45,30 +46,56 @@ impl Store<'_> {
         }))
     }
 
-    /// Checks that a backup has the copy of a member that had caught up. `members` are the present ones, if they are known: a node that was
-    /// down at its removal does not have it in its log.
+    /// Checks that a backup has the copy of a member that had caught up. Returns a warning for each copy that is not current.
+    ///
+    /// `present` must be from before the copies. A node that was down at its removal does not have it in its log.
     ///
     /// # Errors
     /// No copy can have the latest acknowledged operations. The error has the reason for each.
-    pub fn check_current(self, backup: &Path, members: Option<&[NodeId]>) -> Result<(), String> {
-        let mut reasons = Vec::new();
+    pub fn check_current(self, backup: &Path, present: &Present) -> Result<Vec<String>, String> {
+        let (mut reasons, mut copies) = (Vec::new(), Vec::new());
         for (node, folder) in self.node_folders_in(backup) {
-            let is_named = members.is_none_or(|members| members.contains(&node));
+            let is_named = present.members.is_empty() || present.members.contains(&node);
             let is_logged = |copy: &StoredState| copy.configuration().is_none_or(|(_, it)| it.member(node).is_some());
-            reasons.push(match self.read_folder(&folder, node, Owner::AnyMembers) {
-                Ok(copy) if copy.is_catching_up() => format!("{node} has not caught up yet"),
-                Ok(copy) if is_named && is_logged(&copy) => return Ok(()),
-                Ok(copy) => format!(
+            match self.read_folder(&folder, node, Owner::AnyMembers) {
+                Ok(copy) if copy.is_catching_up() => reasons.push(format!("{node} has not caught up yet")),
+                Ok(copy) if is_named && is_logged(&copy) => copies.push(copy),
+                Ok(copy) => reasons.push(format!(
                     "{node} was removed, and its log ends with entry {}",
                     copy.last_entry().1.0
-                ),
-                Err(why) => why.into(),
-            });
+                )),
+                Err(why) => reasons.push(why.into()),
+            }
+        }
+        if let Some(latest) = copies.iter().max_by_key(|copy| copy.last_entry()) {
+            return Ok(copies
+                .iter()
+                .filter_map(|copy| self.why_outdated(copy, latest, present))
+                .collect());
         }
         Err(format!(
             "the backup in {} lacks the latest operations: {}. Run `ftq store backup` on the machine of a member that is ready",
             backup.display(),
             reasons.join("; ")
+        ))
+    }
+
+    fn why_outdated(self, copy: &StoredState, latest: &StoredState, present: &Present) -> Option<String> {
+        let (term, last) = copy.last_entry();
+        let name = history::settled_in(copy.snapshot.as_ref(), &copy.log).map(|name| name.to_string());
+        let own = History {
+            epoch: term.epoch(),
+            name,
+        };
+        let why = match (self.doubt(copy, latest), &present.log) {
+            (Some(doubt), _) => format!("its folder was {doubt}"),
+            (None, Some((history, _))) if !history.matches(&own) => "the cluster runs in another history".to_owned(),
+            (None, Some((_, held))) if last.0 < *held => format!("the cluster already had entry {held}"),
+            _ => return None,
+        };
+        Some(format!(
+            "the copy of {} ends with entry {}, and may lack acknowledged operations: {why}",
+            copy.node, last.0
         ))
     }
 

@@ -54,7 +54,7 @@ impl Store<'_> {
         })
     }
 
-    /// Returns the history that damaged data belongs to, and the pieces of each log file in use. A database has no pieces.
+    /// Returns the history that damaged data belongs to, and the pieces of each log file in use. A database whose rows are intact counts as one.
     pub(super) fn remains_in(self, folder: &Path, storage: StorageKind) -> Result<(History, Vec<Vec<Piece>>), String> {
         let history = |identity, term: Option<Term>, name| History {
             identity,
@@ -66,7 +66,10 @@ impl Store<'_> {
             // SQLite would delete the write-ahead log of an empty database.
             let owner = self.files.has_bytes(&database.path).then(|| sqlite::owner(&database));
             let (identity, term) = owner.flatten().unzip();
-            return Ok((history(identity, term.flatten(), None), Vec::new()));
+            let bytes = self.files.0.length(&database.path).filter(|bytes| *bytes > 0);
+            let pieces = bytes.and_then(|bytes| pieces_of(&sqlite::read_copy(&database, bytes).ok()?).ok());
+            let name = pieces.as_deref().and_then(name_in);
+            return Ok((history(identity, term.flatten(), name), Vec::from_iter(pieces)));
         }
         let mut files = self.files.read_logs(folder)?;
         let flushed = self.files.read_flushed(folder)?;

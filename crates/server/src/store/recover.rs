@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::rc::Rc;
 
+use cluster::guards::{Doubt, StoredCopy};
 use cluster::recovery::{Log, Piece, Risk, merge};
 use cluster::wal::{Identity, MemberSet};
 use raft_core::{Configuration, HardState, LogIndex, NodeId, Term};
@@ -51,8 +52,8 @@ pub enum Condition {
     Empty,
     /// The data can be read completely.
     Intact(Summary),
-    /// The data can be read, but the node had lost its data before, and may lack entries that it acknowledged then.
-    CatchingUp(Summary),
+    /// The data can be read, but may lack entries that its member has acknowledged.
+    InDoubt(Summary, Doubt),
     /// The data is damaged.
     Damaged {
         /// The damage, for a person.
@@ -92,8 +93,8 @@ pub struct RecoveryPlan {
 enum Data {
     Empty,
     Intact(StoredState),
-    /// The damage, the history that the data belongs to, and the pieces of each log file with records.
-    Damaged(String, History, Vec<Vec<Piece>>),
+    /// The damage, the kind of storage, the history that the data belongs to, and the pieces of each log file with records.
+    Damaged(String, StorageKind, History, Vec<Vec<Piece>>),
 }
 
 impl Store<'_> {
@@ -210,7 +211,7 @@ impl Store<'_> {
             Err(ReadError::Unavailable(why)) => Err(why),
             Err(ReadError::Damaged(why)) => {
                 let (history, files) = self.remains_in(folder, storage)?;
-                Ok(Data::Damaged(why, history, files))
+                Ok(Data::Damaged(why, storage, history, files))
             }
         }
     }
@@ -233,9 +234,18 @@ impl Store<'_> {
         let finding = |(node, data): &(NodeId, Data)| {
             let condition = match data {
                 Data::Empty => Condition::Empty,
-                Data::Intact(state) if state.is_catching_up() => Condition::CatchingUp(self.summary(state)),
-                Data::Intact(state) => Condition::Intact(self.summary(state)),
-                Data::Damaged(why, ..) => {
+                Data::Intact(state) => {
+                    let latest = StoredCopy {
+                        snapshot: log.snapshot.as_deref(),
+                        log: &log.entries,
+                        ..state.as_copy()
+                    };
+                    match state.as_copy().doubt(latest, &self.config.nodes) {
+                        Some(doubt) => Condition::InDoubt(self.summary(state), doubt),
+                        None => Condition::Intact(self.summary(state)),
+                    }
+                }
+                Data::Damaged(why, storage, ..) => {
                     let own = || {
                         reaches
                             .iter()
@@ -245,7 +255,10 @@ impl Store<'_> {
                     Condition::Damaged {
                         why: why.clone(),
                         reaches: own().map(|reach| reach.last).max().unwrap_or_default().1,
-                        is_complete: own().count() > 0 && own().all(|reach| reach.is_complete),
+                        // Nothing in a database shows how much of its end is lost.
+                        is_complete: *storage == StorageKind::Log
+                            && own().count() > 0
+                            && own().all(|reach| reach.is_complete),
                     }
                 }
             };
@@ -307,7 +320,7 @@ impl Store<'_> {
 }
 
 const NO_DATA: &str = "no copy has an entry that can be read. Name the copies of other machines with --from, or go back to a backup with \
-    `ftq store restore`. To start an empty cluster instead, delete node-*, state, joined and members.json on every machine";
+    `ftq store restore`. To start an empty cluster instead, move node-*, state, joined and members.json away on every machine";
 
 /// Returns what a log may lack. `members` are those at its end.
 fn plan(members: Configuration, state: StoredState, is_merged: bool, copies: &[Finding]) -> RecoveryPlan {
@@ -362,7 +375,7 @@ impl Data {
 
     fn files(&self) -> &[Vec<Piece>] {
         match self {
-            Data::Damaged(_, _, files) => files,
+            Data::Damaged(.., files) => files,
             _ => &[],
         }
     }
@@ -371,7 +384,7 @@ impl Data {
         match self {
             Data::Empty => None,
             Data::Intact(state) => Some(state.history()),
-            Data::Damaged(_, history, _) => Some(*history),
+            Data::Damaged(_, _, history, _) => Some(*history),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Replaces the data of a cluster by a backup, in a new epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use cluster::codec;
 use cluster::history::{epochs, restored};
@@ -11,7 +11,7 @@ use raft_core::{LogIndex, NodeId, Term};
 
 use super::{Owner, ReadError, Store, StoredState};
 use crate::config::{Member, StorageKind};
-use crate::files::{RECOVERING, RESTORING};
+use crate::files::{ADDRESSES, RECOVERING, RESTORING};
 use crate::{address_book, system};
 
 /// The folders for the new data and for the old data of a node, until each is complete.
@@ -37,6 +37,10 @@ pub struct Restored {
     pub epoch: u64,
     /// The known former members whose data is elsewhere. They could continue the old cluster.
     pub left_out: Vec<Member>,
+    /// The same for former founders whose addresses are unknown.
+    pub dropped: Vec<NodeId>,
+    /// The folders that now have the replaced data.
+    pub replaced: Vec<PathBuf>,
 }
 
 impl Store<'_> {
@@ -111,7 +115,13 @@ impl Store<'_> {
             terms.extend(self.terms_in(folder, *node)?);
         }
         let voters: Option<Vec<NodeId>> = state.configuration().map(|(_, members)| members.voters().collect());
-        let restored = Restored {
+        let left_out = self.left_out(&state);
+        let is_dropped = |id: &NodeId| {
+            self.config.member(*id).is_err() && !with_data.contains(id) && left_out.iter().all(|it| it.id != *id)
+        };
+        let mut restored = Restored {
+            dropped: self.summary(&state).members.ids().filter(is_dropped).collect(),
+            replaced: Vec::new(),
             copy_of: state.node,
             last_index: state.last_entry().1,
             copies: copies
@@ -120,13 +130,16 @@ impl Store<'_> {
                 .count(),
             members: voters.map_or(state.identity.members.into(), |voters| voters.len()),
             epoch: choose_epoch(epoch, &state, &terms)?,
-            left_out: self.left_out(&state),
+            left_out,
         };
         state.hard_state = restored::begin(restored.epoch, state.snapshot.as_mut(), &mut state.log);
         for (node, folder) in &folders {
             state.node = *node;
             let new = folder.join(NEW);
-            let written = self.fill_new(&new, || self.write_and_read_back(&new, &state, self.config.storage));
+            let written = self.fill_new(&new, || {
+                self.files.create(&new.join(ADDRESSES))?;
+                self.write_and_read_back(&new, &state, self.config.storage)
+            });
             written.inspect_err(|_| {
                 folders
                     .iter()
@@ -137,7 +150,9 @@ impl Store<'_> {
             self.files.create(&folder.join(RESTORING))?;
             self.files.flush(folder)?;
         }
-        former.iter().try_for_each(|(_, folder)| self.move_aside(folder))?;
+        for (_, folder) in &former {
+            restored.replaced.extend(self.move_aside(folder)?);
+        }
         for outdated in [self.config.joined_folder(), self.config.folder.join(address_book::FILE)] {
             if self.files.exists(&outdated) {
                 self.files.remove(&outdated)?;
@@ -145,7 +160,7 @@ impl Store<'_> {
             }
         }
         for (_, folder) in &folders {
-            self.move_aside(folder)?;
+            restored.replaced.extend(self.move_aside(folder)?);
             self.files.move_data(&folder.join(NEW), folder)?;
             self.files.remove(&folder.join(NEW))?;
         }
@@ -156,23 +171,31 @@ impl Store<'_> {
         Ok(restored)
     }
 
-    /// Returns the members of a copy and of `members.json` that are no founders and have no data here.
-    pub(super) fn left_out(self, copy: &StoredState) -> Vec<Member> {
+    /// Returns the members of a copy and of `members.json`.
+    pub(super) fn known_members(self, copy: &StoredState) -> Vec<Member> {
         let logged = copy
             .configuration()
             .into_iter()
             .flat_map(|(_, configuration)| configuration.members);
         let logged = logged.filter_map(|member| LoggedAddress::decode(&member.address)?.of(member.id));
-        let known = logged.chain(address_book::stored(self.config).members);
+        logged.chain(address_book::stored(self.config).members).collect()
+    }
+
+    /// Returns the known members that are no founders and have no data here.
+    fn left_out(self, copy: &StoredState) -> Vec<Member> {
+        let known = self.known_members(copy).into_iter();
         let mut known: BTreeMap<NodeId, Member> = known.map(|node| (node.id, node)).collect();
         let here = self.former_members();
         known.retain(|id, _| self.config.member(*id).is_err() && !here.contains(id));
         known.into_values().collect()
     }
 
-    /// Returns the copy with the latest log, and the nodes that have a copy, each with whether it had caught up.
-    fn latest_copy(self, from: &Path) -> Result<(StoredState, Vec<(NodeId, bool)>), String> {
-        let (mut latest, mut copies) = (None::<StoredState>, Vec::new());
+    /// Returns the copy with the latest log, and the nodes that have a copy, each with whether that is complete.
+    ///
+    /// # Errors
+    /// There is no copy, one cannot be read, or they belong to different histories.
+    pub fn latest_copy(self, from: &Path) -> Result<(StoredState, Vec<(NodeId, bool)>), String> {
+        let mut copies = Vec::new();
         for (node, folder) in self.node_folders_in(from) {
             let copy = self
                 .read_folder(&folder, node, Owner::AnyMembers)
@@ -183,19 +206,18 @@ impl Store<'_> {
                     ),
                     ReadError::Unavailable(why) => format!("{}: {why}", folder.display()),
                 })?;
-            copies.push((node, !copy.is_catching_up()));
             // Data of the first release names only the number of its members, and no node can have joined it.
             let is_surplus =
-                copy.identity.member_set == MemberSet::UNKNOWN && copies.len() > usize::from(copy.identity.members);
+                copy.identity.member_set == MemberSet::UNKNOWN && copies.len() >= usize::from(copy.identity.members);
             let is_foreign = |other: &&StoredState| !other.history().matches(copy.history()) || is_surplus;
-            if let Some(other) = latest.as_ref().filter(is_foreign) {
+            if let Some(other) = copies.iter().find(is_foreign) {
                 return Err(format!(
                     "the copies of {} and {node} belong to different clusters or epochs: move the wrong one out of {}",
                     other.node,
                     from.display()
                 ));
             }
-            latest = latest.into_iter().chain([copy]).max_by_key(StoredState::last_entry);
+            copies.push(copy);
         }
         let none = || {
             format!(
@@ -203,7 +225,14 @@ impl Store<'_> {
                 from.display()
             )
         };
-        Ok((latest.ok_or_else(none)?, copies))
+        let latest = (0..copies.len())
+            .max_by_key(|at| copies[*at].last_entry())
+            .ok_or_else(none)?;
+        let nodes = copies
+            .iter()
+            .map(|copy| (copy.node, self.doubt(copy, &copies[latest]).is_none()))
+            .collect();
+        Ok((copies.swap_remove(latest), nodes))
     }
 
     /// Returns the terms of the data of a node. Data that was replaced counts, too: a restore may have been interrupted.
@@ -222,9 +251,10 @@ impl Store<'_> {
         Ok(terms)
     }
 
-    /// Moves the data of a node to the next folder `replaced-N`, or finishes this.
-    fn move_aside(self, folder: &Path) -> Result<(), String> {
-        self.files.move_aside(folder, OLD, REPLACED).map(drop)
+    /// Moves the data of a node to the next folder `replaced-N`, or finishes this. Returns that folder, if there was data.
+    fn move_aside(self, folder: &Path) -> Result<Option<PathBuf>, String> {
+        let target = self.files.move_aside(folder, OLD, REPLACED)?;
+        Ok(self.files.exists(&target).then_some(target))
     }
 
     /// Deletes the log that a recovery has saved, unless the data of a node is half replaced.

@@ -1,64 +1,88 @@
-//! Asks the running nodes of a cluster for what the files of this machine cannot tell.
+//! Asks the running nodes of a cluster for what the files of this machine cannot tell. [`cluster::guards`] has the rules.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use cluster::guards;
+use cluster::history::History;
 use raft_core::NodeId;
 use tokio::time::timeout;
 
-use super::{RecoveryPlan, Store};
+use super::{Store, StoredState};
 use crate::address_book::{self, AddressBook};
-use crate::admin::Search;
-use crate::handshake::ConnectionRole;
-use crate::{peers, system};
+use crate::admin::{self, Search};
+use crate::roster::{Part, Roster};
+use crate::system;
 
-/// The time in which a leader must be found.
+/// The time in which the nodes must answer.
 const ASK_MAX: Duration = Duration::from_secs(5);
 
+/// What the running cluster says before a backup.
+#[derive(Debug, Default)]
+pub struct Present {
+    /// The members that the leader names, or else those of `members.json`. Empty if neither names any.
+    pub(super) members: Vec<NodeId>,
+    /// The history of the node that knows most, and the entry that a current copy of it must have.
+    pub(super) log: Option<(History, u64)>,
+}
+
 impl Store<'_> {
-    /// Returns the members that the leader names, or else those of `members.json`. Returns `None` if neither names any.
+    /// Asks the cluster for its members and its log.
     ///
     /// # Errors
     /// The system provides no network.
-    pub fn present_members(self) -> Result<Option<Vec<NodeId>>, String> {
-        let book = AddressBook::open(&Arc::new(self.config.clone()));
-        let mut search = Search::default();
-        let roster = system::block_on(async {
+    pub fn present(self) -> Result<Present, String> {
+        let (book, mut search) = (self.book(), Search::default());
+        let leader = system::block_on(async {
             let leader = timeout(ASK_MAX, search.find_leader(&book)).await;
             leader.ok().flatten().map(|(_, roster)| roster)
         })?;
-        let members: Vec<NodeId> = match roster {
-            Some(roster) => roster.members.iter().map(|member| NodeId(member.id)).collect(),
-            None => address_book::stored(self.config)
-                .members
-                .iter()
-                .map(|member| member.id)
-                .collect(),
-        };
-        Ok(Some(members).filter(|members| !members.is_empty()))
+        let members = leader
+            .as_ref()
+            .map_or_else(|| address_book::stored(self.config).members, Roster::nodes);
+        let longest = search
+            .rosters
+            .into_values()
+            .filter(Roster::has_entries)
+            .max_by_key(|roster| roster.last_index);
+        Ok(Present {
+            members: members.iter().map(|member| member.id).collect(),
+            log: leader
+                .or(longest)
+                .map(|roster| (roster.claim().history, held_by_majority(&roster))),
+        })
     }
 
-    /// Checks that no founder and no known member answers. Such a node could continue the history that the plan replaces.
+    /// Asks all known nodes before `state` replaces the data of `nodes`. Returns a warning, if one is due.
     ///
     /// # Errors
-    /// A node answers, or the system provides no network.
-    pub fn check_stopped(self, plan: &RecoveryPlan) -> Result<(), String> {
-        let nodes = [self.config.nodes.clone(), self.left_out(&plan.state)].concat();
-        let answers = nodes.iter().map(|node| async move {
-            let greeted = peers::connect_and_greet(self.config, node, ConnectionRole::Client, None).await;
-            greeted
-                .ok()
-                .map(|_| format!("{} still runs at {}", node.id, node.address()))
-        });
-        let answers = system::block_on(join_all(answers))?;
-        let running: Vec<String> = answers.into_iter().flatten().collect();
-        if running.is_empty() {
-            return Ok(());
-        }
-        Err(format!(
-            "{}. Stop all nodes first, and copy their folders only then",
-            running.join(", ")
-        ))
+    /// A node runs, and could continue the history that ends here. Or the system provides no network.
+    pub fn check_stopped(
+        self,
+        state: &StoredState,
+        nodes: &[NodeId],
+        epoch: Option<u64>,
+    ) -> Result<Option<String>, String> {
+        let mut known = [self.config.nodes.clone(), self.known_members(state)].concat();
+        known.sort_by_key(|node| (node.id, node.address()));
+        known.dedup_by_key(|node| (node.id, node.address()));
+        let running = system::block_on(admin::running(&self.book(), &known, ASK_MAX))?;
+        let runs_elsewhere =
+            |id: &NodeId| running.iter().any(|it| it.node.id == *id) && !self.files.exists(&self.config.folder_of(*id));
+        guards::check_stopped(&running, epoch, nodes.iter().all(runs_elsewhere))
     }
+
+    fn book(self) -> AddressBook {
+        AddressBook::open(&Arc::new(self.config.clone()))
+    }
+}
+
+/// Returns the last entry that a majority has, if the node leads. Otherwise returns its own last entry.
+fn held_by_majority(roster: &Roster) -> u64 {
+    let voters = roster.members.iter().filter(|member| member.standing == Part::Voter);
+    let mut held: Vec<u64> = voters.filter_map(|member| member.match_index).collect();
+    held.sort_unstable();
+    held.get(held.len().saturating_sub(1) / 2)
+        .copied()
+        .unwrap_or(roster.last_index)
 }

@@ -91,13 +91,25 @@ impl Identity {
         self.current().acceptor.clone()
     }
 
-    /// Checks that the certificate in use is valid now.
+    /// Checks that the certificate in use and its intermediate ones are valid now.
     ///
     /// # Errors
     /// It has expired, or is not valid yet. The error says what helps.
     pub(crate) fn check_valid(&self) -> Result<(), String> {
-        check_dates(&self.current().chain[0], UnixTime::now())
+        self.check_chain_dates(&self.current().chain)
             .map_err(|error| format!("others refuse new connections to this server: {}", explain(&error)))
+    }
+
+    /// Checks the dates of a chain. An outdated certificate does no harm if the authority is reached without it.
+    fn check_chain_dates(&self, chain: &[CertificateDer<'_>]) -> Result<(), Error> {
+        let now = UnixTime::now();
+        let is_trusted = || {
+            self.files
+                .authority()
+                .is_ok_and(|roots| verify(&chain[0], &chain[1..], &roots, now).is_ok())
+        };
+        let dates = chain.iter().try_for_each(|certificate| check_dates(certificate, now));
+        dates.or_else(|error| if is_trusted() { Ok(()) } else { Err(error) })
     }
 
     fn current(&self) -> Arc<Certificate> {
@@ -158,7 +170,7 @@ impl Identity {
                 .and_then(|()| verify_server_name(&ParsedCertificate::try_from(own)?, host)),
             _ => Ok(()),
         };
-        [check_dates(own, now), trusted]
+        [self.check_chain_dates(&certificate.chain), trusted]
     }
 }
 

@@ -280,7 +280,7 @@ fn the_plan_names_the_voters_that_can_have_more() {
     let conditions: Vec<_> = found.copies.iter().map(|copy| &copy.condition).collect();
     assert!(matches!(
         conditions[..],
-        [Condition::Empty, Condition::CatchingUp(_), Condition::Intact(_)]
+        [Condition::Empty, Condition::InDoubt(..), Condition::Intact(_)]
     ));
     let one = found.plan.unwrap();
     assert!(one.state.log == log && one.may_lose && !one.can_elect);

@@ -72,7 +72,7 @@ impl Accounts {
     pub fn apply(&mut self, index: LogIndex, command: &Command) {
         match command.clone() {
             Command::RaiseQueueLimit => self.is_queue_limit_raised = true,
-            Command::NameHistory { .. } => {}
+            Command::NameHistory { .. } | Command::AdmitDisk { .. } => {}
             Command::OpenSession { nonce } => self.sessions.open(index, nonce),
             Command::OpenKeyedSession { nonce, key, elapsed_ms } => {
                 self.sessions.open_keyed(index, nonce, key, elapsed_ms)

@@ -66,6 +66,7 @@ impl World<'_> {
             is_understood: true,
         };
         let naming = Some(naming).filter(|_| settings.histories == Histories::Named);
+        self.input(position, NodeInput::NameDisks(naming.is_some()))?;
         self.input(position, NodeInput::NameHistory(naming))
     }
 

@@ -8,6 +8,7 @@ mod exports;
 mod extensions;
 mod joins;
 mod node_segments;
+mod operator;
 mod readers;
 mod reference_checker;
 mod runs;

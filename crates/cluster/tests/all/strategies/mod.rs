@@ -46,6 +46,7 @@ pub(crate) fn entry() -> impl Strategy<Value = Entry<Command>> {
         8 => command().prop_map(Payload::Command),
         1 => Just(Payload::Command(Command::RaiseQueueLimit)),
         1 => any::<u64>().prop_map(|nonce| Payload::Command(Command::NameHistory { nonce })),
+        1 => any::<u8>().prop_map(|member| Payload::Command(Command::AdmitDisk { member })),
     ];
     (any::<u64>(), payload).prop_map(|(term, payload)| Entry {
         term: Term(term),

@@ -22,15 +22,15 @@ use crate::signals::Signals;
 
 const NODES: usize = 3;
 /// Each client pushes this many items, and then pops as many. Otherwise the queue would be full after a few seconds.
-const PUSHES: usize = 256;
+pub(super) const PUSHES: usize = 256;
 /// The pause before the next leader is killed, in which the restarted node catches up.
 const PAUSE: Duration = Duration::from_millis(500);
 
 pub(super) struct Ours {
     supervisor: Supervisor,
-    config: Arc<ClusterConfig>,
+    pub(super) config: Arc<ClusterConfig>,
     client: ClusterClient,
-    queue: QueueId,
+    pub(super) queue: QueueId,
     leader: NodeId,
     /// Ctrl-C also ends the nodes, so no operation waits for them after a signal.
     signals: Signals,

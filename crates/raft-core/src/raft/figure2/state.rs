@@ -58,6 +58,7 @@ impl<M: Machine> Raft<M> {
             reporter: Default::default(),
             snapshot: disk.snapshot,
             next_snapshot: None,
+            snapshot_retry: LogIndex::ZERO,
             incoming: None,
             members: Members::founded_by(&config.members),
             delays: Default::default(),

@@ -265,7 +265,7 @@ impl Truth {
             Claim::AddedSetting(id, index) => adds(id, index, &|it| {
                 matches!(
                     it,
-                    Payload::Command(Command::RaiseQueueLimit | Command::NameHistory { .. })
+                    Payload::Command(Command::RaiseQueueLimit | Command::NameHistory { .. } | Command::AdmitDisk { .. })
                 )
             }),
             Claim::Deleted(id, from) => {

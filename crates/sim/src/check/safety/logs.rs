@@ -239,6 +239,7 @@ fn payload_hash(payload: &Payload<Command>) -> u64 {
         Payload::NoOp => 0,
         Payload::Command(Command::RaiseQueueLimit) => hash::of_words(&[7]),
         Payload::Command(Command::NameHistory { nonce }) => hash::of_words(&[8, *nonce]),
+        Payload::Command(Command::AdmitDisk { member }) => hash::of_words(&[9, (*member).into()]),
         Payload::Command(Command::OpenSession { nonce }) => hash::of_words(&[1, *nonce]),
         Payload::Command(Command::OpenKeyedSession { nonce, key, elapsed_ms }) => {
             hash::of_words(&[6, *nonce, *key, u64::from(*elapsed_ms)])

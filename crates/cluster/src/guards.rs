@@ -1,0 +1,168 @@
+//! Decides what a command may do that can destroy data: a first start, a backup, a restore or a recovery.
+//!
+//! The host asks the nodes that run, and reads the folders beside its own. The commands and the simulated operator share these decisions.
+
+use std::fmt;
+
+use ftqueue::Command;
+use raft_core::{Configuration, EmptyDisk, Entry, HardState, LogIndex, NodeId, Snapshot, Term};
+
+use crate::history::restored::is_restored;
+use crate::identity;
+use crate::joining::{LoggedAddress, Member};
+
+/// What a founder without data has found out.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct FirstStart {
+    /// Whether a person says that it has never run.
+    pub is_new: bool,
+    /// Whether a person has told it never to found a cluster.
+    pub never_founds: bool,
+    /// Whether its machine has traces of an earlier cluster, such as the data of another node.
+    pub has_traces: bool,
+    /// Whether a node with entries answers.
+    pub hears_data: bool,
+    /// Whether a leader answers.
+    pub hears_leader: bool,
+}
+
+impl FirstStart {
+    /// Returns what the empty disk means.
+    pub fn meaning(self) -> EmptyDisk {
+        let may_found = !self.never_founds && !self.has_traces;
+        // A leader admits the node in any case, so nobody has to rely on the person then.
+        if self.is_new && !self.hears_leader && (self.hears_data || may_found) {
+            EmptyDisk::New
+        } else if may_found && !self.hears_data {
+            EmptyDisk::Unknown
+        } else {
+            EmptyDisk::Wiped
+        }
+    }
+}
+
+/// Reports whether a node in the term `own` must rejoin: it starts from a restore, and a folder beside it has served in that epoch.
+///
+/// The member may have run from another copy of the restore. With further such copies, this one would begin a second history.
+pub fn is_late_after_restore(own: Term, mut served_beside: impl Iterator<Item = Term>) -> bool {
+    own.epoch() > 0 && is_restored(own) && served_beside.any(|term| term.epoch() == own.epoch())
+}
+
+/// What a node that runs says about itself.
+#[derive(Clone, Debug)]
+pub struct Running {
+    /// Its number, and the address at which it has answered.
+    pub node: Member,
+    /// The epoch of its entries, if it has any and names them.
+    pub epoch: Option<u64>,
+    /// The founders of its history.
+    pub founders: Vec<NodeId>,
+    /// Whether it knows a leader.
+    pub has_leader: bool,
+}
+
+/// Checks the running nodes before a restore or a recovery. Returns a warning, if one is due.
+///
+/// `epoch` is the one that an earlier machine has drawn. `is_trial` says that the command writes to a folder that no member uses.
+///
+/// # Errors
+/// The command would begin a history beside one that runs.
+pub fn check_stopped(running: &[Running], epoch: Option<u64>, is_trial: bool) -> Result<Option<String>, String> {
+    let is_in_the_way = |it: &&Running| epoch.is_none() || (it.epoch.is_some() && it.epoch != epoch);
+    let text = |it: &Running| format!("{} still runs at {}", it.node.id, it.node.address());
+    let nodes = Vec::from_iter(running.iter().filter(is_in_the_way).map(text)).join(", ");
+    if nodes.is_empty() {
+        Ok(None)
+    } else if epoch.is_some() || is_trial {
+        Ok(Some(format!(
+            "{nodes}, in another history. If you start the new one beside it, both can serve clients"
+        )))
+    } else if running.iter().any(|it| it.has_leader) {
+        Err(format!(
+            "{nodes}, and the cluster has a leader. A node that has lost its data needs only an empty folder, and rejoins. To replace the \
+             data of the whole cluster: Stop all nodes first"
+        ))
+    } else {
+        Err(format!(
+            "{nodes}. Stop all nodes first, and copy their folders only then"
+        ))
+    }
+}
+
+/// Reports whether a person has restored or recovered the cluster without the node `me`, whose entries are of the epoch `ours`.
+pub fn is_superseded(me: NodeId, ours: u64, founders: &[Running]) -> bool {
+    // No restore leads to epoch 0.
+    let is_restored =
+        |it: &&Running| it.epoch.is_some_and(|epoch| ![0, ours].contains(&epoch)) && !it.founders.contains(&me);
+    founders.iter().filter(is_restored).any(|it| {
+        it.has_leader || 2 * founders.iter().filter(|other| other.epoch == it.epoch).count() > it.founders.len()
+    })
+}
+
+/// The intact data in the folder of a node, or in its backup.
+#[derive(Clone, Copy, Debug)]
+pub struct StoredCopy<'a> {
+    /// The node.
+    pub node: NodeId,
+    /// Its term and vote.
+    pub hard_state: HardState,
+    /// Its snapshot.
+    pub snapshot: Option<&'a Snapshot>,
+    /// The entries after the snapshot.
+    pub log: &'a [Entry<Command>],
+}
+
+/// Why an intact copy may lack entries that its member has acknowledged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Doubt {
+    /// The node had lost its data, and has not caught up.
+    CatchingUp,
+    /// A restore has written the folder. The member may have run from another one.
+    NeverRan,
+    /// Another disk has replaced this one.
+    Replaced,
+    /// The member has gone on at another address, with a copy of this folder.
+    Moved,
+}
+
+impl StoredCopy<'_> {
+    /// Returns the last configuration with the index of its entry, if the members have ever changed.
+    pub fn configuration(self) -> Option<(LogIndex, Configuration)> {
+        let base = self.snapshot.map_or(0, |snapshot| snapshot.last_included_index.0);
+        let mut entries = self.log.iter().enumerate().rev();
+        let in_log =
+            entries.find_map(|(at, entry)| Some((LogIndex(base + 1 + at as u64), entry.configuration()?.clone())));
+        in_log.or_else(|| self.snapshot?.contents()?.0)
+    }
+
+    /// Returns why this copy proves nothing about its member. `latest` is the copy with the latest log.
+    pub fn doubt(self, latest: StoredCopy<'_>, founders: &[Member]) -> Option<Doubt> {
+        let disk = |copy: StoredCopy<'_>| identity::disk_in(copy.snapshot, copy.log, self.node);
+        let logged = |copy: StoredCopy<'_>| {
+            LoggedAddress::decode(&copy.configuration()?.1.member(self.node)?.address)?.of(self.node)
+        };
+        let own = logged(self).or_else(|| founders.iter().find(|node| node.id == self.node).cloned());
+        if self.hard_state.voted_for == Some(NodeId::NOBODY) {
+            Some(Doubt::CatchingUp)
+        } else if is_restored(self.hard_state.term) {
+            Some(Doubt::NeverRan)
+        } else if disk(self) < disk(latest) {
+            Some(Doubt::Replaced)
+        } else {
+            own.zip(logged(latest))
+                .filter(|(own, last)| own.address() != last.address())
+                .map(|_| Doubt::Moved)
+        }
+    }
+}
+
+impl fmt::Display for Doubt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Doubt::CatchingUp => "still catching up",
+            Doubt::NeverRan => "not used since its restore",
+            Doubt::Replaced => "replaced by another disk",
+            Doubt::Moved => "left behind by a move",
+        })
+    }
+}

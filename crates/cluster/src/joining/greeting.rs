@@ -1,0 +1,224 @@
+//! Decides whether the process at the other end of a connection is the member that it claims to be. Both ends do this before any frame.
+//!
+//! - It must have the same history and epoch.
+//! - No other process of this member may answer at the address that holds.
+//! - Another address holds only if a person has given it to the process. Its folder shows this: it is new, or it has served at the address
+//!   that holds. A machine that was written off knows nothing of the member's present address.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use raft_core::{LogIndex, NodeId};
+use serde::{Deserialize, Serialize};
+
+use super::addresses::Addresses;
+use super::member::Member;
+use super::whereabouts::Whereabouts;
+use crate::history::History;
+use crate::identity;
+use crate::node::Node;
+use crate::recovery::{self, TermAndIndex};
+
+/// The number of addresses that a folder remembers. They must fit into a greeting.
+const SERVED_AT_MAX: usize = 6;
+
+/// What a process says about itself in a greeting, beside its number and address.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Credentials {
+    /// A random number that the process has drawn at its start.
+    pub process: u64,
+    /// The history of its entries, if it has any.
+    pub history: Option<History>,
+    /// The identity of its disk, unless it still waits for one.
+    pub disk: Option<LogIndex>,
+    /// The last entry of its log.
+    pub last_entry: TermAndIndex,
+    /// Whether its log has the address that it claims.
+    pub is_logged: bool,
+    /// The addresses from which it moves. `None` if its folder has not served anywhere.
+    pub moves_from: Option<Vec<String>>,
+}
+
+/// Who answers as a member at the address that holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Occupant {
+    /// Nobody answers, or nobody had to be asked.
+    Nobody,
+    /// This process answers. One of an earlier version has no number.
+    Process(Option<u64>),
+}
+
+/// Why a process does not count as the member. Each value has the address that holds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Rejection {
+    /// Another disk has replaced its disk.
+    Replaced(Member),
+    /// Nobody has moved the member to its address.
+    LeftBehind(Member),
+    /// Another process of the member answers. If the two folders are copies, that one may acknowledge more, so this one must
+    /// [rejoin](crate::node::NodeInput::Rejoin).
+    Occupied(Member),
+}
+
+/// What one process knows to judge greetings. Call [`Gate::follow`] after each turn of its node.
+#[derive(Clone, Debug, Default)]
+pub struct Gate {
+    own: Credentials,
+    /// The disk that the log names for each member.
+    disks: Vec<(NodeId, LogIndex)>,
+    /// The addresses at which the folder has served since the log last confirmed one.
+    served_at: Vec<String>,
+    /// The process that counts as each peer.
+    processes: BTreeMap<NodeId, Option<u64>>,
+}
+
+impl Gate {
+    /// Returns the gate of a process that starts. `served_at` is what [`Gate::follow`] has last returned for its data.
+    pub fn new(process: u64, served_at: Vec<String>) -> Gate {
+        let own = Credentials {
+            process,
+            ..Credentials::default()
+        };
+        Gate {
+            own,
+            served_at,
+            ..Gate::default()
+        }
+    }
+
+    /// Records the state of the node. Returns the addresses that the host must store beside its data, if they have changed.
+    pub fn follow(&mut self, node: &Node, addresses: &Addresses) -> Option<&[String]> {
+        let view = node.view();
+        self.disks.clear();
+        self.disks.extend(
+            view.configuration
+                .ids()
+                .map(|id| (id, identity::disk_of(node.core(), id))),
+        );
+        self.own.last_entry = recovery::last_entry(node);
+        self.own.history = (view.last_index() > LogIndex::ZERO).then(|| History {
+            epoch: view.term.epoch(),
+            name: node.history().map(|name| name.to_string()),
+        });
+        let has_disk = self.own.history.is_some() && !view.is_rejoining;
+        self.own.disk = has_disk.then(|| identity::disk_of(node.core(), view.id));
+        if self.served_at.is_empty() && !(has_disk && view.leader.is_some()) {
+            return None;
+        }
+        let is_confirmed = has_disk && is_logged(addresses) && view.configuration_index <= view.commit_index;
+        let (address, kept) = (addresses.me().address(), if is_confirmed { 1 } else { SERVED_AT_MAX });
+        if self.served_at.first() == Some(&address) && self.served_at.len() <= kept {
+            return None;
+        }
+        self.served_at.retain(|other| *other != address);
+        self.served_at.insert(0, address);
+        self.served_at.truncate(kept);
+        Some(&self.served_at)
+    }
+
+    /// Returns what this process says about itself.
+    pub fn credentials(&self, addresses: &Addresses) -> Credentials {
+        let known = addresses.of(addresses.me().id);
+        let recorded = known.logged.or(known.founder).map(Member::address);
+        let former = self.served_at.iter().take(SERVED_AT_MAX).cloned().chain(recorded);
+        Credentials {
+            is_logged: is_logged(addresses),
+            moves_from: (!self.served_at.is_empty()).then(|| former.collect()),
+            ..self.own.clone()
+        }
+    }
+
+    /// Returns the history of this process and that of a peer, if they differ.
+    pub fn other_history<'a>(&'a self, theirs: &'a Credentials) -> Option<(&'a History, &'a History)> {
+        let both = self.own.history.as_ref().zip(theirs.history.as_ref());
+        both.filter(|(ours, theirs)| !ours.matches(theirs))
+    }
+
+    /// Returns the address at which the host must look for the [`Occupant`] before [`Gate::admit`]. An earlier version has no credentials.
+    pub fn address_to_ask(&self, addresses: &Addresses, peer: &Member, theirs: Option<&Credentials>) -> Option<Member> {
+        let known = addresses.of(peer.id);
+        let is_second = known.reached.is_some() && !self.counts(peer.id, theirs.map(|it| it.process));
+        let holds = known
+            .latest()
+            .filter(|holds| is_second || holds.address() != peer.address())?;
+        // Behind a proxy, a member is reached at another address than it claims.
+        Some(known.reached.cloned().unwrap_or(holds))
+    }
+
+    /// Accepts a process of the same history as the member, at the address that it claims.
+    ///
+    /// # Errors
+    /// The process does not count as the member. Nothing has changed then.
+    pub fn admit(
+        &mut self,
+        addresses: &mut Addresses,
+        peer: Member,
+        theirs: Option<&Credentials>,
+        occupant: Occupant,
+    ) -> Result<(), Rejection> {
+        let (known, process) = (addresses.of(peer.id), theirs.map(|it| it.process));
+        if let Some(holds) = known.latest().filter(|_| occupant != Occupant::Process(process)) {
+            let mover = theirs.filter(|_| holds.address() != peer.address());
+            // A leader has tested that address, and this node is behind.
+            let is_tested = mover.is_some_and(|it| it.is_logged && it.last_entry > self.own.last_entry);
+            if !is_tested {
+                mover.map_or(Ok(()), |mover| self.check_purpose(mover, &holds, known))?;
+                if occupant != Occupant::Nobody {
+                    return Err(Rejection::Occupied(holds));
+                }
+            }
+        }
+        self.processes.insert(peer.id, process);
+        addresses.introduce(peer);
+        Ok(())
+    }
+
+    /// Checks that a person has moved this process away from the address that holds.
+    fn check_purpose(&self, mover: &Credentials, holds: &Member, known: Whereabouts<'_>) -> Result<(), Rejection> {
+        let is_later = |(id, disk): &(NodeId, LogIndex)| *id == holds.id && mover.disk.is_some_and(|own| own < *disk);
+        if mover.last_entry <= self.own.last_entry && self.disks.iter().any(is_later) {
+            return Err(Rejection::Replaced(holds.clone()));
+        }
+        let mut places = known.logged.or(known.founder).into_iter().chain([holds]);
+        match &mover.moves_from {
+            Some(from) if !places.any(|place| from.contains(&place.address())) => {
+                Err(Rejection::LeftBehind(holds.clone()))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Reports whether a process still counts as the peer. The host closes the connections of any other.
+    pub fn counts(&self, peer: NodeId, process: Option<u64>) -> bool {
+        self.processes.get(&peer).is_none_or(|counted| *counted == process)
+    }
+}
+
+/// Reports whether the log of a node has its present address.
+fn is_logged(addresses: &Addresses) -> bool {
+    let me = addresses.me();
+    addresses
+        .of(me.id)
+        .logged
+        .is_some_and(|logged| logged.name() == me.name() && logged.port == me.port)
+}
+
+/// Speaks to the operator of the rejected process.
+impl fmt::Display for Rejection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Rejection::Replaced(holds) | Rejection::LeftBehind(holds) | Rejection::Occupied(holds)) = self;
+        let (id, address) = (holds.id, holds.address());
+        match self {
+            Rejection::Replaced(_) => write!(
+                f,
+                "it was replaced by another disk, and {id} is now at {address}. Stop it"
+            ),
+            Rejection::LeftBehind(_) => write!(
+                f,
+                "it was replaced or has moved, and {id} is now at {address}. Stop it. To bring {id} back here, move this node-{} away first",
+                id.0
+            ),
+            Rejection::Occupied(_) => write!(f, "another process of {id} answers at {address}. Stop one of the two"),
+        }
+    }
+}
