@@ -3,8 +3,8 @@
 //! The identity of a disk is the index of the entry with which a leader has admitted it. The disks that begin a history have 0.
 //!
 //! 1. A leader admits a node without data by [`Command::AdmitDisk`]. A majority commits this entry without counting either disk.
-//! 2. Each request names the disk that the sender's log has for the receiver, as in Kafka's KIP-853.
-//! 3. A node answers no request for a later disk than its own.
+//! 2. Each request and each vote names the disk that the sender's log has for the receiver, as in Kafka's KIP-853.
+//! 3. A node ignores what is meant for a later disk than its own.
 //!
 //! So a replaced disk helps no node that has the entry. A node that lacks the entry cannot win or commit either, because each majority
 //! includes another member that has it. And a replaced disk never stores the entry: its own log tells it which disk it is.
@@ -42,14 +42,14 @@ fn last_admission(base: LogIndex, entries: &[Entry<Command>], member: NodeId) ->
     Some(LogIndex(base.0 + 1 + position as u64))
 }
 
-/// Returns the disk for which a message is meant. Any disk may have a reply, because it promises nothing in return.
+/// Returns the disk for which a message is meant. A vote has one, too: both disks can be candidates of the same term.
 #[inline]
 pub fn addressee(raft: &Raft<Replica>, to: NodeId, message: &Message<Command>) -> LogIndex {
-    let asks_for_vote = matches!(
+    let is_of_election = matches!(
         message,
-        Message::RequestVote(_) | Message::RequestVoteNow(_) | Message::PreVote(_)
+        Message::RequestVote(_) | Message::RequestVoteNow(_) | Message::PreVote(_) | Message::RequestVoteReply(_)
     );
-    if asks_for_vote || is_from_leader(message) {
+    if is_of_election || is_from_leader(message) {
         disk_of(raft, to)
     } else {
         LogIndex::ZERO

@@ -1,4 +1,4 @@
-//! Tells what follows from each action of a person, in a few sentences, for a reader who does not know Raft.
+//! Explains the effects of each action in a few sentences. The reader need not know Raft.
 //!
 //! An action begins an [`Episode`]. Its sentences are added as they come true, and never change. Each is a typed
 //! [`Claim`], so tests can hold it against the true state of a simulated cluster. There are two kinds:
