@@ -45,11 +45,15 @@ fn empty_founders_do_not_mix_their_history_with_an_earlier_one() {
     let pushes = |log: String| Vec::from_iter(log.lines().filter(|line| line.contains("push")).map(str::to_owned));
     let before = pushes(log());
     lose(&servers, &[2]);
+    // Node 1 is on another machine. Beside its folder, the others would found nothing.
+    let (folder, elsewhere) = (servers.config.folder_of(NodeId(1)), servers.folder().join("elsewhere"));
+    fs::rename(&folder, &elsewhere).unwrap();
     let [second, _third] = start(&servers, ["2", "3"]);
     servers.ask("create_queue 7");
     for item in 11..=15 {
         servers.ask(&format!("push 1 {item}"));
     }
+    fs::rename(elsewhere, folder).unwrap();
     let [first] = start(&servers, ["1"]);
     first.says(STRANGER);
     second.says(&format!("Node 1 {STRANGER}"));
@@ -73,10 +77,10 @@ fn the_folder_of_another_cluster_is_refused() {
     other.wait_for_all();
     other.kill_all();
     let servers = Servers::with(3, StorageKind::Log);
-    fs::rename(other.config.folder_of(NodeId(3)), servers.config.folder_of(NodeId(3))).unwrap();
     let members = start(&servers, ["1", "2"]);
     servers.ask("create_queue 7");
     servers.ask("push 1 901");
+    fs::rename(other.config.folder_of(NodeId(3)), servers.config.folder_of(NodeId(3))).unwrap();
     let stranger = start(&servers, ["3"]);
     says_why_it_is_not_ready(&servers, 3);
     assert_ne!(servers.members("transfer 3").0, 0);

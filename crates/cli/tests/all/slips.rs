@@ -162,7 +162,7 @@ fn founders_stop_serving_when_the_cluster_was_recovered_without_them() {
         .into_iter()
         .for_each(|machine| machine.shows("/health/ready", "not ready: this node serves nobody"));
     a.shows("/health", "another history");
-    b.ftq(2, "client --patience 1 pop 1");
+    assert!(b.ftq(1, "client --patience 60 pop 1").contains("is empty"));
     assert_eq!(first.printed().matches("refuses Node 2").count(), 1);
     assert!(recovered.contains("Node 3 is no longer a member"), "{recovered}");
 }

@@ -32,7 +32,7 @@ fn a_cluster_continues_from_a_backup() {
     assert!(!printed.contains("push 1 43"), "{printed}");
     assert_eq!(servers.store(&["check", "--data", copies]).0, 0);
     let (code, printed) = servers.store(&["restore", "--from", copies]);
-    assert!(code == 2 && printed.contains("already runs"), "{printed}");
+    assert!(code == 2 && printed.contains("Node 1 still runs"), "{printed}");
     for id in servers.config.members() {
         servers.supervisor.kill(id);
     }

@@ -40,6 +40,9 @@ fn relay(caller: TcpStream, address: &str, third: &Third) -> Option<()> {
     let (is_from_old, is_to_old) = (is_old(from), is_old(claims["to"].as_u64()?));
     let greeting = |message: Message, is_old: bool| {
         let mut message: Value = serde_json::from_str(message.to_text().ok()?).ok()?;
+        if let Some(Value::Object(peer)) = message.pointer_mut("/proof/peer").filter(|_| is_to_old) {
+            peer.remove("credentials"); // An earlier version does not read them.
+        }
         message["proof"]
             .as_object_mut()?
             .retain(|key, _| !is_old || ["nonce", "proof", "keys"].contains(&key.as_str()));

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use raft_core::{LogIndex, MEMBERS_MAX, NodeId};
 use server::store::{Condition, Finding, RecoveryPlan, Source, Store, Summary, Survey};
 
-use super::restore::{next_steps, targets};
+use super::restore::{next_steps, targets, whereabouts};
 use crate::cluster_file::{ClusterFile, DataFolder};
 use crate::exit::Exit;
 use crate::out;
@@ -76,7 +76,8 @@ pub(super) fn recover(args: &Recover) -> Result<Exit, String> {
         confirm()?;
     }
     let restored = store.recover(&nodes, survey, args.epoch)?;
-    let mut text = format!(
+    let mut text = whereabouts(&config, &nodes, &restored);
+    text += &format!(
         "recovered {} up to entry {}, in epoch {}\n",
         out::counted(nodes.len() as u64, "node"),
         restored.last_index.0,
@@ -88,7 +89,7 @@ pub(super) fn recover(args: &Recover) -> Result<Exit, String> {
             restored.epoch
         );
     }
-    out::print(&(text + &next_steps(&config, &nodes, &restored)))?;
+    out::print(&(text + &next_steps(&restored)))?;
     Ok(Exit::Clean)
 }
 

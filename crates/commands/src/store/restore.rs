@@ -40,7 +40,8 @@ pub(super) fn restore(
         .check_stopped(&store.latest_copy(from)?.0, &nodes, epoch)?
         .inspect(|warning| out::warn(warning));
     let restored = store.restore(&nodes, from, epoch)?;
-    let mut text = format!(
+    let mut text = whereabouts(config, &nodes, &restored);
+    text += &format!(
         "restored {} from the copy of {}, up to entry {}, in epoch {}\n",
         out::counted(nodes.len() as u64, "node"),
         restored.copy_of,
@@ -53,7 +54,7 @@ pub(super) fn restore(
             restored.epoch
         );
     }
-    text += &next_steps(config, &nodes, &restored);
+    text += &next_steps(&restored);
     let members = restored.members;
     if 2 * restored.copies <= members {
         text += &format!(
@@ -64,8 +65,8 @@ pub(super) fn restore(
     Ok(text)
 }
 
-/// Returns where the replaced data is, and what a person must do on other machines. `nodes` have got the new data.
-pub(super) fn next_steps(config: &ClusterConfig, nodes: &[NodeId], restored: &Restored) -> String {
+/// Returns where the old and the new data of `nodes` are. It stands first, because scripts take the epoch from the end of the output.
+pub(super) fn whereabouts(config: &ClusterConfig, nodes: &[NodeId], restored: &Restored) -> String {
     let mut text = String::new();
     for folder in &restored.replaced {
         text += &format!("The replaced data is in {}\n", folder.display());
@@ -78,6 +79,12 @@ pub(super) fn next_steps(config: &ClusterConfig, nodes: &[NodeId], restored: &Re
     if has_several_hosts {
         text += "Nodes that keep their old data can continue the old cluster beside the new one\n";
     }
+    text
+}
+
+/// Returns what a person must do about the former members on other machines.
+pub(super) fn next_steps(restored: &Restored) -> String {
+    let mut text = String::new();
     for node in &restored.dropped {
         text += &format!("{node} is no longer a member\n");
     }

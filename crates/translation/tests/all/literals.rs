@@ -44,6 +44,7 @@ const FOR_OTHERS: [&str; 18] = [
     "svg.rs",
     "export",
     "export.rs",
+    "cluster/src/guards.rs",
     "cluster/src/joining",
     "cluster/src/history/epochs.rs",
     "recorder/src/format.rs",
