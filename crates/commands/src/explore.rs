@@ -23,7 +23,7 @@ use report::{Answer, Saved, progress_text};
 pub(crate) fn explore(args: &Explore) -> Result<Exit, String> {
     // Without a place for the failing run, the search is useless.
     files::check_writable(&args.trace)?;
-    let (start, bounds) = (args.start()?, args.bounds());
+    let (start, bounds) = (args.start()?.with_direct_checks(), args.bounds());
     if (args.from.as_ref()).is_some_and(|from| same_file::is_same_file(from, &args.trace).unwrap_or(false)) {
         out::warn("a run to a violation will replace the file of --from; name another one with --trace");
     }

@@ -18,7 +18,7 @@ pub struct Breach {
     pub detail: String,
 }
 
-fn require(holds: bool, guarantee: Guarantee, detail: impl FnOnce() -> String) -> Result<(), Breach> {
+pub(crate) fn require(holds: bool, guarantee: Guarantee, detail: impl FnOnce() -> String) -> Result<(), Breach> {
     if holds {
         return Ok(());
     }
@@ -42,7 +42,7 @@ impl Log {
         }
     }
 
-    fn end(&self) -> LogIndex {
+    pub(crate) fn end(&self) -> LogIndex {
         LogIndex(self.base.0.0 + self.entries.len() as u64)
     }
 
@@ -51,7 +51,7 @@ impl Log {
         self.entries.get(offset as usize).copied()
     }
 
-    fn term_at(&self, index: LogIndex) -> Option<Term> {
+    pub(crate) fn term_at(&self, index: LogIndex) -> Option<Term> {
         let of_base = (index == self.base.0).then_some(self.base.1);
         of_base.or_else(|| self.entry(index).map(|(term, _)| term))
     }
@@ -77,19 +77,23 @@ impl Log {
 pub(crate) struct Voters([u16; 2]);
 
 impl Voters {
-    fn of(configuration: &Configuration) -> Voters {
+    pub(crate) fn of(configuration: &Configuration) -> Voters {
         let old = set_of(configuration.voters());
         let new = set_of(configuration.next_voters());
         Voters([old, if configuration.is_joint { new } else { old }])
     }
 
-    fn are_majority(self, nodes: u16) -> bool {
+    pub(crate) fn has(self, node: NodeId) -> bool {
+        (self.0[0] | self.0[1]) & 1 << node.0 != 0
+    }
+
+    pub(crate) fn are_majority(self, nodes: u16) -> bool {
         let is_majority = |group: &u16| (group & nodes).count_ones() * 2 > group.count_ones();
         self.0.iter().all(is_majority)
     }
 }
 
-fn set_of(nodes: impl Iterator<Item = NodeId>) -> u16 {
+pub(crate) fn set_of(nodes: impl Iterator<Item = NodeId>) -> u16 {
     nodes.fold(0, |set, node| set | 1 << node.0)
 }
 
@@ -109,7 +113,7 @@ pub(crate) struct Past {
     /// The terms that it has led.
     led: Vec<Term>,
     commits: Vec<Commit>,
-    /// Whether it has lost its disk. It then counts as a copy of every entry, because it may have acknowledged any.
+    /// Whether it has lost its disk, and has not caught up since. It then counts as a copy of every entry, because it may have acknowledged any.
     pub(crate) was_wiped: bool,
 }
 
@@ -158,12 +162,12 @@ impl Past {
 
 /// A node before an input.
 pub(crate) struct Before {
-    term: Term,
+    pub(crate) term: Term,
     vote: Option<NodeId>,
-    leads: bool,
+    pub(crate) leads: bool,
     commit_index: LogIndex,
-    log: Log,
-    voters: Voters,
+    pub(crate) log: Log,
+    pub(crate) voters: Voters,
 }
 
 impl Before {

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use cluster::Replica;
 use cluster::node::Node;
+use cluster::{Replica, identity};
 use ftqueue::{Command, Output};
 use raft_core::{
     Change, Config, EmptyDisk, Entry, Event, HardState, Input, Instant, LeadershipEvent, Message, NodeId, Options,
@@ -13,12 +13,29 @@ use serde::{Deserialize, Serialize};
 use sim::SLOW_TIMING;
 use sim::check::Guarantee;
 
+use crate::direct;
 use crate::guarantees::{Before, Breach, Log, Past, Summary, check_promise, check_recovery};
 use crate::milestones::Milestone;
-use crate::step::{Action, FAST_TIMING, PAST, STEP, Step};
+use crate::step::{Action, Content, FAST_TIMING, PAST, STEP, Step};
 
 /// The search tells no requests apart.
 const TICKET: Ticket = Ticket(0);
+
+/// A disk that can come back once after it was replaced, because its process was only frozen. The new process then stops.
+#[derive(Clone, Copy, Debug)]
+pub struct OldDisk {
+    /// The only node whose disk is replaced.
+    pub node: NodeId,
+    /// Whether leaders give the new disk an [identity](cluster::identity).
+    pub has_identity: bool,
+}
+
+impl OldDisk {
+    /// Returns the sentence for the return of the disk. The page has no such search, so it needs no translation.
+    pub(crate) fn sentence(node: NodeId) -> String {
+        format!("{node} continues with its replaced disk")
+    }
+}
 
 /// What all hosts of a search have in common.
 #[derive(Clone, Copy, Debug)]
@@ -27,6 +44,8 @@ pub(crate) struct Surroundings {
     pub(crate) writes: u8,
     /// What a wiped node knows about its disk.
     pub(crate) lost_disk: EmptyDisk,
+    pub(crate) old_disk: Option<OldDisk>,
+    pub(crate) has_direct_checks: bool,
     pub(crate) revision: Revision,
 }
 
@@ -45,6 +64,8 @@ pub(crate) struct Host {
     /// How often it has started to rejoin. Each time needs another random number.
     rejoins: u8,
     past: Past,
+    /// The encoded host from before the wipe, if that can come back.
+    frozen: Option<Box<[u8]>>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -58,7 +79,7 @@ struct StoredDisk<C> {
 /// What a step has done outside its node.
 #[derive(Default)]
 pub(crate) struct Done {
-    pub(crate) sent: Vec<(NodeId, Message<Command>)>,
+    pub(crate) sent: Vec<(NodeId, Content)>,
     /// The number of writes that had to finish at once.
     pub(crate) flushes: u8,
     /// Whether the node has begun to ask for pre-votes. It ignores the answers to earlier questions from then on.
@@ -67,11 +88,17 @@ pub(crate) struct Done {
     pub(crate) has_accepted: bool,
     pub(crate) milestones: Vec<Milestone>,
     pub(crate) breach: Option<Breach>,
+    /// The first failure of a direct check. It counts only if the step has no other.
+    direct_breach: Option<Breach>,
 }
 
 impl Done {
     fn note(&mut self, checked: Result<(), Breach>) {
-        self.breach = self.breach.take().or(checked.err());
+        match checked {
+            Ok(()) => {}
+            Err(breach) if breach.guarantee.is_direct() => _ = self.direct_breach.get_or_insert(breach),
+            Err(breach) => _ = self.breach.get_or_insert(breach),
+        }
     }
 }
 
@@ -92,6 +119,7 @@ impl Host {
             empty_disk,
             rejoins: 0,
             past: Past::before_search(&view),
+            frozen: None,
         };
         host.normalize();
         host
@@ -115,6 +143,10 @@ impl Host {
         !self.writes.is_empty()
     }
 
+    pub(crate) fn can_thaw(&self) -> bool {
+        self.frozen.is_some()
+    }
+
     pub(crate) fn summary(&self) -> Summary {
         Summary::of(&self.view(), self.disk_log(), &self.past)
     }
@@ -123,8 +155,8 @@ impl Host {
         Log::of(self.disk.snapshot.as_ref(), &self.disk.log)
     }
 
-    /// Takes a step. `message` is the content of the packet that the step receives.
-    pub(crate) fn take(&mut self, step: Step, message: Option<Message<Command>>, surroundings: &Surroundings) -> Done {
+    /// Takes a step. `content` belongs to the packet that the step receives.
+    pub(crate) fn take(&mut self, step: Step, content: Option<Content>, surroundings: &Surroundings) -> Done {
         let mut done = Done::default();
         let was_asking = self.view().role == Role::PreCandidate;
         // The deadline of a transfer is two steps away.
@@ -145,16 +177,20 @@ impl Host {
             Action::Wait => {}
             Action::Timer => self.input(now, Input::Expire, &mut done),
             Action::Receive(packet) => {
-                let (from, message) = (packet.from(), message.expect("a packet has a content"));
-                self.input(now, Input::Receive { from, message }, &mut done);
+                let content = content.expect("a packet has a content");
+                self.receive(now, packet.from(), content, surroundings, &mut done);
             }
+            Action::Thaw => self.thaw(surroundings),
             Action::Flush => self.finish_write(now, &mut done),
             Action::Restart => {
                 done.note(check_recovery(self.flushed, self.disk.hard_state));
                 done.milestones.push(Milestone::Restart);
+                let before = Before::of(&self.view());
                 self.boot(now, surroundings, &mut done);
+                done.note(direct::check_restart(&before, &self.view()));
             }
             Action::Wipe => {
+                self.frozen = surroundings.old_disk.map(|_| self.encode());
                 (self.disk, self.flushed, self.past.was_wiped) = (Recovered::default(), HardState::default(), true);
                 if self.raft.options().features.rejoin_as_learner {
                     self.empty_disk = surroundings.lost_disk;
@@ -181,20 +217,67 @@ impl Host {
             self.finish_write(now, &mut done);
             done.flushes += 1;
         }
+        // A node that guesses has no admission, so only the harm shows whether it has caught up.
+        if done.milestones.contains(&Milestone::Rejoin) && self.raft.options().empty_disk == EmptyDisk::Wiped {
+            self.past.was_wiped = false;
+        }
+        if surroundings.has_direct_checks && done.breach.is_none() {
+            done.breach = done.direct_breach.take();
+        }
         done.began_to_ask = !was_asking && self.view().role == Role::PreCandidate;
         self.normalize();
         done
     }
 
+    fn thaw(&mut self, surroundings: &Surroundings) {
+        let frozen = self.frozen.take().expect("only a frozen process thaws");
+        *self = Host {
+            rejoins: self.rejoins,
+            past: self.past.clone(),
+            ..Host::decode(&frozen, surroundings)
+        };
+        // The entries of the new disk are lost now.
+        self.past.was_wiped = true;
+    }
+
+    fn receive(
+        &mut self,
+        now: Instant,
+        from: NodeId,
+        (message, disk): Content,
+        surroundings: &Surroundings,
+        done: &mut Done,
+    ) {
+        let (before, mut out) = (Before::of(&self.view()), Outbox::default());
+        let (was_rejoining, is_pre_vote) = (self.view().is_rejoining, matches!(message, Message::PreVote(_)));
+        // A replaced disk can start to rejoin here, and then needs an unused random number.
+        self.raft.reseed(u64::from(self.rejoins) + 1);
+        if identity::accepts(&mut self.raft, now, disk, &message, &mut out) {
+            self.rejoins += u8::from(!was_rejoining && self.view().is_rejoining);
+            let names_disks = surroundings.old_disk.is_some_and(|old| old.has_identity);
+            identity::name_disk(&mut self.raft, from, &message, names_disks, &mut out);
+            self.raft.take(now, Input::Receive { from, message }, &mut out);
+        }
+        self.finish_input(now, &before, out, done);
+        if is_pre_vote {
+            done.note(direct::check_pre_vote(&before, &self.view(), &done.sent));
+        }
+    }
+
     fn input(&mut self, now: Instant, input: Input<Command>, done: &mut Done) {
         let (before, mut out) = (Before::of(&self.view()), Outbox::default());
         self.raft.take(now, input, &mut out);
+        self.finish_input(now, &before, out, done);
+    }
+
+    fn finish_input(&mut self, now: Instant, before: &Before, mut out: Outbox<Command, Output>, done: &mut Done) {
         if self.raft.deadline() <= now {
             self.raft.take(now, Input::Tick, &mut out);
         }
         self.raft.flush(&mut out);
         done.note(before.check_change(&self.raft.view()));
-        self.past.note(&before, &self.raft.view());
+        done.note(direct::check_members(before, &self.view(), &self.raft.config().members));
+        self.past.note(before, &self.raft.view());
         self.carry_out(out, done);
     }
 
@@ -207,7 +290,8 @@ impl Host {
             if let Some(asked_at) = asked_at(&mut message) {
                 *asked_at = PAST.min(*asked_at);
             }
-            done.sent.push((to, message));
+            let addressee = identity::addressee(&self.raft, to, &message);
+            done.sent.push((to, (message, addressee)));
         }
         for event in &out.events {
             done.milestones.extend(Milestone::of(event, &view));

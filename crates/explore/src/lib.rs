@@ -9,18 +9,19 @@
 //! | module | job |
 //! |---|---|
 //! | `step`, `host` | what can happen to a node; the core with its disk, which carries this out |
-//! | `guarantees`, `goal` | what must hold in each step and state; what a search looks for |
+//! | `guarantees`, `direct`, `goal` | what must hold in each step and state; what a search looks for |
 //! | `tables`, `symmetry` | numbers for nodes and messages, the results of steps, and the same nodes under other ids |
 //! | `space` | the states that follow a state |
 //! | `search`, `batch` | the search, and the work of its threads |
 //! | `fingerprint`, `visited` | recognizes the states that the search has seen |
 //! | `path` | turns steps into the moves of a scenario |
 //!
-//! *Architecture Invariant:* this crate contains no rule of Raft. Every step is one of `raft-core`.
+//! *Architecture Invariant:* this crate contains no rule of Raft. Every step is one of `raft-core` or of `cluster::identity`.
 
 mod batch;
 mod bounds;
 mod cases;
+mod direct;
 mod fingerprint;
 mod goal;
 mod guarantees;
@@ -39,6 +40,7 @@ pub use bounds::{Bounds, MESSAGES_MAX, TIMES_MAX};
 pub use cases::{CASES, Case};
 pub use goal::Goal;
 pub use guarantees::Breach;
+pub use host::OldDisk;
 pub use milestones::Milestone;
 pub use path::{Sketch, Walk, walk};
 pub use search::{Counterexample, End, Progress, Reach, Report, reach, search};

@@ -9,6 +9,7 @@ use sim::{Move, SLOW_TIMING, Scenario};
 use crate::bounds::Bounds;
 use crate::goal::Goal;
 use crate::guarantees::Breach;
+use crate::host::OldDisk;
 use crate::milestones::Milestone;
 use crate::space::Space;
 use crate::start::Start;
@@ -86,6 +87,9 @@ impl Path<'_> {
         let mut now = scenario.moves.last().map_or(Instant(0), |(at, _)| *at);
         let mut sent: Vec<Packet> = Vec::new();
         for (number, choice) in self.taken.iter().enumerate() {
+            if choice.step.action == Action::Thaw {
+                break;
+            }
             let node = choice.node;
             let timing = match choice.step.action {
                 Action::Transfer(_) => Some(self.timing_of_transfer(number)),
@@ -137,12 +141,13 @@ impl Path<'_> {
                 Action::Timer if before.role == Role::Leader => format!("{node} sends heartbeats"),
                 Action::Timer => format!("{node} times out"),
                 Action::Receive(packet) => {
-                    let message = MessageSummary::from(&self.space.tables.message(packet));
+                    let message = MessageSummary::from(&self.space.tables.content(packet).0);
                     format!("{node} receives from {}: {message}", packet.from())
                 }
                 Action::Flush => format!("{node} finishes a write"),
                 Action::Restart => format!("{node} crashes and restarts"),
                 Action::Wipe => format!("{node} restarts with an empty disk"),
+                Action::Thaw => OldDisk::sentence(*node),
                 Action::Propose(_) => format!("{node} gets a command"),
                 Action::Transfer(to) => format!("{node} is asked to hand over to {to}"),
                 Action::Change(other, Standing::Voter) => format!("{node} is asked to add {other}"),
@@ -163,7 +168,7 @@ impl Path<'_> {
 /// Returns the move for an action. `sent` has all messages so far.
 fn move_of(node: NodeId, action: Action, sent: &[Packet]) -> Option<Move> {
     Some(match action {
-        Action::Wait => return None,
+        Action::Wait | Action::Thaw => return None,
         Action::Timer => Move::FireTimer(node),
         Action::Receive(packet) => {
             let (from, to) = (packet.from(), packet.to());

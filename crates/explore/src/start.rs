@@ -3,7 +3,7 @@
 use raft_core::{EmptyDisk, Features, Instant, NodeId, Rule, Rules};
 use sim::{MOVES_MAX, Move, Scenario, Settings, World, run_up_to};
 
-use crate::host::Host;
+use crate::host::{Host, OldDisk};
 
 /// The rules that no step of a search uses. It would find nothing without them, as if they were needless.
 const RULES_OUTSIDE: [Rule; 13] = [
@@ -54,6 +54,8 @@ pub struct Start {
     /// The encoded nodes; `None` for one that never runs again.
     pub(crate) hosts: Vec<Option<Box<[u8]>>>,
     pub(crate) lost_disk: EmptyDisk,
+    pub(crate) old_disk: Option<OldDisk>,
+    pub(crate) has_direct_checks: bool,
     /// Whether the nodes differ only in their ids.
     pub(crate) is_symmetric: bool,
 }
@@ -124,6 +126,8 @@ impl Start {
             has_run: true,
             hosts,
             lost_disk,
+            old_disk: None,
+            has_direct_checks: false,
             is_symmetric: false,
         })
     }
@@ -149,6 +153,8 @@ impl Start {
             has_run: false,
             hosts: hosts_of(&world, left_down),
             lost_disk,
+            old_disk: None,
+            has_direct_checks: false,
             is_symmetric: false,
         })
     }
@@ -159,6 +165,24 @@ impl Start {
         Start {
             is_symmetric: false,
             ..self
+        }
+    }
+
+    /// Makes a failed [direct check](sim::check::Guarantee::is_direct) a violation. Otherwise the search continues up to the harm.
+    #[must_use]
+    pub fn with_direct_checks(self) -> Start {
+        Start {
+            has_direct_checks: true,
+            ..self
+        }
+    }
+
+    /// Lets a wiped disk come back. The simulator has no move for that, so the scenario of a run ends before this step.
+    #[must_use]
+    pub fn with_old_disk(self, old_disk: OldDisk) -> Start {
+        Start {
+            old_disk: Some(old_disk),
+            ..self.without_symmetry()
         }
     }
 

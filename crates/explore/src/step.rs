@@ -3,7 +3,8 @@
 //! Any timer can end at any step. Other deadlines, such as the time for which a node protects its leader, are measured with the node's
 //! [`Timing`]. So each step exists twice: with timers so long that no deadline has passed, and with timers so short that all have.
 
-use raft_core::{Duration, Instant, NodeId, Standing, Timing};
+use ftqueue::Command;
+use raft_core::{Duration, Instant, LogIndex, Message, NodeId, Standing, Timing};
 
 use crate::bounds::Cost;
 
@@ -42,6 +43,8 @@ pub(crate) enum Action {
     Restart,
     /// The node starts again with an empty disk.
     Wipe,
+    /// The process from before the wipe continues in the place of the node, with its memory and its disk.
+    Thaw,
     /// A leader gets a command with this nonce.
     Propose(u64),
     /// A leader is asked to hand over to this node.
@@ -53,7 +56,7 @@ pub(crate) enum Action {
 impl Action {
     pub(crate) fn cost(self) -> Option<Cost> {
         match self {
-            Action::Wait | Action::Timer | Action::Receive(_) | Action::Flush => None,
+            Action::Wait | Action::Timer | Action::Receive(_) | Action::Flush | Action::Thaw => None,
             Action::Restart => Some(Cost::Crash),
             Action::Wipe => Some(Cost::Wipe),
             Action::Propose(_) => Some(Cost::Command),
@@ -68,10 +71,14 @@ impl Action {
             Action::Receive(packet) => Action::Receive(packet.renamed(rename)),
             Action::Transfer(to) => Action::Transfer(rename(to)),
             Action::Change(node, goal) => Action::Change(rename(node), goal),
-            Action::Wait | Action::Timer | Action::Flush | Action::Restart | Action::Wipe | Action::Propose(_) => self,
+            Action::Wait | Action::Timer | Action::Flush | Action::Restart | Action::Wipe => self,
+            Action::Thaw | Action::Propose(_) => self,
         }
     }
 }
+
+/// A message, and the [disk](cluster::identity) for which it is meant.
+pub(crate) type Content = (Message<Command>, LogIndex);
 
 /// A message in flight: the number of its content, and four bits each for its sender and its receiver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

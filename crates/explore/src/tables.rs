@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use foldhash::fast::RandomState;
-use ftqueue::Command;
 use hashbrown::HashMap;
 use indexmap::IndexSet;
 use raft_core::{Features, Instant, LogIndex, Message, NodeId, Role, Standing, Term};
@@ -16,7 +15,7 @@ use crate::guarantees::{Breach, Summary};
 use crate::host::{Done, Host, Surroundings, asked_at};
 use crate::milestones::Milestone;
 use crate::start::Start;
-use crate::step::{Action, Packet, Step};
+use crate::step::{Action, Content, Packet, Step};
 use crate::symmetry::{Renamings, SYMMETRIC_NODES_MAX, id_at};
 
 /// The number of a node that never runs again, and of an empty slot for a message.
@@ -101,6 +100,9 @@ impl Tables {
         let surroundings = Surroundings {
             writes: bounds.writes,
             lost_disk: start.lost_disk,
+            old_disk: start.old_disk,
+            // The simulator, too, has these checks only for nodes with an extension.
+            has_direct_checks: start.has_direct_checks && settings.features != Features::NONE,
             revision: settings.revision,
         };
         let decode = |bytes: &[u8]| Host::decode(bytes, &surroundings);
@@ -187,7 +189,7 @@ impl Tables {
         Host::decode(&self.hosts[host as usize], &self.surroundings)
     }
 
-    pub(crate) fn message(&self, packet: Packet) -> Message<Command> {
+    pub(crate) fn content(&self, packet: Packet) -> Content {
         postcard::from_bytes(&self.contents[packet.content() as usize]).expect("these bytes are a message")
     }
 
@@ -241,7 +243,10 @@ impl Tables {
     fn answer(&self, (host, packet): Question) -> Vec<Taken> {
         let actions = packet.map_or_else(|| self.own_actions(&self.host(host)), |it| vec![Action::Receive(it)]);
         let steps = actions.into_iter().flat_map(|action| {
-            let can_be_late = !matches!(action, Action::Restart | Action::Wipe | Action::Transfer(_));
+            let can_be_late = !matches!(
+                action,
+                Action::Restart | Action::Wipe | Action::Thaw | Action::Transfer(_)
+            );
             let in_time = (action != Action::Wait).then_some(false);
             let late = (can_be_late && self.has_deadlines).then_some(true);
             in_time
@@ -255,7 +260,10 @@ impl Tables {
     /// Returns what can happen to a node without a message.
     fn own_actions(&self, host: &Host) -> Vec<Action> {
         let view = host.view();
-        let mut actions = vec![Action::Timer, Action::Wait, Action::Restart, Action::Wipe];
+        let mut actions = vec![Action::Timer, Action::Wait, Action::Restart];
+        let may_be_wiped = self.surroundings.old_disk.is_none_or(|old| old.node == view.id);
+        actions.extend(may_be_wiped.then_some(Action::Wipe));
+        actions.extend(host.can_thaw().then_some(Action::Thaw));
         actions.extend(host.is_writing().then_some(Action::Flush));
         if view.role == Role::Leader {
             // So no two commands are equal.
@@ -297,32 +305,32 @@ impl Tables {
     }
 
     fn take(&self, host: u32, step: Step) -> (Host, Done) {
-        let message = match step.action {
-            Action::Receive(packet) => Some(self.message(packet)),
+        let content = match step.action {
+            Action::Receive(packet) => Some(self.content(packet)),
             _ => None,
         };
         let mut host = self.host(host);
-        let done = host.take(step, message, &self.surroundings);
+        let done = host.take(step, content, &self.surroundings);
         (host, done)
     }
 
     fn number_effect(&mut self, before: u32, Taken { step, images, done }: Taken) -> Effect {
         let host = self.number_host(images);
-        let is_question = |(_, message): &(_, Message<Command>)| matches!(message, Message::InstallSnapshot(part) if part.data.is_empty());
+        let is_question = |(_, (message, _)): &(_, Content)| matches!(message, Message::InstallSnapshot(part) if part.data.is_empty());
         let cost = step
             .action
             .cost()
             .or(done.sent.iter().any(is_question).then_some(Cost::Question));
         let from = self.summary(host).id();
         let mut sent = SmallVec::new();
-        for (to, message) in done.sent {
+        for (to, content) in done.sent {
             // The simulator numbers the messages of each link, so the others need no place.
             if self
                 .first
                 .get(usize::from(to.0).wrapping_sub(1))
                 .is_some_and(|host| *host != NONE)
             {
-                sent.push(Packet::new(self.number_content(message), from, to));
+                sent.push(Packet::new(self.number_content(content), from, to));
             }
         }
         Effect {
@@ -376,8 +384,8 @@ impl Tables {
         }
     }
 
-    fn number_content(&mut self, mut message: Message<Command>) -> u32 {
-        let bytes = postcard::to_allocvec(&message).expect("a message can be encoded");
+    fn number_content(&mut self, (mut message, disk): Content) -> u32 {
+        let bytes = postcard::to_allocvec(&(&message, disk)).expect("a message can be encoded");
         let length = bytes.len();
         let (number, is_new) = self.contents.insert_full(bytes.into());
         if is_new {
@@ -391,7 +399,7 @@ impl Tables {
             };
             if let Some(asked_at) = asked_at(&mut message) {
                 *asked_at = Instant(0);
-                self.outdated[number] = Some((asker, self.number_content(message)));
+                self.outdated[number] = Some((asker, self.number_content((message, disk))));
             }
         }
         number as u32

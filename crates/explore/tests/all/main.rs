@@ -3,7 +3,9 @@
 mod deep_cases;
 mod goals;
 mod random_runs;
+mod replaced_disks;
 mod searches;
+mod without_rules;
 
 use explore::{Bounds, CASES, Case, Counterexample, End, Report, Start, search};
 use sim::check::Violation;

@@ -15,7 +15,8 @@ use crate::case;
 fn compare(start: &Start, bounds: Bounds, seed: u64) -> BTreeSet<Milestone> {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let steps = random.random_range(20..200);
-    let walked = walk(start, &bounds, steps, |choices| random.random_range(0..choices));
+    let start = start.clone().with_direct_checks();
+    let walked = walk(&start, &bounds, steps, |choices| random.random_range(0..choices));
     assert_eq!(walked.breach, None, "seed {seed}");
     let (world, outcome) = run_up_to(&walked.scenario, Instant::NEVER, |_| true);
     assert_eq!(outcome.violation, None, "seed {seed}");

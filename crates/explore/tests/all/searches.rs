@@ -7,7 +7,9 @@ use sim::check::Guarantee;
 use crate::{BYTES_MAX, case, confirmed, searched};
 
 fn start(name: &str) -> Start {
-    Start::empty(case(name).cluster, Mistakes::default()).unwrap()
+    Start::empty(case(name).cluster, Mistakes::default())
+        .unwrap()
+        .with_direct_checks()
 }
 
 fn one_term(name: &str) -> Bounds {
