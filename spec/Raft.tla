@@ -23,7 +23,7 @@ VARIABLES node,       \* what each node has in memory
           disk,       \* its term, vote, log and snapshot on the disk
           writes,     \* its unfinished writes, oldest first
           wipes,      \* how often it has lost its disk
-          led,        \* for each term: its leader, its log and its commit
+          led,        \* for each term: its leader, its log and its last commit
           admissions  \* the promises of leaders to nodes without data
 
 cluster == <<node, disk, writes, wipes, led, admissions>>
@@ -52,8 +52,10 @@ Members(log) == IF log = <<>>
                 THEN [old |-> Founders, new |-> Founders, at |-> 0]
                 ELSE log[Len(log)].members
 
+Groups(log) == {Members(log).old, Members(log).new}
+
 AreMajority(nodes, log) ==
-    \A voters \in {Members(log).old, Members(log).new} :
+    \A voters \in Groups(log) :
         2 * Cardinality(nodes \cap voters) > Cardinality(voters)
 
 -----------------------------------------------------------------------------
@@ -143,18 +145,22 @@ Lead(n) ==
     /\ HasStoredVote(n, node[n].term, n)
     /\ node' = [node EXCEPT ![n].role = "leader", ![n].votes = {}]
     /\ led' = led @@ node[n].term :>
-                  [leader |-> n, log |-> node[n].log, commit |-> 0]
+                  [leader |-> n, log |-> node[n].log, commit |-> 0, by |-> {}]
     /\ UNCHANGED <<disk, writes, wipes, admissions>>
 
 -----------------------------------------------------------------------------
 (* Leaders (5.3, 5.4.2, 6).                                                *)
 
-AppendEntry(n, members) ==
-    LET log == Append(node[n].log, [term |-> node[n].term, members |-> members])
+\* `admits` is the member whose new disk the entry names, or None.
+AppendAdmitting(n, members, admits) ==
+    LET log == Append(node[n].log, [term |-> node[n].term, members |-> members,
+                                    admits |-> admits])
     IN /\ node[n].role = "leader"
        /\ node' = [node EXCEPT ![n].log = log]
        /\ led' = [led EXCEPT ![node[n].term].log = log]
-       /\ UNCHANGED <<disk, writes, wipes, admissions>>
+       /\ UNCHANGED <<disk, writes, wipes>>
+
+AppendEntry(n, members) == AppendAdmitting(n, members, None) /\ UNCHANGED admissions
 
 \* A command, or a no-op.
 Propose(n) == AppendEntry(n, Members(node[n].log))
@@ -190,7 +196,8 @@ Commit(n, i) ==
     /\ TermAt(node[n].log, i) = node[n].term
     /\ AreMajority(Copies(n, i), node[n].log)
     /\ node' = [node EXCEPT ![n].commit = i]
-    /\ led' = [led EXCEPT ![node[n].term].commit = i]
+    /\ led' = [led EXCEPT ![node[n].term].commit = i,
+                          ![node[n].term].by = Groups(node[n].log)]
     /\ UNCHANGED <<disk, writes, wipes, admissions>>
 
 -----------------------------------------------------------------------------
@@ -248,12 +255,13 @@ Found(n) == /\ node[n].vote = Nobody /\ wipes[n] = 0 /\ node[n].log = <<>>
             /\ Becomes(n, [node[n] EXCEPT !.vote = None])
 
 \* The nonce tells a request after the last loss from an older one.
-Admit(n, m) ==
+Promise(n, m) ==
     /\ node[n].role = "leader" /\ m.type = "Rejoin" /\ m.term = node[n].term
     /\ admissions' = admissions \cup
            {[node |-> m.from, nonce |-> m.nonce, term |-> m.term,
              index |-> Len(node[n].log) + 1]}
-    /\ UNCHANGED <<node, disk, writes, wipes, led>>
+
+Admit(n, m) == Promise(n, m) /\ UNCHANGED <<node, disk, writes, wipes, led>>
 
 OwnAdmissions(n, term) == {a \in Admissions(n, term) : a.nonce = wipes[n]}
 
@@ -264,6 +272,34 @@ Rejoin(n, vote) ==
               a.index <= s.commit /\ Agree(disk[n].log, s.log, a.index)
        /\ vote \in {None, led[s.term].leader}
        /\ Becomes(n, [s EXCEPT !.vote = vote])
+
+-----------------------------------------------------------------------------
+(* Replaced disks can come back. The identity of a disk is the index of    *)
+(* the entry that has admitted it, or 0. Requests and votes have `disks`:  *)
+(* the identities that the log of the sender has for the receivers. Votes  *)
+(* need them because both disks can be candidates in the same term.        *)
+
+AdmitDisk(n, m) == Promise(n, m) /\ AppendAdmitting(n, Members(node[n].log), m.from)
+
+DiskOf(log, f) ==
+    LET named == {0} \cup {i \in 1..Len(log) : log[i].admits = f}
+    IN CHOOSE i \in named : \A j \in named : j <= i
+
+\* A node acts on no message for a later disk than its own. A rejoining
+\* node has the disk of its admission in this term.
+Accepts(n, m) ==
+    IF "disks" \notin DOMAIN m \/ m.disks[n] = 0 THEN TRUE
+    ELSE IF node[n].vote # Nobody THEN m.disks[n] <= DiskOf(node[n].log, n)
+    ELSE \/ m.term > node[n].term
+         \/ \E a \in OwnAdmissions(n, m.term) : m.disks[n] <= a.index
+
+\* A replaced disk that the leader reaches rejoins, with an unused nonce.
+StartOver(n, m, nonce) ==
+    /\ m.type \in {"Append", "Snapshot"} /\ m.term >= node[n].term
+    /\ node[n].vote # Nobody /\ ~Accepts(n, m)
+    /\ node' = [node EXCEPT ![n] = [AsFollower(@) EXCEPT !.vote = Nobody]]
+    /\ wipes' = [wipes EXCEPT ![n] = nonce]
+    /\ UNCHANGED <<disk, writes, led, admissions>>
 
 -----------------------------------------------------------------------------
 (* Messages. Whatever one promises is on the disk before it leaves.        *)
@@ -314,4 +350,27 @@ StateMachineSafety ==
         /\ node[n].commit <= Len(node[n].log)
         /\ \E term \in DOMAIN led :
                StartsWith(Committed(term), Prefix(node[n].log, node[n].commit))
+
+-----------------------------------------------------------------------------
+(* These two fail in the term of the mistake, and need no later leader.    *)
+(* They count without AreMajority, so that they notice a mistake in it.    *)
+
+MostOfEach(groups, nodes) ==
+    \A group \in groups : Cardinality(group \cap nodes) > Cardinality(group \ nodes)
+
+\* A wiped node may have had any entry, and must have it before it votes.
+CommittedIsDurable ==
+    \A term \in DOMAIN led :
+        MostOfEach(led[term].by,
+                   {f \in Node : \/ Agree(disk[f].log, led[term].log, led[term].commit)
+                                 \/ wipes[f] > 0 /\ disk[f].vote = Nobody})
+
+\* A new leader has its votes on the disks, unless they are replaced by now.
+LeaderHasMandate ==
+    \A n \in Node :
+        LET s == node[n]
+        IN (s.role = "leader" /\ LastTerm(s.log) < s.term) =>
+               MostOfEach(Groups(s.log),
+                          {f \in Node : \/ disk[f].term = s.term /\ disk[f].vote = n
+                                        \/ disk[f].term > s.term \/ wipes[f] > 0})
 =============================================================================

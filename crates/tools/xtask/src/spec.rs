@@ -1,5 +1,8 @@
 //! `cargo xtask spec`: checks the TLA+ specification itself, and holds runs of the real code against it.
 
+mod faults;
+#[cfg(test)]
+mod table;
 mod tlc;
 
 use std::ops::Range;
@@ -10,15 +13,16 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use site::workspace::Workspace;
 
+use faults::FAULTS;
 use tlc::Verdict;
 pub use tlc::{Tlc, to_prepare};
 
 /// How much is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extent {
-    /// One model, a few runs and a few rules.
+    /// One model with one fault, a few runs and a few rules.
     Quick,
-    /// All models, many runs and all rules.
+    /// All models with their faults, many runs and all rules.
     Long,
 }
 
@@ -42,6 +46,20 @@ const RECORDED_RUNS: [(&str, Option<(&str, &str)>); 5] = [
         Some(("Send", "Node 2  Sent message 2-2-2 to Node 1: log matches")),
     ),
 ];
+
+/// A run in which a candidate counts a vote that no node has given.
+const INVENTED_VOTE: &str = r#"---- MODULE Run ----
+RunNodes == {1, 2, 3}
+RunFounders == RunNodes
+Steps == <<
+ [do |-> "Campaign", n |-> 1, term |-> 1]
+,[do |-> "Write", n |-> 1, members |-> 0]
+,[do |-> "Flush", n |-> 1, durable |-> 0]
+,[do |-> "CountVote", n |-> 1, m |-> [type |-> "Vote", from |-> 2, to |-> 1, term |-> 1]]
+,[do |-> "Lead", n |-> 1, term |-> 1, members |-> 0] \* Node 1 leads term 1
+>>
+====
+"#;
 
 /// Flags that make some rules needed more often.
 const BASIC_RAFT: &str = "--features none";
@@ -98,7 +116,7 @@ const SEEDS_FOR_RULE: u64 = 100;
 /// Checks the models, and the project's own runs.
 ///
 /// # Errors
-/// A model violates a guarantee, a correct run is rejected, or a run without a rule is not.
+/// A model violates a guarantee or misses a fault, a correct run is rejected, or a run without a rule is not.
 pub fn check(workspace: &Workspace, tlc: &Tlc, extent: Extent) -> Result<()> {
     let is_quick = extent == Extent::Quick;
     let ftq = workspace.program("ftq", "ftq")?;
@@ -119,9 +137,36 @@ pub fn check(workspace: &Workspace, tlc: &Tlc, extent: Extent) -> Result<()> {
     }
     for model in site::files::list(&workspace.root.join("spec").join("models"))? {
         if !is_quick || model.ends_with(QUICK_MODEL) {
-            println!("{}: {}", model.display(), tlc.check_model(&model)?);
+            check_model(tlc, &model, extent)?;
         }
     }
+    reject_invented_vote(tlc)
+}
+
+/// Checks that a model has no violation, and that it finds its faults.
+fn check_model(tlc: &Tlc, model: &Path, extent: Extent) -> Result<()> {
+    println!("{}: {}", model.display(), tlc.check_model(model)?);
+    let faults = FAULTS.iter().filter_map(|fault| {
+        let (_, invariant) = (fault.found_by.iter()).find(|(name, _)| model.with_extension("") == Path::new(name))?;
+        Some((fault, invariant))
+    });
+    for (fault, invariant) in faults.take(if extent == Extent::Quick { 1 } else { usize::MAX }) {
+        let name = format!("{} without {}", model.display(), fault.without);
+        let found = tlc.find_fault(model, fault, invariant).with_context(|| name.clone())?;
+        println!("{name}: {found}");
+    }
+    Ok(())
+}
+
+/// Checks that runs are held against the guarantees. Each single step of this run is allowed.
+fn reject_invented_vote(tlc: &Tlc) -> Result<()> {
+    std::fs::write(tlc.run_module(), INVENTED_VOTE)?;
+    let verdict = tlc.check_run()?;
+    ensure!(
+        matches!(verdict, Verdict::Violated { step: 5, .. }),
+        "a run with an invented vote must violate a guarantee at its election, and is {verdict}"
+    );
+    println!("a run with an invented vote: {verdict}");
     Ok(())
 }
 
@@ -164,8 +209,12 @@ fn reject_without(
     for seed in seeds.clone() {
         let (run, objection) = simulate(tlc, ftq, seed, &flags)?;
         let verdict = judge(tlc, ftq, &run)?;
+        let name = format!("seed {seed} without `{rule}`");
+        ensure!(
+            !matches!(verdict, Verdict::Violated { .. }),
+            "{name} must fail at a wrong step before any harm, and is {verdict}"
+        );
         if let Verdict::Rejected { action, event, .. } = &verdict {
-            let name = format!("seed {seed} without `{rule}`");
             ensure!(
                 actions.contains(&action.as_str()),
                 "{name} must fail at one of {actions:?}, and is {verdict}"

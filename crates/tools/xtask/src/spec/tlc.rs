@@ -9,6 +9,7 @@ use std::time::Instant;
 use anyhow::{Context, Result, bail, ensure};
 use site::workspace::Workspace;
 
+use super::faults::Fault;
 use crate::{packages, tools};
 
 /// Debian's package of Java.
@@ -34,6 +35,12 @@ pub(super) enum Verdict {
         step: usize,
         action: String,
         /// The instant, the node and its event.
+        event: String,
+    },
+    /// The step is allowed, but a guarantee fails after it.
+    Violated {
+        step: usize,
+        invariant: String,
         event: String,
     },
 }
@@ -81,8 +88,8 @@ impl Tlc {
     /// Visits all states of a model. Returns a sentence about them.
     pub(super) fn check_model(&self, model: &Path) -> Result<String> {
         let began = Instant::now();
-        let workers = std::thread::available_parallelism().map_or(1, usize::from);
-        let output = self.run("Model", &Path::new("models").join(model), workers)?;
+        let output = self.run(&self.folder, "Model", &Path::new("models").join(model), processors())?;
+        ensure!(violation(&output).is_none(), "TLC, for {}:\n{output}", model.display());
         let states = last_number_before(&output, " distinct states found")?;
         Ok(format!(
             "{states} states, no violation, in {:.0} s",
@@ -90,11 +97,31 @@ impl Tlc {
         ))
     }
 
+    /// Checks that an invariant of a model fails with a fault. Returns a sentence about the violation.
+    pub(super) fn find_fault(&self, model: &Path, fault: &Fault, invariant: &str) -> Result<String> {
+        let (began, folder) = (Instant::now(), self.folder.join("fault"));
+        site::files::copy(&self.folder.join("Model.tla"), &folder.join("Model.tla"))?;
+        let specification = fs::read_to_string(self.folder.join("Raft.tla"))?;
+        fs::write(folder.join("Raft.tla"), fault.put_into(&specification)?)?;
+
+        // TLC stops at the first invariant that fails, so it gets only this one.
+        let config = fs::read_to_string(self.folder.join("models").join(model))?;
+        let (bounds, _) = (config.split_once("INVARIANTS"))
+            .filter(|(_, invariants)| invariants.contains(invariant))
+            .with_context(|| format!("the model does not check {invariant}"))?;
+        fs::write(folder.join(model), format!("{bounds}INVARIANT {invariant}\n"))?;
+
+        let output = self.run(&folder, "Model", model, processors())?;
+        let (_, steps) = violation(&output).with_context(|| format!("{invariant} must fail, and holds"))?;
+        let seconds = began.elapsed().as_secs_f64();
+        Ok(format!("{invariant} fails after {steps} steps, in {seconds:.0} s"))
+    }
+
     /// Checks the run in [`Tlc::run_module`].
     pub(super) fn check_run(&self) -> Result<Verdict> {
         let began = Instant::now();
         // With several threads, TLC's depth is not exact.
-        let output = self.run("Trace", Path::new("Trace.cfg"), 1)?;
+        let output = self.run(&self.folder, "Trace", Path::new("Trace.cfg"), 1)?;
         verdict(
             &fs::read_to_string(self.run_module())?,
             &output,
@@ -102,15 +129,17 @@ impl Tlc {
         )
     }
 
-    fn run(&self, module: &str, config: &Path, workers: usize) -> Result<String> {
+    /// Returns the output of TLC. A violated invariant is no error here.
+    fn run(&self, folder: &Path, module: &str, config: &Path, workers: usize) -> Result<String> {
         let mut command = Command::new("java");
         command.args(["-XX:+UseParallelGC", "-Xss64m", "-cp"]).arg(&self.jar);
-        // `-deadlock` allows states without a next one.
+        // `-deadlock` allows states without a next one. `-difftrace` shortens the states that lead to a violation.
         command
             .args([
                 "tlc2.TLC",
                 "-deadlock",
                 "-cleanup",
+                "-difftrace",
                 "-workers",
                 &workers.to_string(),
                 "-config",
@@ -118,12 +147,12 @@ impl Tlc {
             .arg(config)
             .arg(module);
         let output = command
-            .current_dir(&self.folder)
+            .current_dir(folder)
             .output()
             .context("`java` cannot be started")?;
         let said = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
         ensure!(
-            said.contains("No error has been found"),
+            said.contains("No error has been found") || violation(&said).is_some(),
             "TLC, for {}:\n{said}",
             config.display()
         );
@@ -131,18 +160,40 @@ impl Tlc {
     }
 }
 
+fn processors() -> usize {
+    std::thread::available_parallelism().map_or(1, usize::from)
+}
+
+/// Returns the invariant that has failed, and the number of steps up to there.
+fn violation(output: &str) -> Option<(&str, usize)> {
+    let (invariant, states) = output.split_once("Error: Invariant ")?.1.split_once(" is violated")?;
+    let last: usize = states.rsplit_once("\nState ")?.1.split(':').next()?.parse().ok()?;
+    Some((invariant, last.checked_sub(1)?))
+}
+
 /// Compares the steps of a module with the depth that TLC has reached. The first state has depth 1.
 fn verdict(module: &str, output: &str, seconds: f64) -> Result<Verdict> {
+    let steps: Vec<&str> = module
+        .lines()
+        .filter_map(|line| Some(line.split_once("[do |-> \"")?.1))
+        .collect();
+    let event_in = |line: &str| line.split_once(" \\* ").map_or("", |(_, event)| event).to_owned();
+    if let Some((invariant, step)) = violation(output) {
+        let line = steps
+            .get(step.wrapping_sub(1))
+            .context("TLC names a step that the run lacks")?;
+        return Ok(Verdict::Violated {
+            step,
+            invariant: invariant.to_owned(),
+            event: event_in(line),
+        });
+    }
     let depth = output
         .split_once("state graph search is ")
         .and_then(|(_, rest)| rest.split('.').next()?.parse().ok());
     let step: usize = depth
         .filter(|depth| *depth > 0)
         .with_context(|| format!("TLC names no depth:\n{output}"))?;
-    let steps: Vec<&str> = module
-        .lines()
-        .filter_map(|line| Some(line.split_once("[do |-> \"")?.1))
-        .collect();
     let Some(line) = steps.get(step - 1) else {
         let note = module
             .lines()
@@ -157,7 +208,7 @@ fn verdict(module: &str, output: &str, seconds: f64) -> Result<Verdict> {
     Ok(Verdict::Rejected {
         step,
         action: line.split('"').next().unwrap_or_default().to_owned(),
-        event: line.split_once(" \\* ").map_or("", |(_, event)| event).to_owned(),
+        event: event_in(line),
     })
 }
 
@@ -176,6 +227,9 @@ impl fmt::Display for Verdict {
                 note.iter().try_for_each(|note| write!(f, ". {note}"))
             }
             Verdict::Rejected { step, action, event } => write!(f, "rejected at step {step}, action {action}: {event}"),
+            Verdict::Violated { step, invariant, event } => {
+                write!(f, "rejected at step {step}, which violates {invariant}: {event}")
+            }
         }
     }
 }
