@@ -79,8 +79,8 @@ pub fn check_stopped(running: &[Running], epoch: Option<u64>, is_trial: bool) ->
         )))
     } else if running.iter().any(|it| it.has_leader) {
         Err(format!(
-            "{nodes}, and the cluster has a leader. A node that has lost its data needs only an empty folder, and rejoins. To replace the \
-             data of the whole cluster: Stop all nodes first"
+            "{nodes}, and the cluster has a leader. A node that has lost its data needs only an empty folder, and rejoins. Stop all nodes \
+             first if you want to replace the data of the whole cluster"
         ))
     } else {
         Err(format!(

@@ -41,6 +41,9 @@ pub(crate) const OUTDATED: &str = "outdated";
 /// The name of the file with the addresses at which the data has served. A restore leaves it empty.
 pub(crate) const ADDRESSES: &str = "addresses";
 
+/// The name of the file with the founders beside which the data has served. A person may drop some from `cluster.toml` while they run.
+pub(crate) const FOUNDERS: &str = "founders.json";
+
 /// The name of the file that the process of a node locks.
 pub(crate) const LOCK: &str = "lock";
 

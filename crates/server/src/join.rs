@@ -15,7 +15,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::joining::greeting::Rejection;
 use cluster::joining::placement::{self, Objection, Place, Wish};
 use raft_core::{NodeId, Standing};
 use tokio::net::TcpStream;
@@ -146,10 +145,7 @@ impl Join {
             return Err(refused(&"it runs. Stop it first"));
         }
         let (book, contact) = (AddressBook::open(config), self.contact());
-        if !system::block_on(admin::running(&book, std::slice::from_ref(&node), OCCUPANT_MAX))?.is_empty() {
-            write_durably(&config.folder_of(node.id).join(OUTDATED), "")?;
-            return Err(refused(&Rejection::Occupied(node.clone())));
-        }
+        check_left(config, &node)?;
         let listener = open_port(config, &mut moved, &[port], listen)?;
         certificate(config, &moved).map_err(|why| refused(&why))?;
         system::block_on(async {
@@ -159,12 +155,7 @@ impl Join {
             }
         })??;
         write_durably(&config.joined_file(moved.id), &moved.to_toml())?;
-        tracing::info!(
-            "{} has moved from {} to {}. If its folder was copied, delete the original: starting that again can lose operations",
-            node.id,
-            node.address(),
-            moved.address()
-        );
+        tracing::info!("{} has moved from {} to {}", node.id, node.address(), moved.address());
         Ok((moved, Some(listener)))
     }
 
@@ -301,6 +292,27 @@ impl Join {
             self.contact().address()
         )
     }
+}
+
+/// Checks that no process answers at the address from which a node moves.
+///
+/// # Errors
+/// One answers. The folder is then marked as an outdated copy.
+pub(crate) fn check_left(config: &Arc<ClusterConfig>, before: &Member) -> Result<(), String> {
+    let (book, id) = (AddressBook::open(config), before.id);
+    if system::block_on(admin::running(&book, std::slice::from_ref(before), OCCUPANT_MAX))?.is_empty() {
+        tracing::warn!(
+            "{id} moves away from {}. If its folder was copied, delete the original: that could lose operations, or serve beside it",
+            before.address()
+        );
+        return Ok(());
+    }
+    write_durably(&config.folder_of(id).join(OUTDATED), "")?;
+    Err(format!(
+        "{id} cannot move: another process of {id} answers at {}. Stop that one first. This copy of its folder is outdated now, and votes \
+         only after a leader has admitted it. To avoid that, delete the copy, and move the folder again",
+        before.address()
+    ))
 }
 
 /// Repeats a question to the contact until it succeeds. Returns the last error otherwise.

@@ -15,7 +15,9 @@ use crate::settings::{Histories, RATE_MAX, SECONDS_MAX, Wipes, skewed};
 /// The first bytes of every file.
 pub const MAGIC: [u8; 8] = *b"ftqrun\r\n";
 /// The latest version of the format. This build writes each run in the oldest version from 7 on that can hold it.
-pub const VERSION: u8 = 9;
+pub const VERSION: u8 = 10;
+/// The last version without [`Histories::NamedWithDisks`].
+const VERSION_WITHOUT_DISKS: u8 = 9;
 /// The first version with moves. It has no [`Move::DeliverPart`], and at most [`FEW_MOVES`].
 const VERSION_WITH_MOVES: u8 = 8;
 const FEW_MOVES: usize = 2_000;
@@ -78,15 +80,18 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
     let hosts = (settings.wipes, settings.lost_disk, settings.connections_close);
     let checks = (settings.histories, settings.checks_liveness, settings.revision);
     let without_moves = (scenario, extensions, hosts, checks);
-    let (version, body) = if scenario.moves.is_empty() {
+    let names_disks = settings.histories == Histories::NamedWithDisks;
+    let (version, body) = if scenario.moves.is_empty() && !names_disks {
         (VERSION_WITH_HISTORIES, postcard::to_allocvec(&without_moves))
     } else {
         let has_part = scenario
             .moves
             .iter()
             .any(|(_, next)| matches!(next, Move::DeliverPart { .. }));
-        let version = if has_part || scenario.moves.len() > FEW_MOVES {
+        let version = if names_disks {
             VERSION
+        } else if has_part || scenario.moves.len() > FEW_MOVES {
+            VERSION_WITHOUT_DISKS
         } else {
             VERSION_WITH_MOVES
         };
@@ -394,6 +399,10 @@ mod tests {
             ..ScenarioOptions::default()
         };
         let mut scenario = Scenario::drawn(3, options);
+        scenario.settings.histories = Histories::NamedWithDisks;
+        let bytes = write(&scenario).unwrap();
+        assert_eq!((bytes[MAGIC.len()], read(&bytes)), (10, Ok(scenario.clone())));
+        scenario.settings.histories = Histories::Named;
         assert_eq!(write(&scenario).unwrap()[MAGIC.len()], 7);
         let take_over = (Instant(5), Move::TakeOver(scenario.settings.rules, EmptyDisk::Wiped));
         let fire = |at, node| (Instant(at), Move::FireTimer(NodeId(node)));

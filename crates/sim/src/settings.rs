@@ -342,6 +342,14 @@ pub enum Histories {
     Named,
     /// The same faults without names, to show what these are for.
     Unnamed,
+    /// Like `Named`, which files before version 10 have. Leaders also name the disks that they admit.
+    NamedWithDisks,
+}
+
+impl Histories {
+    pub(crate) fn are_named(self) -> bool {
+        matches!(self, Histories::Named | Histories::NamedWithDisks)
+    }
 }
 
 /// When the fault `rejoin` wipes a disk.
@@ -447,7 +455,7 @@ impl Settings {
             lost_disk: EmptyDisk::Wiped,
             connections_close: features.pre_vote && seed % 4 == 1,
             histories: match faults.has(FaultKind::Rejoin) && options.ablate.is_none() && seed % 3 == 1 {
-                true => Histories::Named,
+                true => Histories::NamedWithDisks,
                 false => Histories::One,
             },
             checks_liveness: !faults.is_empty(),

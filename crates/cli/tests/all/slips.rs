@@ -59,9 +59,16 @@ fn a_copy_moves_only_when_its_original_has_stopped_and_then_rejoins() {
     c.catch_up();
     spare.take_over(3, &a).refuses("another process of Node 3 answers");
     spare.list_founders(&[&a, &b, &spare]);
+    spare.start("--id 3").refuses("another process of Node 3 answers");
+    // The folder of an earlier release does not know where it has served, so only its peers notice.
+    for file in ["node-3/addresses", "node-3/outdated"] {
+        fs::remove_file(spare.path(file)).unwrap();
+    }
     let _copy = spare.start("--id 3");
     spare.shows("/health", "another process of Node 3 answers");
-    assert!(spare.state().unwrap().is_rejoining);
+    eventually(WITHIN, "it gives up its vote", || {
+        spare.state().filter(|state| state.is_rejoining)
+    });
     assert_eq!(a.roster().members[2].host, c.node().host);
     drop(third);
     spare.catch_up();
@@ -121,6 +128,31 @@ fn folders_that_a_restore_has_left_behind_prove_nothing() {
 }
 
 #[test]
+fn a_node_that_is_restored_twice_into_one_epoch_does_not_vote() {
+    let [a, b, c] = Machine::several(3);
+    drop(serve([&a, &b, &c]));
+    a.ftq(0, "store backup --to monday");
+    let restore = format!("store restore --from {}", a.path("monday").display());
+    let printed = a.ftq(0, &format!("{restore} --id 1"));
+    let epoch = printed.split("with --epoch ").nth(1).unwrap().lines().next().unwrap();
+    let restore = |machine: &Machine, id: u8| machine.ftq(0, &format!("{restore} --id {id} --epoch {epoch}"));
+    restore(&b, 2);
+    restore(&c, 3);
+    let [first, second, third] = start([&a, &b, &c], "");
+    eventually(WITHIN, "the name", || a.roster().history);
+    [&a, &c, &b].into_iter().for_each(Machine::catch_up);
+    drop(second);
+    a.ask("push 1 2");
+    drop((first, third));
+    fs::remove_dir_all(c.path("node-3")).unwrap();
+    restore(&c, 3);
+    let _nodes = [b.start("--id 2"), c.start("--id 3")];
+    c.shows("/health/ready", "does not vote yet");
+    let _first = a.start("--id 1");
+    assert_eq!(a.ask("qsize 1"), "2");
+}
+
+#[test]
 fn a_machine_from_before_a_recovery_gets_no_address_into_the_log() {
     let [a, b, c, d, e] = Machine::several(3);
     drop(serve([&a, &b, &c]));
@@ -152,8 +184,11 @@ fn a_machine_from_before_a_recovery_gets_no_address_into_the_log() {
 #[test]
 fn founders_stop_serving_when_the_cluster_was_recovered_without_them() {
     let [a, b, c] = Machine::several(3);
-    drop(serve([&a, &b, &c]));
+    let [first, second, third] = serve([&a, &b, &c]);
+    drop(first);
     a.list_founders(&[&a]);
+    assert!(a.ftq(2, "store recover --yes").contains("Node 3 still runs"));
+    drop((second, third));
     let recovered = a.ftq(0, "store recover --yes");
     let first = a.start("--id 1");
     assert_eq!(a.ask("pop 1"), "1");

@@ -70,6 +70,6 @@ pub fn compare(ours: u64, theirs: u64) -> Result<(), String> {
     Err(format!(
         "in epoch {theirs}, and this node is in epoch {ours}, so it has another history: they were not restored or recovered together. Run `ftq store restore` or \
          `ftq store recover` only for the nodes of cluster.toml that were left out, with the same copies and the --epoch of the others. Stop \
-         each node that joined before that, delete its node-N, joined and members.json, and run `ftq node --join` again"
+         each node that joined before that, move its node-N, joined and members.json away, and run `ftq node --join` again"
     ))
 }

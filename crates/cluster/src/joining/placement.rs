@@ -214,7 +214,7 @@ impl fmt::Display for Objection {
             ),
             Objection::Runs(member) => write!(
                 f,
-                "{} runs at {}. To replace it, stop it first. A further node needs another number and another address",
+                "{} runs at {}. To replace it, stop it first; if it hangs, try again in ten seconds. A further node needs another number and another address",
                 member.id,
                 member.address()
             ),

@@ -59,15 +59,31 @@ impl Node {
     #[inline]
     pub(super) fn name_history(&mut self, out: &mut NodeOutbox) {
         if let Some(Naming { nonce, is_understood }) = self.naming
-            && self.mark().is_none()
             && self.view().role == Role::Leader
             && self.view().transfer_to.is_none()
-            && (is_understood || !history::has_data(&self.view()))
+            && match self.mark() {
+                None => is_understood || !history::has_data(&self.view()),
+                Some(mark) => self.must_repeat(mark),
+            }
         {
             let (ticket, command) = (self.requests.next_ticket(), Command::NameHistory { nonce });
             self.step_core(Input::Propose { ticket, command }, out);
             self.find_name();
         }
+    }
+
+    /// Reports whether the name of a restored history is committed, and no later command shows that yet. The leader then repeats the name.
+    ///
+    /// Otherwise a node that restarts could not tell, and would accept the vote of a member that has run and was restored again.
+    fn must_repeat(&self, mark: Mark) -> bool {
+        let (view, before) = (self.view(), LogIndex(mark.id.index).prev());
+        let from_name = || view.log.get(before.0.checked_sub(view.snapshot_index().0)? as usize..);
+        self.names_disks
+            && mark.is_settled
+            && view.term.epoch() > 0
+            && from_name()
+                .and_then(|log| Mark::in_entries(before, log))
+                .is_some_and(|stored| !stored.is_settled)
     }
 
     /// Reports whether the node leads, and must append no command until the name is committed.

@@ -66,6 +66,41 @@ fn stay_apart(seed: u64, is_understood: Option<bool>, compact_after: u64) -> boo
     stranger.log == log && stranger.leader.is_none() && world.items(THREE, 1) == [11, 12, 13, 14, 15]
 }
 
+/// Node 2 lacks an item, and meets the former disk of Node 3.
+#[test]
+fn a_replaced_disk_elects_nobody_if_its_successor_was_named() {
+    for (names_disks, compact_after) in [(true, 2), (true, 4_096), (false, 4_096)] {
+        let mut world = servers(1, Some(true));
+        world.compact_after = compact_after;
+        start(&mut world, &[ONE, TWO, THREE]);
+        fill(&mut world, 1..=3);
+        world.crash(THREE, Unflushed::Kept);
+        let former = std::mem::take(world.disk(THREE));
+        for id in [ONE, TWO] {
+            world.step(id, NodeInput::NameDisks(names_disks));
+        }
+        start(&mut world, &[THREE]);
+        rest(&mut world);
+        let client = world.client();
+        for _ in 0..20 {
+            world.answer(client, "push 1 4");
+        }
+        let saved = Node::load(&world.node(ONE).save()).unwrap();
+        assert_eq!(
+            (saved.names_disks(), saved.queues().has_disks()),
+            (names_disks, names_disks)
+        );
+        world.crash(TWO, Unflushed::Kept);
+        world.answer(client, "push 1 5");
+        world.crash(ONE, Unflushed::Kept);
+        world.crash(THREE, Unflushed::Kept);
+        *world.disk(THREE) = former;
+        start(&mut world, &[TWO, THREE]);
+        rest(&mut world);
+        assert_eq!(world.leader().is_none(), names_disks);
+    }
+}
+
 #[test]
 fn a_node_of_an_earlier_history_takes_no_part_and_keeps_its_log() {
     for seed in 0..10 {

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use raft_core::{LogIndex, MEMBERS_MAX, NodeId};
 use server::store::{Condition, Finding, RecoveryPlan, Source, Store, Summary, Survey};
 
+use super::archive;
 use super::restore::{next_steps, targets, whereabouts};
 use crate::cluster_file::{ClusterFile, DataFolder};
 use crate::exit::Exit;
@@ -34,7 +35,7 @@ pub(super) struct Recover {
     /// Does not ask; needed without a terminal
     #[arg(long, short)]
     yes: bool,
-    /// A folder with copies of the folders node-N, or a backup (default: the data of the nodes on this machine)
+    /// A folder with copies of the folders node-N, or a backup; `-` for standard input (default: the data of the nodes on this machine)
     #[arg(long, value_name = "DIR")]
     from: Option<PathBuf>,
     /// The node, if each node runs on its own machine (default: all nodes)
@@ -59,7 +60,13 @@ pub(super) fn recover(args: &Recover) -> Result<Exit, String> {
         ));
     }
     let (store, nodes) = (Store::of(&config), targets(&config, args.id, args.epoch)?);
-    let survey = store.survey(args.from.as_deref())?;
+    let unpacked = args
+        .from
+        .as_deref()
+        .is_some_and(archive::is_stream)
+        .then(|| archive::read(&config))
+        .transpose()?;
+    let survey = store.survey(unpacked.as_ref().map(|folder| folder.path()).or(args.from.as_deref()))?;
     if survey.source != Source::Interrupted {
         out::print(&survey.copies.iter().map(finding_text).collect::<String>())?;
     }

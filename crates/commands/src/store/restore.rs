@@ -76,10 +76,8 @@ pub(super) fn whereabouts(config: &ClusterConfig, nodes: &[NodeId], restored: &R
         text += "The folders of all nodes are on this machine. If a node runs elsewhere, move its node-N there, in the place of its old one, \
                  and leave no copy here\n";
     }
-    if has_several_hosts {
-        text += "Nodes that keep their old data can continue the old cluster beside the new one\n";
-    }
-    text
+    // The copies know nothing of nodes that have joined since.
+    text + "Any nodes that keep their old data on other machines can continue the old cluster beside the new one\n"
 }
 
 /// Returns what a person must do about the former members on other machines.

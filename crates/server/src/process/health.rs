@@ -109,8 +109,6 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
     let mut peers = context.directory.book.histories.others();
     peers.extend(context.directory.unreachable.all());
     let cause = context.why_not_founding.clone().filter(|_| is_rejoining);
-    Err(unavailable::explained(
-        &unavailable::explained(why, cause),
-        unavailable::summary(peers),
-    ))
+    let why = cause.map_or_else(|| why.to_owned(), |cause| format!("{cause}. Meanwhile, {why}"));
+    Err(unavailable::explained(&why, unavailable::summary(peers)))
 }

@@ -14,7 +14,7 @@ use crate::admin::{self, Probe};
 use crate::config::{ClusterConfig, Member, StorageKind};
 use crate::connections::{ConnectionContext, ask_node};
 use crate::directory::Directory;
-use crate::files::{ADDRESSES, Files};
+use crate::files::{ADDRESSES, FOUNDERS, Files};
 use crate::{join, system};
 
 /// The interval between two checks.
@@ -40,13 +40,14 @@ pub(super) fn open_gate(config: &ClusterConfig, id: NodeId, is_empty: bool) -> R
 /// Tells the gate the state of the node, and stores the addresses at which it has served.
 pub(super) fn follow_node(directory: &Directory, node: &Node) {
     let config = &directory.book.config;
-    if let Some(served_at) = directory.follow(node).filter(|_| config.storage != StorageKind::Memory)
-        && let Err(why) = join::write_durably(
-            &config.folder_of(directory.me.id).join(ADDRESSES),
-            &(served_at.join("\n") + "\n"),
-        )
-    {
-        tracing::warn!("this node cannot store its address: {why}");
+    let Some(served_at) = directory.follow(node).filter(|_| config.storage != StorageKind::Memory) else {
+        return;
+    };
+    let founders = serde_json::to_string(&config.nodes).unwrap_or_default();
+    for (name, text) in [(ADDRESSES, served_at.join("\n")), (FOUNDERS, founders)] {
+        if let Err(why) = join::write_durably(&config.folder_of(directory.me.id).join(name), &(text + "\n")) {
+            tracing::warn!("this node cannot store where it serves: {why}");
+        }
     }
 }
 

@@ -69,6 +69,11 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
         Files::REAL.kinds_in(&config.folder_of(me.id)).is_empty() || (is_in_doubt && has_no_history(&config, me.id));
     if !is_empty {
         book.histories.set_own(OwnHistory::Unread);
+        // A person has edited the address in a file. A move by command has made this check, and has its port already.
+        let before = last_address(&config, me.id).filter(|before| before.address() != me.address());
+        if let Some(before) = before.filter(|_| listener.is_none() && !join::runs(&config, me.id)) {
+            join::check_left(&config, &before)?;
+        }
     }
     let before = other_members(&book, state.as_ref());
     let (empty_disk, why_not_founding) = empty_disk(&book, me.id, options, state.as_ref(), is_empty)?;
@@ -100,6 +105,13 @@ fn reachable(address: SocketAddr) -> SocketAddr {
         IpAddr::V6(ip) if ip.is_unspecified() => (Ipv6Addr::LOCALHOST, address.port()).into(),
         _ => address,
     }
+}
+
+/// Returns the node at the address at which its data has last served.
+fn last_address(config: &ClusterConfig, id: NodeId) -> Option<Member> {
+    let served_at = system::read_short(&config.folder_of(id).join(ADDRESSES)).ok()?;
+    let (host, port) = served_at.lines().next()?.rsplit_once(':')?;
+    Some(Member::at(id, host.to_owned(), port.parse().ok()?))
 }
 
 fn state_of(config: &ClusterConfig, id: NodeId) -> Option<State> {
@@ -245,7 +257,7 @@ fn empty_disk(
     };
     if let Some(why) = &why {
         tracing::warn!("{why}");
-    } else if start.hears_data && start.meaning() == EmptyDisk::New {
+    } else if is_empty && start.meaning() == EmptyDisk::New {
         tracing::warn!(
             "{id} votes at once, because of --new. If it has run before, acknowledged operations can be lost"
         );

@@ -23,7 +23,7 @@ const ALONE_MAX: Duration = Duration::from_secs(5);
 /// Why a node without data waits, and what helps.
 const WAITS_TO_REJOIN: &str = "this node started without data, or after the first election that followed its restore, so it does not \
     vote until a leader has sent it the log. Start the other nodes. If those that vote are no majority, stop all nodes and run \
-    `ftq store recover`. Only if this node has never run before, you can start it with --new instead";
+    `ftq store recover`. Only if this node has never run and was not restored, you can start it with --new instead";
 /// The same for logs in memory, which nobody can recover.
 const WAITS_IN_MEMORY: &str = "this node started without data, so it does not vote until a leader has sent it the log, or the cluster has \
     recovered by itself. That needs a majority of the voters to run. Start the other nodes. If they run, restart each \

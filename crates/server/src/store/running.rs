@@ -11,6 +11,8 @@ use tokio::time::timeout;
 use super::{Store, StoredState};
 use crate::address_book::{self, AddressBook};
 use crate::admin::{self, Search};
+use crate::config::Member;
+use crate::files::FOUNDERS;
 use crate::roster::{Part, Roster};
 use crate::system;
 
@@ -64,6 +66,10 @@ impl Store<'_> {
         epoch: Option<u64>,
     ) -> Result<Option<String>, String> {
         let mut known = [self.config.nodes.clone(), self.known_members(state)].concat();
+        for (_, folder) in self.node_folders_in(&self.config.folder) {
+            let text = system::read_short(&folder.join(FOUNDERS)).unwrap_or_default();
+            known.extend(serde_json::from_str::<Vec<Member>>(&text).unwrap_or_default());
+        }
         known.sort_by_key(|node| (node.id, node.address()));
         known.dedup_by_key(|node| (node.id, node.address()));
         let running = system::block_on(admin::running(&self.book(), &known, ASK_MAX))?;

@@ -65,8 +65,10 @@ impl World<'_> {
             nonce: hash::of_words(&[settings.seed, position as u64, node.boot_number().into()]),
             is_understood: true,
         };
-        let naming = Some(naming).filter(|_| settings.histories == Histories::Named);
-        self.input(position, NodeInput::NameDisks(naming.is_some()))?;
+        let naming = Some(naming).filter(|_| settings.histories.are_named());
+        if settings.histories == Histories::NamedWithDisks {
+            self.input(position, NodeInput::NameDisks(true))?;
+        }
         self.input(position, NodeInput::NameHistory(naming))
     }
 

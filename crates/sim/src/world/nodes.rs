@@ -16,7 +16,7 @@ use super::{Event, NodeSlot, OldFrame, SEED_STRIDE, World, link_position};
 use crate::check::{Checker, Violation};
 use crate::disk::UnflushedTail;
 use crate::scenario::{FaultSpec, TAIL_US_MAX};
-use crate::settings::{FaultKind, Histories};
+use crate::settings::FaultKind;
 
 /// The number of earlier messages that are remembered, to be sent again.
 const FRAMES_KEPT_MAX: usize = 256;
@@ -246,7 +246,7 @@ impl World<'_> {
             !view.is_rejoining
                 && view.durable_hard_state.voted_for != Some(NodeId::NOBODY)
                 && view.durable_index >= *needed
-                && (self.scenario.settings.histories != Histories::Named || node.history().is_some())
+                && (!self.scenario.settings.histories.are_named() || node.history().is_some())
         });
         Ok(())
     }

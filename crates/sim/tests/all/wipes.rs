@@ -57,7 +57,7 @@ fn a_cluster_waits_exactly_if_no_majority_has_its_data() {
 fn a_file_keeps_what_hosts_do() {
     let mut scenario = wiping(3, &[1]);
     scenario.settings.connections_close = true;
-    scenario.settings.histories = Histories::Named;
+    scenario.settings.histories = Histories::NamedWithDisks;
     scenario.settings.revision = Revision::SnapshotsBySize;
     assert_eq!(file::read(&file::write(&scenario).unwrap()), Ok(scenario.clone()));
     scenario.settings.lost_disk = EmptyDisk::New;
@@ -179,13 +179,17 @@ fn seeds_show_that_histories_need_names() {
     for (fault, first) in [("a foreign folder", 0), ("a second founding", 1)] {
         let is_violated = |seed: &u64| with_lost_folders(*seed, Histories::Unnamed).violation.is_some();
         let seed = (first..2_000).step_by(2).find(is_violated).expect(fault);
-        assert_eq!(with_lost_folders(seed, Histories::Named).violation, None, "{fault}");
+        assert_eq!(
+            with_lost_folders(seed, Histories::NamedWithDisks).violation,
+            None,
+            "{fault}"
+        );
     }
 }
 
 #[test]
 fn named_histories_never_mix() {
-    let outcomes = (0..40).map(|seed| (seed, with_lost_folders(seed, Histories::Named)));
+    let outcomes = (0..40).map(|seed| (seed, with_lost_folders(seed, Histories::NamedWithDisks)));
     let mut with_two = 0;
     for (seed, outcome) in outcomes {
         assert_eq!(outcome.violation, None, "seed {seed}");

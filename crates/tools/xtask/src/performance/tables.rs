@@ -166,6 +166,21 @@ fn servers(figures: &Figures) -> Result<Vec<Row>> {
             COMMAND,
         ]));
     }
+    let (shared, etcd) = (
+        writes_of(figures, "ftq, shared", 1)?,
+        writes_of(figures, "etcd, gRPC", 1)?,
+    );
+    rows.push(row([
+        "3 servers, SQLite, 256 clients on two connections",
+        &text(&shared),
+        &format!(
+            "{:.2} × etcd {} over gRPC, which has {}",
+            shared.per_second / etcd.per_second,
+            etcd_version(figures),
+            text(&etcd)
+        ),
+        COMMAND,
+    ]));
     let idle = |name| number(target(figures, name)?, "idle_bytes").map(|bytes| short(bytes / 1e6));
     let (ours, etcd) = (idle("ftq, sqlite")?, idle("etcd")?);
     rows.push(row([
@@ -295,15 +310,17 @@ fn etcd_version(figures: &Figures) -> &str {
 
 /// Returns the writes of FTQueue, of etcd over gRPC, and of etcd through its JSON gateway.
 fn ours_and_etcd(figures: &Figures, cell: usize) -> Result<[Writes; 3]> {
-    let writes = |name| -> Result<Writes> {
-        let cell = &target(figures, name)?["cells"][cell];
-        Ok(Writes {
-            per_second: number(cell, "writes_per_s")?,
-            median_ms: number(cell, "median_ms")?,
-            p99_ms: number(cell, "p99_ms")?,
-        })
-    };
+    let writes = |name| writes_of(figures, name, cell);
     Ok([writes("ftq, sqlite")?, writes("etcd, gRPC")?, writes("etcd")?])
+}
+
+fn writes_of(figures: &Figures, name: &str, cell: usize) -> Result<Writes> {
+    let cell = &target(figures, name)?["cells"][cell];
+    Ok(Writes {
+        per_second: number(cell, "writes_per_s")?,
+        median_ms: number(cell, "median_ms")?,
+        p99_ms: number(cell, "p99_ms")?,
+    })
 }
 
 fn target<'a>(figures: &'a Figures, name: &str) -> Result<&'a Value> {
