@@ -32,7 +32,7 @@ const SHOWN: [&str; 21] = [
 /// The same for the viewer, which has a catalogue of its own.
 const SHOWN_IN_VIEWER: [&str; 4] = ["viewer/src", "guarantee/src", "observed/src", "foreign/src/problem.rs"];
 /// Endings of the names of files and folders among them whose texts are for programs, scripts or the command line.
-const FOR_OTHERS: [&str; 18] = [
+const FOR_OTHERS: [&str; 19] = [
     "tests.rs",
     "observed/src/published.rs",
     "recorder/src/files/raft_events.rs",
