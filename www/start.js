@@ -25,16 +25,22 @@ const nameSite = async () => {
       else if (names.includes(siteName(null))) firstFolder = null;
       else await root.getFileHandle(FIRST + firstFolder, { create: true });
     });
-  } catch { /* Without files, local storage decides. */ }
+  } catch {
+    // Without files, local storage decides.
+  }
   document.documentElement.dataset.site = siteName(firstFolder);
   try {
     if (firstFolder) localStorage.setItem(FIRST, firstFolder);
-  } catch { /* Without storage, copies share nothing. */ }
+  } catch {
+    // Without storage, copies share nothing.
+  }
 };
 
 try {
   firstFolder = localStorage.getItem(FIRST) ?? FOLDER;
-} catch { /* As above. */ }
+} catch {
+  // As above.
+}
 
 let storedLanguage;
 let storedLayout;
@@ -49,7 +55,9 @@ try {
     const px = parseFloat(stored(size));
     if (px > 0) document.documentElement.style.setProperty(`--${size}-px`, `${px}px`);
   }
-} catch { /* Without storage, the page uses the system's theme and the original sizes. */ }
+} catch {
+  // Without storage, the page uses the system's theme and the original sizes.
+}
 
 // The layout: see `control/layout.rs`. A shared instant and a single panel are meant for the workbench, and an episode for the stage.
 const query = new URLSearchParams(location.search);
