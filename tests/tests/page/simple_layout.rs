@@ -280,6 +280,10 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
         }
         // An answer of the live cluster stands below its queue in a task, but not below the queue of the lesson's run.
         page.find(".lesson .goal");
+        // The task can appear before the stage leaves the lesson's run, which hides all earlier answers.
+        eventually(10.0, "the live cluster", || {
+            (page.eval("return !!document.querySelector('.mode [data-do=rewind]')") == true).then_some(())
+        });
         page.value_of("create_queue 7");
         says(page, ".results", "7 is its label");
         page.click("[data-do=lesson-back]");
