@@ -80,7 +80,7 @@ impl ClientTalks {
         };
         let (is_recent, tries) = (at < *then + lasts, tries.unwrap_or(0));
         Talk {
-            node: Some(*node).filter(|_| is_recent || tries > 0),
+            node: (is_recent || tries > 0).then_some(*node),
             message: is_recent.then(|| (last.words(), matches!(last, Exchange::Request(..) | Exchange::Retry(_)))),
             tries,
         }

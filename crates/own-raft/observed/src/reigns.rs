@@ -144,7 +144,7 @@ pub(crate) fn end_of_last(run: &Run, last: &Reign) -> (String, Option<usize>) {
 }
 
 fn find_spans(run: &Run) -> Vec<Reign> {
-    let leads = |event: &Event| Some((event.node?, event.term?)).filter(|_| event.kind == Kind::Role(Role::Leader));
+    let leads = |event: &Event| (event.kind == Kind::Role(Role::Leader)).then_some((event.node?, event.term?));
     let mut proven: HashSet<(Node, u64)> = run.events.iter().filter_map(leads).collect();
     let mut nodes = vec![NodeState::default(); run.nodes.len()];
     // The latest reign of each node since its start.

@@ -35,7 +35,7 @@ fn both_checkers_agree() {
             let (began, is_unknown) = (number * 100, number > 0 && random.random_ratio(1, 4));
             let ended = began + random.random_range(0..4) * 100 + number + 1;
             let [old, new] = [(); 2].map(|()| random.random_range(0..3_u8));
-            let old = Some(old).filter(|_| random.random_ratio(9, 10));
+            let old = random.random_ratio(9, 10).then_some(old);
             let text = |value: Option<u8>| value.map(|value| value.to_string().into());
             let (operation, needs, leaves) = match random.random_range(0..5) {
                 0 => (Operation::Read(text(old)), Some(old), None),

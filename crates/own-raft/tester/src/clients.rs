@@ -205,7 +205,7 @@ impl Clients {
             // Some programs keep their values as text.
             let number_in_text = get("value").as_str().and_then(|text| text.parse::<u64>().ok());
             let value = number_in_text.map_or_else(|| get("value").clone(), Value::from);
-            (Outcome::Ok, Some(value).filter(|_| r#type == "read"))
+            (Outcome::Ok, (r#type == "read").then_some(value))
         } else if get("type") != "error" {
             return Err(r#type);
         } else if r#type == "read" && *get("code") == NO_SUCH_KEY {

@@ -137,7 +137,7 @@ pub(crate) async fn connect_to_any<'a, T, F: Future<Output = Result<T, Refusal>>
                 if position == 0 {
                     failure = why;
                 }
-                failed.extend(Some(position).filter(|_| began.elapsed() < CONNECT_MAX));
+                failed.extend((began.elapsed() < CONNECT_MAX).then_some(position));
             }
             Ok(None) => return Err(failure),
             // A silent former address must not delay the next attempt at one that has failed at once.

@@ -147,7 +147,7 @@ fn columns(line: &str) -> Option<(&str, &str, &str, usize)> {
         let r#type = ["invoke", "ok", "fail", "info"]
             .into_iter()
             .find(|it| line[at + 1..].starts_with(it))?;
-        Some((at, r#type)).filter(|_| line[..at].ends_with([' ', '\t']))
+        line[..at].ends_with([' ', '\t']).then_some((at, r#type))
     })?;
     let process = line[..at].split_whitespace().next_back()?;
     let rest = line[at + 1 + r#type.len()..].trim_start().strip_prefix(':')?;

@@ -221,7 +221,7 @@ fn read_decision(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
             } else {
                 MessageKind::RequestVote
             };
-            let term = Some(at_term?).filter(|_| !is_pre_vote);
+            let term = (!is_pre_vote).then_some(at_term?);
             vec![Kind::Send(Box::new(Message::new(
                 peer(after(it.after, " request to "))?,
                 kind,
@@ -307,7 +307,7 @@ pub(super) fn answer_request(
         false => [MessageKind::RequestVote, MessageKind::Vote],
     };
     // The line has the request's term only if the node has adopted it.
-    let in_message = Some(term).filter(|_| !is_pre_vote && answer.is_some());
+    let in_message = (!is_pre_vote && answer.is_some()).then_some(term);
     let mut kinds = vec![Kind::Receive(Box::new(Message::new(candidate, asked, in_message)))];
     if answer == Some(true) && !is_pre_vote {
         // The line is written before the vote is flushed.
@@ -350,7 +350,7 @@ pub(super) fn receive_answer(
     };
     let message = Message {
         is_ok: Some(is_granted),
-        ..Message::new(voter, kind, Some(term).filter(|_| !is_pre_vote))
+        ..Message::new(voter, kind, (!is_pre_vote).then_some(term))
     };
     let (is_sent, logs) = (voter != candidate, None);
     let vote = Vote {

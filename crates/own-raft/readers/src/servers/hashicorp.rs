@@ -156,7 +156,10 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
             // The line does not name the candidate. If several nodes write this stream in turns, it cannot be known.
             (
                 Some(term),
-                Some(Kind::Vote(Box::new(vote))).filter(|_| cluster.stream().is_of_one_node())?,
+                cluster
+                    .stream()
+                    .is_of_one_node()
+                    .then_some(Kind::Vote(Box::new(vote)))?,
             )
         }
         "failed to contact quorum" => {

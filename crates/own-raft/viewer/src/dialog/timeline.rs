@@ -100,7 +100,7 @@ fn listen(picture: El, act: impl Fn(Gesture) + Copy + 'static) -> El {
     let at_wheel = point.clone();
     picture
         .on("pointerdown", move |event: PointerEvent| {
-            pressed.set(Some((f64::from(event.client_x()), false)).filter(|_| event.button() == 0));
+            pressed.set((event.button() == 0).then_some((f64::from(event.client_x()), false)));
             let _ = element.set_pointer_capture(event.pointer_id());
         })
         .on("pointermove", move |event: PointerEvent| {

@@ -66,7 +66,7 @@ impl World<'_> {
             nonce: hash::of_words(&[settings.seed, position as u64, node.boot_number().into()]),
             is_understood: true,
         };
-        let naming = Some(naming).filter(|_| settings.histories.are_named());
+        let naming = settings.histories.are_named().then_some(naming);
         if settings.histories == Histories::NamedWithDisks {
             self.input(position, NodeInput::NameDisks(true))?;
         }

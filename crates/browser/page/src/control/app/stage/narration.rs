@@ -205,7 +205,7 @@ impl App {
     /// Remembers a new queue, unless a node has reported it. From then on, only the reports say whether it exists.
     pub(crate) fn note_created(&self, qid: QueueId) {
         let is_reported = self.live.borrow().nodes().any(|node| node.queues.count >= qid.0);
-        self.narration.created.set(Some(qid).filter(|_| !is_reported));
+        self.narration.created.set((!is_reported).then_some(qid));
     }
 
     /// Drops what the story tells after an instant, because the cluster was rolled back to it, or recovered then.

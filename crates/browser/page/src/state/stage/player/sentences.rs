@@ -55,7 +55,7 @@ impl<S: Surroundings> Player<'_, S> {
 
     /// Lets a reader go on up to an instant; with `is_step`, by at most one sentence. Reports whether time must stand.
     pub(super) fn read(self, story: &Story, reader: &mut Reader, until: Instant, is_step: bool) -> bool {
-        let tempo = Some(self.page.tempo()).filter(|_| self.page.shows_story());
+        let tempo = self.page.shows_story().then_some(self.page.tempo());
         let wait_ms = |sentence: &Sentence| {
             let wait_ms = tempo.unwrap_or(Tempo::Quick).wait_ms(&self.page.wording(sentence));
             wait_ms.max(f64::from(u8::from(is_step)))
