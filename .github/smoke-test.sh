@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the commands of the `ftq` on the PATH once, as a user of its system does. The tests of the workspace run only on Linux.
+# Runs the commands of the `ftq` on the PATH once, as a user of its system does. Most tests with server processes run only on Linux.
 #
 # Usage: .github/smoke-test.sh windows|unix
 set -euo pipefail

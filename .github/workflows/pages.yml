@@ -5,6 +5,7 @@ on:
     workflows: [CI]
     types: [completed]
     branches: [main]
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -17,16 +18,19 @@ concurrency:
 jobs:
   build:
     # A pull request from a fork can have a branch `main`, too.
-    if: github.event.workflow_run.conclusion == 'success' && github.event.workflow_run.event == 'push'
+    if: >-
+      github.event_name == 'workflow_dispatch' ||
+      (github.event.workflow_run.conclusion == 'success' && github.event.workflow_run.event == 'push')
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
         with:
-          ref: ${{ github.event.workflow_run.head_sha }}
+          ref: ${{ github.event.workflow_run.head_sha || github.sha }}
           persist-credentials: false
-      - run: rustup update stable
-      - run: cargo xtask dist --licenses
+      - uses: ./.github/actions/rust
+      # The group `browser` checks the size. A few bytes too many must not keep a page from its visitors.
+      - run: cargo xtask dist --licenses --ignore-budget
       - uses: actions/upload-pages-artifact@v5
         with:
           path: dist

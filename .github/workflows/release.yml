@@ -8,11 +8,14 @@ permissions:
   contents: read
 
 jobs:
-  ci:
-    uses: ./.github/workflows/ci.yml
+  deep:
+    uses: ./.github/workflows/deep.yml
+
+  systems:
+    uses: ./.github/workflows/systems.yml
 
   release:
-    needs: ci
+    needs: [deep, systems]
     permissions:
       contents: write
     runs-on: ubuntu-24.04
@@ -21,7 +24,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: rustup update stable
+      - uses: ./.github/actions/rust
       # xtask installs packages only as root.
       - run: sudo apt-get update && sudo apt-get install --yes musl-tools
       - run: cargo xtask package

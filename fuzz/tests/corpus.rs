@@ -51,7 +51,7 @@ fn the_corpus_holds_what_this_build_makes() {
 /// Writes the starting input of the fuzzer: valid bytes of each kind. Of the saved runs, only those remain that this
 /// build can open.
 #[test]
-#[ignore = "writes files: `cargo xtask kept-runs` runs it"]
+#[ignore = "it writes files: cargo xtask kept-runs"]
 fn plant_seeds() {
     for (target, mut inputs) in seeds() {
         let mut found = corpus::read(target).unwrap_or_default();

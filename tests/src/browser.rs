@@ -2,11 +2,12 @@
 
 use std::io::{BufRead, BufReader};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use test_kit::process::Group;
 use thirtyfour::{Capabilities, WebDriver};
 use xtask::engines::Engine;
 
@@ -19,13 +20,28 @@ const SCRIPT_SECONDS_MAX: u64 = 90;
 /// The initial size of a window.
 const WINDOW: (u32, u32) = (1440, 900);
 
+/// Returns a path for a temporary file or folder that the browser can reach, too.
+///
+/// It is in cargo's target folder. On Ubuntu, browsers are snaps, which do not see the system's temporary folder.
+pub fn shared_path(name: &str) -> PathBuf {
+    let program = std::env::current_exe().expect("the test program has a path");
+    // The program is in `target/debug/deps`.
+    let folder = program
+        .ancestors()
+        .nth(3)
+        .expect("it is in a target folder")
+        .join("tmp");
+    std::fs::create_dir_all(&folder).expect("the target folder can be written");
+    folder.join(format!("{}-{name}", std::process::id()))
+}
+
 /// A running driver. It ends with its browsers when it is dropped, or when this process ends.
 #[derive(Debug)]
 pub(crate) struct Driver {
     engine: Engine,
     process: Child,
-    /// The process that ends it together with this process, if the system allows this.
-    watch: Option<Child>,
+    /// Its process group, which also contains its browsers.
+    _group: Group,
     /// The virtual screen, for a browser that needs one.
     screen: Option<Screen>,
     address: String,
@@ -35,7 +51,7 @@ impl Driver {
     pub(crate) fn start(engine: Engine) -> Driver {
         let screen = (engine == Engine::WebKit).then(Screen::start);
         let mut command = Command::new(engine.driver());
-        lead_a_group(&mut command);
+        let group = Group::around(&mut command).expect("a process group can be started");
         if let Some(screen) = &screen {
             // Without these variables, it would look for another display and for the accessibility bus, which does not
             // run here.
@@ -62,7 +78,7 @@ impl Driver {
         });
         Driver {
             engine,
-            watch: watch(&process),
+            _group: group,
             process,
             screen,
             address: format!("http://127.0.0.1:{port}"),
@@ -99,35 +115,13 @@ impl Driver {
 
     /// Reports whether it ends with this process even if nothing drops it.
     pub(crate) fn ends_with_us(&self) -> bool {
-        self.watch.is_some() && self.screen.is_none()
+        cfg!(unix) && self.screen.is_none()
     }
-}
-
-/// Starts a program in a process group of its own, which will also contain its browsers.
-fn lead_a_group(command: &mut Command) {
-    #[cfg(unix)]
-    std::os::unix::process::CommandExt::process_group(command, 0);
-    #[cfg(not(unix))]
-    let _ = command;
-}
-
-/// Starts a shell that waits until this process ends, and then kills the group.
-fn watch(leader: &Child) -> Option<Child> {
-    let script = format!("trap '' INT TERM HUP; read -r _; kill -KILL -{}", leader.id());
-    let mut shell = Command::new("sh");
-    shell.args(["-c", &script]).stdin(Stdio::piped());
-    shell.stdout(Stdio::null()).stderr(Stdio::null());
-    if cfg!(unix) { shell.spawn().ok() } else { None }
 }
 
 impl Drop for Driver {
     fn drop(&mut self) {
         end(&mut self.process);
-        if let Some(watch) = &mut self.watch {
-            // This ends its input.
-            drop(watch.stdin.take());
-            let _ = watch.wait();
-        }
         if let Some(screen) = &mut self.screen {
             end(&mut screen.process);
         }
@@ -208,7 +202,7 @@ fn capabilities(engine: Engine, manners: Manners, shell: Option<&Path>) -> Capab
             "localState": { "internal_only_uis_enabled": true },
             "prefs": {
                 // The headless shell would save downloads in the current folder.
-                "download.default_directory": std::env::temp_dir().join("ftqueue-downloads"),
+                "download.default_directory": shared_path("downloads"),
                 "profile.default_content_setting_values.cookies": if blocks { BLOCKED } else { ALLOWED },
                 "webkit.webprefs.minimum_font_size": if manners == Manners::LargeFont { 18 } else { 0 },
             } },
@@ -289,32 +283,4 @@ fn missing(engine: Engine) -> String {
 fn end(process: &mut Child) {
     let _ = process.kill();
     let _ = process.wait();
-}
-
-#[cfg(all(test, unix))]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn who_is_left_ends_with_all_that_it_has_started() {
-        let mut command = Command::new("sh");
-        lead_a_group(
-            command
-                .args(["-c", "sleep 1000 & echo $!; wait"])
-                .stdout(Stdio::piped()),
-        );
-        let mut leader = command.spawn().expect("a shell");
-        let mut output = BufReader::new(leader.stdout.take().expect("a pipe"));
-        let mut started = String::new();
-        output.read_line(&mut started).expect("it prints its child process");
-        let mut watch = watch(&leader).expect("a shell");
-        assert_eq!(leader.try_wait().expect("a child"), None);
-        // This looks like the end of this process.
-        drop(watch.stdin.take());
-        watch.wait().expect("a child");
-        leader.wait().expect("a child");
-        // The pipe ends only when every process that could write to it has ended.
-        output.read_line(&mut started).expect("the pipe's end");
-        assert_eq!(started.lines().count(), 1);
-    }
 }

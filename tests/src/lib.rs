@@ -12,6 +12,7 @@ mod site;
 mod slow_line;
 mod waits;
 
+pub use browser::shared_path;
 pub use layout::as_first_visitor;
 pub use page::{Node, Outcome, Page, Queue, Status, Tab};
 pub use site::Site;

@@ -22,9 +22,7 @@ pub(crate) fn serious(page: &Page, axe: &str) -> Value {
 /// The size 720 × 450 corresponds to a usual window at 200 %.
 #[test]
 fn nothing_serious_is_found_in_any_mode() {
-    let Some(path) = std::env::var_os("FTQUEUE_AXE") else {
-        return eprintln!("axe-core is not here: cargo xtask test fetches it, where pip is");
-    };
+    let path = std::env::var_os("FTQUEUE_AXE").expect("`cargo xtask test --only browser` installs axe-core");
     let axe = std::fs::read_to_string(path).expect("axe-core can be read");
     for (query, width, height) in [
         ("?theme=dark", 1440, 900),
@@ -86,9 +84,7 @@ fn nothing_serious_is_found_in_any_mode() {
 
 #[test]
 fn nothing_serious_is_found_in_the_simple_layout() {
-    let Some(path) = std::env::var_os("FTQUEUE_AXE") else {
-        return eprintln!("axe-core is not here: cargo xtask test fetches it, where pip is");
-    };
+    let path = std::env::var_os("FTQUEUE_AXE").expect("`cargo xtask test --only browser` installs axe-core");
     let axe = std::fs::read_to_string(path).expect("axe-core can be read");
     drive("?view=simple", |page| {
         first_screen(page);

@@ -382,7 +382,7 @@ fn a_node_tells_its_state_and_what_it_did(page: &Page) {
     let leader = page.leader_within(5.0);
     let qid = new_queue(page);
     page.value_of(&format!("push {qid} 42"));
-    let folder = std::env::temp_dir().join(format!("ftqueue-downloads-{}", std::process::id()));
+    let folder = tests::shared_path("exports");
     std::fs::create_dir_all(&folder).unwrap();
     page.download_to(&folder);
     let downloaded = |name: String| {

@@ -52,7 +52,7 @@ fn line_of_events(number: u64) -> String {
 #[test]
 #[ignore = "a measurement: cargo xtask bench"]
 fn large_logs_open() {
-    let path = std::env::temp_dir().join(format!("ftqueue-large-{}.log", std::process::id()));
+    let path = tests::shared_path("large.log");
     let kinds = [
         ("etcd", line_of_etcd as fn(u64) -> String),
         ("course", line_of_course),

@@ -199,9 +199,7 @@ fn the_page_before_in_the_same_tab_gives_its_cluster_up(page: &Page, qid: i64) {
 /// answer, but the page must not report a missing answer.
 #[test]
 fn a_page_that_was_frozen_at_work_goes_on() {
-    if Engine::of_environment() != Engine::Chromium {
-        return;
-    }
+    assert_eq!(Engine::of_environment(), Engine::Chromium, "this test needs Chromium");
     drive_patiently(&Site::built(), "?nodes=3", |page| {
         page.leader_within(10.0);
         recorder_is_there(page);
@@ -226,9 +224,7 @@ fn a_page_that_was_frozen_at_work_goes_on() {
 /// A frozen page cannot say that it uses its cluster. Another tab must not wait for it.
 #[test]
 fn another_tab_does_not_wait_for_one_that_is_frozen() {
-    if Engine::of_environment() != Engine::Chromium {
-        return;
-    }
+    assert_eq!(Engine::of_environment(), Engine::Chromium, "this test needs Chromium");
     drive("?nodes=3", |page| {
         page.leader_within(10.0);
         let qid = page.value_of("create_queue 7");

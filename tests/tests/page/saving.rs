@@ -10,7 +10,7 @@ use crate::site::nothing_comes_from_another_origin;
 use crate::time::{back_to_now, look, now_us, opens, past, presses};
 
 fn downloads(name: &str) -> PathBuf {
-    let folder = std::env::temp_dir().join(format!("ftqueue-{name}-{}", std::process::id()));
+    let folder = tests::shared_path(name);
     let _ = std::fs::remove_dir_all(&folder);
     std::fs::create_dir_all(&folder).unwrap();
     folder

@@ -132,7 +132,7 @@ fn a_rule_opens_its_shortest_or_reduced_run_and_a_goal_is_impossible_within_boun
 }
 
 #[test]
-#[ignore = "it measures the futures a second, and prints them"]
+#[ignore = "a measurement of the futures a second"]
 fn speed_of_futures() {
     drive("?nodes=5", |page| {
         wait_until(60.0, "ten seconds of the run", || now_us(page) > 10_000_000);

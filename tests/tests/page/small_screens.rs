@@ -76,9 +76,8 @@ fn results_follow_what_comes_unless_older_ones_are_read(page: &Page) {
 
 #[test]
 fn picture_for_the_docs() {
-    let Some(picture) = std::env::var_os("FTQUEUE_SCREENSHOT").map(PathBuf::from) else {
-        return;
-    };
+    let picture =
+        std::env::var_os("FTQUEUE_SCREENSHOT").map_or_else(|| tests::shared_path("screenshot.png"), PathBuf::from);
     drive("?theme=dark", |page| {
         page.resize(1440, 1000);
         let first = page.leader_within(5.0);

@@ -222,9 +222,7 @@ fn without_room_all_live_on_and_what_was_asked_is_done_when_there_is_some() {
 /// The same if the browser itself has no more space for a starting node. The page then offers to delete other clusters.
 #[test]
 fn a_node_that_finds_no_room_waits_for_it_and_other_clusters_can_be_deleted() {
-    if Engine::of_environment() != Engine::Chromium {
-        return;
-    }
+    assert_eq!(Engine::of_environment(), Engine::Chromium, "this test needs Chromium");
     drive("?nodes=4", |page| {
         page.leader_within(20.0);
         page.go("?nodes=3");

@@ -2,8 +2,6 @@
 
 use std::fs;
 use std::io::Write as _;
-use std::os::fd::OwnedFd;
-use std::os::unix::net::UnixStream;
 use std::path::Path;
 
 use ftqueue::{Answer, Operation, Write};
@@ -44,6 +42,7 @@ fn shown(page: &mut Recorder) -> Box<Shown> {
 
 /// The run has a node that is killed from outside.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_recorded_run_opens_on_the_page() {
     let servers = Servers::new(3);
     let folder = servers.folder();
@@ -86,6 +85,7 @@ fn recorded(servers: &Servers) -> Option<ReplayedRun> {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_run_remains_when_the_supervisor_is_killed() {
     let servers = Servers::new(3);
     let mut supervisor = cluster(servers.folder()).start();
@@ -102,19 +102,23 @@ fn the_run_remains_when_the_supervisor_is_killed() {
 
 /// A terminal does not read after Ctrl-S.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn sigterm_ends_a_supervisor_that_waits_for_its_terminal() {
-    let (_terminal, mut output) = UnixStream::pair().unwrap();
+    let (_terminal, mut output) = os::socket_pair().unwrap();
     output.set_nonblocking(true).unwrap();
     while output.write(&[0; 1_024]).is_ok() {}
     output.set_nonblocking(false).unwrap();
     let servers = Servers::new(1);
-    let mut supervisor = cluster(servers.folder()).stdout(OwnedFd::from(output)).start();
+    let mut supervisor = cluster(servers.folder())
+        .stdout(os::socket_as_stdio(output).unwrap())
+        .start();
     new_queue(&servers.client(), 7);
     assert_eq!(supervisor.stop("TERM"), Some(0));
 }
 
 /// The supervisor lacks the inputs of such a node, so entries would seem to be committed without a majority.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_node_that_is_started_separately_ends_the_recording() {
     let servers = Servers::new(2);
     let mut supervisor = cluster(servers.folder()).start();
@@ -132,6 +136,7 @@ fn a_node_that_is_started_separately_ends_the_recording() {
 
 /// The second run starts from disks whose members are not the founders, and ends with a node that the command does not record.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn changing_members_violate_no_guarantee() {
     let servers = Servers::new(3);
     let stop = |supervisor: Process| {

@@ -234,6 +234,7 @@ fn an_incomplete_run_is_not_opened() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_missing_cluster_is_named_with_the_command_that_starts_it() {
     for (command, rest) in [
         (&["client"][..], &["push", "1", "42"][..]),

@@ -29,12 +29,9 @@ struct Compose {
 }
 
 impl Compose {
-    /// Starts the containers. `options` are options of Docker Compose. Returns `None` if there is no image.
-    fn up(name: &str, options: &[&str]) -> Option<Compose> {
-        let Ok(image) = env::var("FTQUEUE_IMAGE") else {
-            println!("skipped: `cargo xtask test --only containers` builds the image and names it in FTQUEUE_IMAGE");
-            return None;
-        };
+    /// Starts the containers. `options` are options of Docker Compose.
+    fn up(name: &str, options: &[&str]) -> Compose {
+        let image = env::var("FTQUEUE_IMAGE").expect("`cargo xtask test --only containers` builds the image");
         let port = || TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let compose = Compose {
             project: format!("ftqueue-{name}-{}", std::process::id()),
@@ -44,7 +41,7 @@ impl Compose {
             folder: tempfile::tempdir().unwrap(),
         };
         compose.run(&[options, &["up", "--detach"]].concat());
-        Some(compose)
+        compose
     }
 
     fn command(&self) -> Command {
@@ -120,10 +117,9 @@ fn docker(arguments: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "needs Docker: cargo xtask test --only containers"]
 fn two_crashed_containers_and_a_cut_one_lose_nothing() {
-    let Some(compose) = Compose::up("crashes", &[]) else {
-        return;
-    };
+    let compose = Compose::up("crashes", &[]);
     assert_eq!(compose.submit(1, "create_queue 7"), "1");
     assert_eq!(compose.submit(5, "push 1 41 42"), "ok");
 
@@ -186,10 +182,9 @@ fn two_crashed_containers_and_a_cut_one_lose_nothing() {
 
 /// The controller is off by default.
 #[test]
+#[ignore = "needs Docker: cargo xtask test --only containers"]
 fn with_a_controller_the_page_restarts_a_container() {
-    let Some(compose) = Compose::up("controller", &["--profile", "controller"]) else {
-        return;
-    };
+    let compose = Compose::up("controller", &["--profile", "controller"]);
     compose.submit(1, "create_queue 7");
     let container = compose.container(3);
     docker(&["kill", &container]);

@@ -1,6 +1,5 @@
 //! Tests that no test hangs, depends on inherited signals, or leaves a process behind.
 
-use std::os::unix::process::ExitStatusExt as _;
 use std::panic::{self, AssertUnwindSafe};
 use std::path::Path;
 use std::time::Duration;
@@ -37,20 +36,24 @@ fn wait_for_end_of_family(line: &str) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn signals_end_a_child() {
     for (signal, number) in [("HUP", 1), ("INT", 2), ("QUIT", 3), ("TERM", 15)] {
         let ended = command("sh").args(["-c", "ulimit -c 0; kill -s $0 $$", signal]).run();
-        assert_eq!(ended.status.signal(), Some(number), "{signal}");
+        let status = ended.status.to_string();
+        assert!(status.starts_with(&format!("signal: {number} ")), "{signal}: {status}");
     }
 }
 
 /// `nohup` ignores the first signal, and the background of a script the next two.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn signals_end_a_child_even_if_the_test_program_ignores_them() {
     start_test("signals_end_a_child", "HUP INT QUIT TERM").line("test result: ok. 1 passed");
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_missed_deadline_shows_the_output_and_kills_the_group() {
     let (shell, family) = start_family();
     let failure = panic::catch_unwind(AssertUnwindSafe(|| shell.finish_within(Duration::ZERO))).unwrap_err();
@@ -63,7 +66,7 @@ fn a_missed_deadline_shows_the_output_and_kills_the_group() {
 }
 
 #[test]
-#[ignore = "the test of Ctrl-C runs it as a program"]
+#[ignore = "another test runs it as a program"]
 fn wait_for_a_family() {
     let (mut shell, family) = start_family();
     println!("{family}");
@@ -71,6 +74,7 @@ fn wait_for_a_family() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn ctrl_c_ends_the_test_program_and_its_children() {
     let mut tests = start_test("wait_for_a_family", "QUIT");
     let family = tests.line("family: ");

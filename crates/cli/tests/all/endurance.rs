@@ -70,7 +70,7 @@ fn setting(name: &str) -> Option<u64> {
 }
 
 #[test]
-#[ignore = "it takes an hour: cargo xtask endure --servers"]
+#[ignore = "needs root: cargo xtask test --only endurance"]
 fn servers() {
     let minutes = setting("FTQUEUE_MINUTES").unwrap_or(60);
     let seed = setting("FTQUEUE_SEED").unwrap_or_else(|| UNIX_EPOCH.elapsed().unwrap().as_secs());

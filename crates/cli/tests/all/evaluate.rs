@@ -7,12 +7,29 @@ use std::process::Command;
 use serde_json::Value;
 use test_kit::process::Run as _;
 
-use crate::tools::{ftq_command, python, python_packages};
+use crate::tools::{ftq_command, python};
 
 fn evaluate(args: &[&str], out: &Path) -> Command {
     let mut command = ftq_command(&["evaluate", "--quick", "--out"]);
     command.arg(out).args(args);
     command
+}
+
+#[test]
+#[ignore = "needs Python: cargo xtask test --only tools"]
+fn the_pdf_has_real_text() {
+    let folder = tempfile::tempdir().unwrap();
+    let out = folder.path().join("leader");
+    evaluate(&["leader", "--against", "simulator"], &out).succeed();
+    let script = "import sys, pypdf\nfor page in pypdf.PdfReader(sys.argv[1]).pages: print(page.extract_text())";
+    let text = python().args(["-c", script]).arg(out.join("report.pdf")).succeed();
+    for part in [
+        "With and without the loss of the leader",
+        "milliseconds from when a push was due",
+        "leader lost",
+    ] {
+        assert!(text.contains(part), "{part:?} is not in\n{text}");
+    }
 }
 
 #[test]
@@ -28,25 +45,11 @@ fn in_the_simulator_figures_are_the_same_on_every_machine() {
         "if you changed the core or the measurements on purpose, run `cargo xtask kept-runs`"
     );
 
-    // The page needs no other files, and the PDF has real text.
+    // The page needs no other files.
     let page = fs::read_to_string(out.join("report.html")).unwrap();
     assert_eq!(page.matches("<svg ").count(), 4);
     for foreign in ["<script", "src=", "http://127", "url("] {
         assert!(!page.contains(foreign), "{foreign}");
-    }
-    if let Some(packages) = python_packages() {
-        let script = "import sys, pypdf\nfor page in pypdf.PdfReader(sys.argv[1]).pages: print(page.extract_text())";
-        let text = python(&packages)
-            .args(["-c", script])
-            .arg(out.join("report.pdf"))
-            .succeed();
-        for part in [
-            "With and without the loss of the leader",
-            "milliseconds from when a push was due",
-            "leader lost",
-        ] {
-            assert!(text.contains(part), "{part:?} is not in\n{text}");
-        }
     }
 
     // The saved run can be replayed.
@@ -61,6 +64,7 @@ fn in_the_simulator_figures_are_the_same_on_every_machine() {
 
 /// By how much depends on the machine, so the test only compares.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn small_pushes_to_memory_are_faster_than_big_ones_to_disks() {
     let folder = tempfile::tempdir().unwrap();
     let scenarios = folder.path().join("mine.toml");

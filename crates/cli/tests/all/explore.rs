@@ -86,6 +86,7 @@ fn a_violation_is_saved_as_a_run_from_which_another_search_can_start() {
 
 /// The command of the manual.
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn figure_8_follows_from_a_file_of_the_repository() {
     let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/searches/figure-8.ftq");
     let trace = temporary("figure 8.ftq");

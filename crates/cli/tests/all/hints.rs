@@ -20,6 +20,7 @@ fn run(folder: &Path, line: &str) -> (i32, String) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn commands_find_the_file_that_configure_has_written() {
     let (folder, address) = (tempfile::tempdir().unwrap(), Servers::new(1).config.nodes[0].address());
     let folder = folder.path();

@@ -34,6 +34,7 @@ fn says_why_it_is_not_ready(servers: &Servers, id: u8) {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn empty_founders_do_not_mix_their_history_with_an_earlier_one() {
     let servers = Servers::new(3);
     let nodes = start(&servers, ["1", "2"]);
@@ -70,6 +71,7 @@ fn empty_founders_do_not_mix_their_history_with_an_earlier_one() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_folder_of_another_cluster_is_refused() {
     let mut other = Servers::with(3, StorageKind::Log).start_all();
     other.ask("create_queue 7");
@@ -91,6 +93,7 @@ fn the_folder_of_another_cluster_is_refused() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_front_end_does_not_change_to_a_cluster_that_was_founded_again() {
     let servers = Servers::new(3);
     let nodes = start(&servers, ["1", "2"]);

@@ -65,6 +65,7 @@ pub(crate) fn front(servers: &Servers) -> (Process, String) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn every_server_knows_what_was_done_with_a_key() {
     let servers = Servers::started(3);
     let nodes = addresses(&servers);
@@ -85,6 +86,7 @@ fn every_server_knows_what_was_done_with_a_key() {
 
 /// This also holds if another server receives the repetition, or after a crash of the leader.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_write_with_a_key_is_applied_once() {
     let mut servers = Servers::started(3);
     let leader = servers.leader_within(WITHIN);
@@ -147,6 +149,7 @@ fn a_write_with_a_key_is_applied_once() {
 
 /// Programs that round large JSON numbers can send and receive items as text.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn items_are_exact() {
     let servers = Servers::started(1);
     servers.leader_within(WITHIN);
@@ -177,6 +180,7 @@ fn items_are_exact() {
 
 /// Each problem says what would be right. Requests from web pages are refused.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn invalid_requests_get_a_problem() {
     let servers = Servers::started(1);
     servers.leader_within(WITHIN);
@@ -226,6 +230,7 @@ fn invalid_requests_get_a_problem() {
 
 /// A server does not wait as long for a leader that cannot exist.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_front_end_without_nodes_answers_soon() {
     let servers = Servers::new(3);
     let (_front, front) = front(&servers);
@@ -238,6 +243,7 @@ fn a_front_end_without_nodes_answers_soon() {
 
 /// The format is that of Prometheus.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_node_reports_its_metrics() {
     let servers = Servers::started(3);
     let leader = servers.leader_within(WITHIN);
@@ -257,6 +263,7 @@ fn a_node_reports_its_metrics() {
 
 /// `/health` answers as long as a server runs, `/health/ready` only while it can serve.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_server_without_a_leader_is_not_ready() {
     let mut servers = Servers::started(3);
     let leader = servers.leader_within(WITHIN);
@@ -290,10 +297,10 @@ pub(crate) fn health(node: &str) -> String {
 }
 
 /// Runs a Python program that uses a front end.
-fn run_python(packages: &str, args: &[&str], front: &str) {
-    python(packages)
+fn run_python(args: &[&str], front: &str) {
+    python()
         .args(args)
-        .env("JUPYTER_PATH", format!("{packages}/share/jupyter"))
+        .env("JUPYTER_PATH", format!("{}/share/jupyter", python_packages()))
         .env("FTQUEUE_URL", front)
         .current_dir(std::env::temp_dir())
         .succeed();
@@ -301,6 +308,7 @@ fn run_python(packages: &str, args: &[&str], front: &str) {
 
 /// Code generators derive the type of a label and the way to send the token from it.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_openapi_document_describes_labels_and_tokens() {
     let servers = Servers::started(1);
     servers.leader_within(WITHIN);
@@ -318,9 +326,8 @@ fn the_openapi_document_describes_labels_and_tokens() {
 
 /// Schemathesis sends requests that `/openapi.json` allows, and others. All answers must be as described there.
 #[test]
-#[ignore = "needs Python: cargo xtask test --all"]
+#[ignore = "needs Python: cargo xtask test --only tools"]
 fn the_server_behaves_as_its_openapi_document_says() {
-    let Some(packages) = python_packages() else { return };
     let servers = Servers::started(3);
     servers.leader_within(WITHIN);
     let (_front, front) = front(&servers);
@@ -331,7 +338,7 @@ fn the_server_behaves_as_its_openapi_document_says() {
     let checks = format!("[checks.positive_data_acceptance]\nexpected-statuses = {statuses}\n");
     fs::write(&config, checks).unwrap();
     let program = [
-        &format!("{packages}/bin/schemathesis"),
+        &format!("{}/bin/schemathesis", python_packages()),
         "--config-file",
         config.to_str().unwrap(),
         "run",
@@ -349,18 +356,17 @@ fn the_server_behaves_as_its_openapi_document_says() {
         "--generation-database",
         "none",
     ];
-    run_python(&packages, &[&program[..], &options].concat(), &front);
+    run_python(&[&program[..], &options].concat(), &front);
 }
 
 #[test]
-#[ignore = "needs Python: cargo xtask test --all"]
+#[ignore = "needs Python: cargo xtask test --only tools"]
 fn the_notebook_runs() {
-    let Some(packages) = python_packages() else { return };
     let servers = Servers::started(3);
     servers.leader_within(WITHIN);
     let (_front, front) = front(&servers);
     let notebook = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/ftqueue.ipynb");
     let run = "import sys, nbformat, nbclient\n\
                nbclient.NotebookClient(nbformat.read(sys.argv[1], 4), timeout=120, kernel_name='python3').execute()";
-    run_python(&packages, &["-c", run, notebook], &front);
+    run_python(&["-c", run, notebook], &front);
 }

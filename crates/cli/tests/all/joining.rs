@@ -26,6 +26,7 @@ impl Servers {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_certificate_for_another_host_is_refused_before_the_cluster_changes() {
     let servers = Servers::new(1);
     certify(&servers.config.nodes[0].host, &servers.folder().join("tls"));
@@ -38,6 +39,7 @@ fn a_certificate_for_another_host_is_refused_before_the_cluster_changes() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_leftover_folder_is_refused_before_the_cluster_changes() {
     let (servers, mut other) = (Servers::started(1), Servers::started(2));
     other.ask("create_queue 7");
@@ -56,6 +58,7 @@ fn a_leftover_folder_is_refused_before_the_cluster_changes() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn an_address_that_does_not_lead_to_the_node_is_refused_before_the_cluster_changes() {
     let (servers, other, unused) = (Servers::started(1), Servers::started(1), Servers::new(1));
     other.wait_until_ready(1);
@@ -73,6 +76,7 @@ fn an_address_that_does_not_lead_to_the_node_is_refused_before_the_cluster_chang
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_repetition_finishes_a_join_that_was_killed_after_the_commit() {
     for more in [&[][..], &["--learner"]] {
         let servers = Servers::started(1);
@@ -102,6 +106,7 @@ fn the_repetition_finishes_a_join_that_was_killed_after_the_commit() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_join_after_a_lost_folder_gives_no_further_member() {
     let servers = Servers::started(2);
     let advertise = ["--advertise", &servers.config.nodes[0].host];
@@ -118,6 +123,7 @@ fn a_join_after_a_lost_folder_gives_no_further_member() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_secret_file_can_be_the_whole_configuration_or_its_line() {
     let servers = Servers::started(1);
     let text = fs::read_to_string(servers.file()).unwrap();

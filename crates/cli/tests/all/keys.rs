@@ -13,6 +13,7 @@ const POP: &str = "/v1/queues/1/pop";
 const PUSH: &str = "/v1/queues/1/items";
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_late_attempt_does_nothing_after_a_refusal() {
     let servers = Servers::started(3);
     let nodes = addresses(&servers);
@@ -36,6 +37,7 @@ fn a_late_attempt_does_nothing_after_a_refusal() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_first_answer_outlives_a_restart() {
     let mut servers = Servers::started(1);
     servers.wait_for_all();

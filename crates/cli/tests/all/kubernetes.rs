@@ -11,7 +11,7 @@ use test_kit::waiting::{WITHIN, eventually, wait_until};
 
 use crate::servers::Servers;
 use crate::tls::{TLS, certify};
-use crate::tools::{FTQ, has, python, python_packages};
+use crate::tools::{FTQ, python};
 
 fn manifests() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/kubernetes");
@@ -19,10 +19,9 @@ fn manifests() -> Vec<PathBuf> {
 }
 
 #[test]
-#[ignore = "needs Python: cargo xtask test --all"]
+#[ignore = "needs Python: cargo xtask test --only tools"]
 fn the_manifests_are_valid() {
-    let Some(packages) = python_packages() else { return };
-    let (code, output_text) = python(&packages)
+    let (code, output_text) = python()
         .args(["-m", "kubernetes_validate", "--strict"])
         .args(manifests())
         .code_and_text();
@@ -59,6 +58,7 @@ fn ftq_accepts_the_arguments_of_its_containers() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_pod_is_ready_when_its_node_has_a_leader_with_and_without_tls() {
     let manifest = fs::read_to_string(&manifests()[0]).unwrap();
     let value = |key: &str| manifest.lines().find_map(|line| line.trim().strip_prefix(key));
@@ -102,11 +102,8 @@ fn the_manual_waits_for_the_job_like_its_manifest() {
 
 /// `kubectl` reads the job from a file here, and needs no cluster.
 #[test]
-#[ignore = "needs kubectl: cargo xtask test --all"]
+#[ignore = "needs kubectl: cargo xtask test --only tools"]
 fn the_wait_for_the_job_ends_whether_it_fails_or_not() {
-    if !has("kubectl") {
-        return;
-    }
     let folder = tempfile::tempdir().unwrap();
     // With this server, the test cannot reach a real cluster.
     let server = TcpListener::bind("127.0.0.1:0").unwrap();

@@ -9,7 +9,7 @@ use tempfile::TempDir;
 use test_kit::process::{Run as _, command};
 
 use crate::command::{json_of, temporary};
-use crate::tools::{ftq_command, has};
+use crate::tools::ftq_command;
 
 const TESTER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../own-raft/tester");
 const FILES: [&str; 5] = [
@@ -57,11 +57,8 @@ fn assert_refuses(ftq: &mut Command, words: &str) {
 }
 
 #[test]
-#[ignore = "needs Go: cargo xtask test --all"]
+#[ignore = "needs Go: cargo xtask test --only tools"]
 fn a_correct_lab_is_recorded_and_not_accused_in_each_layout() {
-    if !has("go") {
-        return;
-    }
     let newer = [("raft/config.go", "raft/server.go"), ("src/raft/", "src/raft1/")];
     let without_module = [("go.mod", "unused"), ("lab/labrpc", "../labrpc")];
     for changes in [&[][..], &newer, &without_module] {
@@ -78,11 +75,8 @@ fn a_correct_lab_is_recorded_and_not_accused_in_each_layout() {
 }
 
 #[test]
-#[ignore = "needs Go: cargo xtask test --all"]
+#[ignore = "needs Go: cargo xtask test --only tools"]
 fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
-    if !has("go") {
-        return;
-    }
     let lab = lab_with(&[]);
     let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Bug"]).run());
     assert_eq!(
@@ -120,11 +114,8 @@ fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
 }
 
 #[test]
-#[ignore = "needs Go: cargo xtask test --all"]
+#[ignore = "needs Go: cargo xtask test --only tools"]
 fn rounds_end_at_a_red_test_and_a_run_without_tests_is_refused() {
-    if !has("go") {
-        return;
-    }
     let lab = lab_with(&[]);
     let mut ftq = ftq_lab(lab.path(), &["--json", "--rounds", "5", "--", "-run", "SecondRound"]);
     let (code, result) = json_of(&ftq.env("ROUND_MARK", lab.path().join("mark")).run());
@@ -135,6 +126,7 @@ fn rounds_end_at_a_red_test_and_a_run_without_tests_is_refused() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn an_unknown_lab_and_a_missing_go_get_a_sentence() {
     for (change, words) in [
         (("src/labrpc/", "src/net/"), "there is no Raft lab in this folder"),
@@ -151,11 +143,8 @@ fn an_unknown_lab_and_a_missing_go_get_a_sentence() {
 }
 
 #[test]
-#[ignore = "needs Go: cargo xtask test --all"]
+#[ignore = "needs Go: cargo xtask test --only tools"]
 fn our_go_code_is_formatted_and_vetted() {
-    if !has("go") {
-        return;
-    }
     assert_eq!(command("gofmt").args(["-l", TESTER]).succeed(), "");
     let lab = lab_with(&[("type reqMsg struct {", "type reqMsg struct { ftqID int")]);
     fs::copy(format!("{TESTER}/src/lab/tap.go"), lab.path().join("src/labrpc/tap.go")).unwrap();

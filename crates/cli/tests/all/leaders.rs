@@ -15,6 +15,7 @@ fn log_of(servers: &Servers, id: u8) -> String {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_leader_hands_over_before_it_stops() {
     let mut servers = Servers::started(3);
     under_load(&mut servers, |servers, more| {
@@ -34,6 +35,7 @@ fn a_leader_hands_over_before_it_stops() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_transfer_prefers_the_node_with_the_highest_priority() {
     let servers = Servers::new(3).with_config("priority = 90\n").start_all();
     wait_until("node 3 takes over", || {
@@ -44,12 +46,10 @@ fn a_transfer_prefers_the_node_with_the_highest_priority() {
 }
 
 #[test]
-#[ignore = "needs root: cargo xtask test --all"]
+#[ignore = "needs root: cargo xtask test --only tools"]
 fn a_leader_with_a_full_disk_hands_over() {
     let mut servers = Servers::with(3, StorageKind::Log);
-    let Some(folder) = mount_small_disk(&mut servers, NodeId(2)) else {
-        return;
-    };
+    let folder = mount_small_disk(&mut servers, NodeId(2));
     under_load(&mut servers.start_all(), |servers, more| {
         servers.make_leader(2);
         fill(&folder);
@@ -63,6 +63,7 @@ fn a_leader_with_a_full_disk_hands_over() {
 
 /// No election timeout ends in the time of this test, so only the closed connections can start the election.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_followers_of_a_killed_leader_wait_for_no_timeout() {
     let mut servers = Servers::started(3);
     servers.wait_for_all();

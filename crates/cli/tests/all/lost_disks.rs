@@ -12,6 +12,7 @@ use crate::tools::ftq_command;
 
 /// The removed Nodes 2 and 3 tell the wiped Node 1 that it is the only voter. Node 5 lacks the items.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_wiped_node_does_not_believe_removed_nodes() {
     let mut servers = Servers::started(3);
     servers.ask("create_queue 7");
@@ -48,6 +49,7 @@ fn a_wiped_node_does_not_believe_removed_nodes() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_wiped_majority_waits_until_the_cluster_is_recovered() {
     let mut servers = Servers::started(3);
     servers.ask("create_queue 7");
@@ -75,6 +77,7 @@ fn store_in_folder(servers: &Servers, args: &[&str]) -> (i32, String) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn one_of_several_machines_does_not_recover_alone() {
     let mut servers = Servers::started(2);
     servers.ask("create_queue 7");

@@ -170,6 +170,7 @@ pub(crate) fn under_load(servers: &mut Servers, meanwhile: impl FnOnce(&mut Serv
 
 /// Both new nodes start at once, each with an empty folder. At the end no founder runs, and the clients still have their first `cluster.toml`.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn from_three_to_five_and_back_under_load() {
     for storage in [StorageKind::Sqlite, StorageKind::Log] {
         let mut servers = Servers::with(3, storage).with_snapshots().start_all();
@@ -209,6 +210,7 @@ fn from_three_to_five_and_back_under_load() {
 
 /// Node 3 is down meanwhile, and has a folder of its own: only the greeting of the leader tells it where to answer.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_node_follows_a_leader_that_its_log_does_not_name() {
     let mut servers = Servers::new(3);
     let data = servers.folder().join("third").display().to_string();
@@ -229,6 +231,7 @@ fn a_node_follows_a_leader_that_its_log_does_not_name() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_client_explains_what_it_cannot_do() {
     let servers = Servers::started(1);
     let (first, host) = (servers.config.nodes[0].address(), &servers.config.nodes[0].host);
@@ -262,6 +265,7 @@ fn the_client_explains_what_it_cannot_do() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn members_change_over_http() {
     let servers = Servers::started(1);
     servers.wait_until_ready(1);
@@ -302,6 +306,7 @@ fn members_change_over_http() {
 
 /// Only the nodes 1 and 2 have the item. If node 2 voted without its data, it would elect node 3, and the item would be lost.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_wiped_node_votes_only_when_it_has_caught_up() {
     for storage in [StorageKind::Sqlite, StorageKind::Log] {
         let mut servers = Servers::with(3, storage).start_all();
@@ -339,6 +344,7 @@ fn a_wiped_node_votes_only_when_it_has_caught_up() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_only_founder_starts_no_second_cluster_without_its_data() {
     let mut servers = Servers::new(1).start_all();
     let contact = servers.config.nodes[0].address();
@@ -357,6 +363,7 @@ fn the_only_founder_starts_no_second_cluster_without_its_data() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn nodes_in_memory_restart_one_after_the_other() {
     let mut servers = Servers::with(3, StorageKind::Memory).start_all();
     under_load(&mut servers, |servers, more| {
@@ -370,6 +377,7 @@ fn nodes_in_memory_restart_one_after_the_other() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_cluster_in_memory_recovers_by_itself_although_a_machine_is_gone() {
     let mut servers = Servers::with(3, StorageKind::Memory).start_all();
     let client = servers.client();
@@ -387,6 +395,7 @@ fn a_cluster_in_memory_recovers_by_itself_although_a_machine_is_gone() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_cluster_in_memory_recovers_from_a_learner() {
     let mut servers = Servers::with(3, StorageKind::Memory).start_all();
     let contact = servers.config.nodes[0].address();
@@ -401,6 +410,7 @@ fn a_cluster_in_memory_recovers_from_a_learner() {
 
 /// Nodes that have joined know only the founders when they have lost their logs.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn voters_in_memory_find_a_learner_without_any_founder() {
     let mut servers = Servers::with(1, StorageKind::Memory).start_all();
     let (file, contact) = (servers.file(), servers.config.nodes[0].address());
@@ -420,6 +430,7 @@ fn voters_in_memory_find_a_learner_without_any_founder() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_majority_founds_a_cluster_and_a_late_founder_can_be_declared_new() {
     let servers = Servers::new(3);
     let start = |args: &[&str]| Node::start(&servers.file(), args);
@@ -439,6 +450,7 @@ fn a_majority_founds_a_cluster_and_a_late_founder_can_be_declared_new() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_node_that_was_only_added_to_the_file_takes_no_part() {
     let servers = Servers::started(1);
     servers.ask("create_queue 7");
@@ -453,6 +465,7 @@ fn a_node_that_was_only_added_to_the_file_takes_no_part() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_store_handles_joined_nodes_and_a_restore_returns_to_the_founders() {
     let mut servers = Servers::new(1).with_snapshots().start_all();
     let second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address()]);
@@ -507,6 +520,7 @@ fn the_store_handles_joined_nodes_and_a_restore_returns_to_the_founders() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_removed_founder_without_data_waits_until_it_is_added_again() {
     for storage in [StorageKind::Sqlite, StorageKind::Memory] {
         let mut servers = Servers::with(1, storage).start_all();
@@ -539,6 +553,7 @@ fn a_removed_founder_without_data_waits_until_it_is_added_again() {
 
 /// A learner sends nothing by itself, so only the process can tell the founder of it.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_founder_without_data_asks_a_silent_member() {
     let mut servers = Servers::started(1);
     let _second = Node::start(
@@ -554,6 +569,7 @@ fn a_founder_without_data_asks_a_silent_member() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_node_that_joined_before_a_restore_stops_serving() {
     let mut servers = Servers::started(1);
     let data = servers.folder().join("second");

@@ -62,6 +62,7 @@ fn new_addresses() -> Vec<String> {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_log_gets_the_addresses_of_members_that_move_one_by_one() {
     let (servers, new) = (Servers::new(1), new_addresses());
     let mut nodes = servers.grown();
@@ -85,6 +86,7 @@ fn the_log_gets_the_addresses_of_members_that_move_one_by_one() {
 
 /// The nodes 2 and 3 know only the new address of node 1, and must find each other through it.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn all_members_move_at_once() {
     let founders = Servers::new(3);
     let founded = [1, 2, 3].map(|id| founders.run(id, &["--new"]));
@@ -107,6 +109,7 @@ fn all_members_move_at_once() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_member_without_its_folder_comes_back_at_another_address() {
     let (servers, new) = (Servers::new(1), new_addresses());
     let mut nodes = servers.grown();
@@ -122,6 +125,7 @@ fn a_member_without_its_folder_comes_back_at_another_address() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_client_finds_the_cluster_through_any_member_when_no_founder_is_left() {
     let servers = Servers::new(1);
     let mut nodes = servers.grown();
@@ -159,6 +163,7 @@ fn a_client_finds_the_cluster_through_any_member_when_no_founder_is_left() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_member_does_not_move_to_an_address_at_which_nobody_reaches_it() {
     let (servers, new) = (Servers::new(1), new_addresses());
     let [_first, second, _third] = servers.grown();

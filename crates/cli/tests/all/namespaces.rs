@@ -1,7 +1,6 @@
 //! Tests a network that really breaks. Each node has a network namespace of its own, and is cut off by its virtual cable. So the two ends of a connection
 //! receive no sign that it is dead.
 
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::{fs, process};
 
@@ -19,8 +18,8 @@ pub(crate) struct Network {
 }
 
 impl Network {
-    /// Creates a network for several nodes. Returns `None` if this process has no right to do that.
-    fn new(nodes: u8) -> Option<Network> {
+    /// Creates a network for several nodes.
+    fn new(nodes: u8) -> Network {
         let network = Network {
             name: format!("ftq{}", process::id()),
             nodes,
@@ -48,7 +47,8 @@ impl Network {
                 && ip(&format!("-n {name}-{node} link set cable up"))
                 && ip(&format!("-n {name}-{node} link set lo up"));
         }
-        is_made.then_some(network)
+        assert!(is_made, "only root can create network namespaces");
+        network
     }
 
     /// Returns the address of a node.
@@ -70,7 +70,7 @@ impl Network {
 
         let script = format!("#!/bin/sh\nexec ip netns exec {name}-\"$3\" {FTQ} \"$@\" --listen 0.0.0.0\n");
         fs::write(&program, script).unwrap();
-        fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
+        command("chmod").arg("755").arg(&program).succeed();
         program
     }
 }
@@ -92,12 +92,9 @@ fn ip(args: &str) -> bool {
 
 /// The others must notice that their connections are dead, and elect another leader. After the repair, the old leader must catch up.
 #[test]
-#[ignore = "needs root: cargo xtask test --all"]
+#[ignore = "needs root: cargo xtask test --only tools"]
 fn pulling_the_cable_of_the_leader_loses_nothing() {
-    let Some(network) = Network::new(3) else {
-        eprintln!("skipped: only root can create network namespaces");
-        return;
-    };
+    let network = Network::new(3);
     let servers = Servers::within(&network, 3).start_all();
     nothing_is_lost(servers, |servers, progress| {
         for _ in 0..2 {

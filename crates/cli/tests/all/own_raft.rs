@@ -5,7 +5,7 @@ mod emitter;
 
 use std::env;
 use std::fs::{self, File};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use test_kit::waiting::eventually;
 
 use crate::command::{ftq, json, refused, temporary};
 use crate::deadlines::has_ended;
-use crate::tools::{FTQ, ftq_command, has, python, python_packages};
+use crate::tools::{FTQ, ftq_command, python};
 
 /// The time that other programs have for each expected event.
 const PATIENCE: Duration = Duration::from_secs(90);
@@ -101,23 +101,19 @@ fn a_guess_is_saved_and_a_log_gives_no_orders_to_the_terminal() {
     assert!(again.contains("exists"));
 }
 
-/// Checks each line of a file against the published schema, if the Python packages are there.
+/// Checks each line of a file against the published schema.
 fn validate(path: &Path) {
-    let Some(packages) = python_packages() else {
-        return;
-    };
     let script = "import json, sys, jsonschema\n\
         schema = json.load(open(sys.argv[1])) | {'additionalProperties': False}\n\
         validator = jsonschema.Draft202012Validator(schema)\n\
         for line in list(open(sys.argv[2]))[:3000]: validator.validate(json.loads(line))";
     let schema = in_repository("docs/reference/raft-events/schema.json");
-    python(&packages).args(["-c", script, &schema]).arg(path).succeed();
+    python().args(["-c", script, &schema]).arg(path).succeed();
 }
 
-#[test]
-fn our_own_run_has_the_same_verdict_in_both_forms() {
-    let folder = tempfile::tempdir().unwrap();
-    let (run, events) = (folder.path().join("run.ftq"), folder.path().join("run.jsonl"));
+/// Writes a run with a violation into a folder. Returns its own file, and its export as raft-events.
+fn broken_run_in_both_forms(folder: &Path) -> (PathBuf, PathBuf) {
+    let (run, events) = (folder.join("run.ftq"), folder.join("run.jsonl"));
     ftq(&[
         "sim",
         "--seed",
@@ -142,7 +138,21 @@ fn our_own_run_has_the_same_verdict_in_both_forms() {
         .code(),
         Some(1)
     );
-    validate(&events);
+    (run, events)
+}
+
+#[test]
+#[ignore = "needs Python: cargo xtask test --only tools"]
+fn our_export_and_the_emitter_in_rust_follow_the_schema() {
+    let folder = tempfile::tempdir().unwrap();
+    validate(&broken_run_in_both_forms(folder.path()).1);
+    validate(&assert_is_judged(&mut emitter_in_rust(), folder.path()));
+}
+
+#[test]
+fn our_own_run_has_the_same_verdict_in_both_forms() {
+    let folder = tempfile::tempdir().unwrap();
+    let (run, events) = broken_run_in_both_forms(folder.path());
     let [(own_code, own), (code, read_back)] = [&run, &events].map(|path| json(&["check", text_of(path), "--json"]));
     assert_eq!((own_code, code, leaders(&own)), (1, 1, leaders(&read_back)));
     assert_eq!(named(&own, "broken"), ["Log Matching"]);
@@ -172,7 +182,7 @@ fn a_vote_for_a_worse_log_and_a_commit_without_a_majority_are_broken_in_our_own_
 }
 
 #[test]
-#[ignore = "the test of the emitters runs it as a program"]
+#[ignore = "another test runs it as a program"]
 fn emit_in_rust() {
     for node in ["a", "b"] {
         emitter::emit(node, "role", json!({ "role": "leader", "term": 2 }));
@@ -190,48 +200,46 @@ fn each_emitter_is_short() {
     }
 }
 
-/// Runs a program that emits two leaders of one term, and checks the verdict.
+/// Runs a program that emits two leaders of one term, and checks the verdict. Returns the file of its events.
 #[track_caller]
-fn assert_is_judged(program: &mut Command, folder: &Path) {
+fn assert_is_judged(program: &mut Command, folder: &Path) -> PathBuf {
     let events = folder.join("events.jsonl");
     program
         .current_dir(folder)
         .stderr(File::create(&events).unwrap())
         .succeed();
-    validate(&events);
     let (code, result) = json(&["check", text_of(&events), "--json"]);
     assert_eq!(
         (code, named(&result, "broken")),
         (1, vec!["Election Safety".to_owned()])
     );
     assert_eq!(result["runs"][0]["notices"], json!([]));
+    events
+}
+
+fn emitter_in_rust() -> Command {
+    let mut program = command(env::current_exe().unwrap());
+    program.args(["--ignored", "--exact", "own_raft::emit_in_rust", "--nocapture"]);
+    program
 }
 
 #[test]
 fn the_events_of_the_emitter_in_rust_are_judged() {
-    let mut program = command(env::current_exe().unwrap());
-    program.args(["--ignored", "--exact", "own_raft::emit_in_rust", "--nocapture"]);
-    assert_is_judged(&mut program, tempfile::tempdir().unwrap().path());
+    assert_is_judged(&mut emitter_in_rust(), tempfile::tempdir().unwrap().path());
 }
 
 #[test]
-#[ignore = "needs Python: cargo xtask test --all"]
+#[ignore = "needs Python: cargo xtask test --only tools"]
 fn the_events_of_the_emitter_in_python_are_judged() {
-    if !has("python3") {
-        return;
-    }
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("emit.py"), emitter_source("emit.py")).unwrap();
     let main = "from emit import emit\nfor node in 'ab': emit(node, 'role', {'role': 'leader', 'term': 2})";
-    assert_is_judged(command("python3").args(["-c", main]), folder.path());
+    validate(&assert_is_judged(command("python3").args(["-c", main]), folder.path()));
 }
 
 #[test]
-#[ignore = "needs Go: cargo xtask test --all"]
+#[ignore = "needs Go and Python: cargo xtask test --only tools"]
 fn the_events_of_the_emitter_in_go_are_judged() {
-    if !has("go") {
-        return;
-    }
     let folder = tempfile::tempdir().unwrap();
     let main = r#"package main
         func main() { for _, node := range []string{"a", "b"} { Emit(node, "role", Fields{"role": "leader", "term": 2}) } }"#;
@@ -241,15 +249,12 @@ fn the_events_of_the_emitter_in_go_are_judged() {
     // The cache outlasts the test, so Go compiles its standard library only once.
     go.args(["run", "emit.go", "main.go"])
         .env("GOCACHE", temporary("go-cache"));
-    assert_is_judged(&mut go, folder.path());
+    validate(&assert_is_judged(&mut go, folder.path()));
 }
 
 #[test]
-#[ignore = "needs etcd: cargo xtask test --all"]
+#[ignore = "needs etcd: cargo xtask test --only tools"]
 fn the_logs_of_three_etcd_processes_show_that_the_leader_was_killed() {
-    if !has("etcd") {
-        return;
-    }
     let (folder, data) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let addresses = crate::servers::Servers::new(6);
     let url = |number: usize| format!("http://{}", addresses.config.nodes[number].address());
@@ -296,11 +301,8 @@ fn the_logs_of_three_etcd_processes_show_that_the_leader_was_killed() {
 }
 
 #[test]
-#[ignore = "needs Python: cargo xtask test --all"]
+#[ignore = "needs Python: cargo xtask test --only tools"]
 fn a_raft_in_python_passes_and_its_stale_reads_do_not() {
-    if !has("python3") {
-        return;
-    }
     let folder = tempfile::tempdir().unwrap();
     let (run, node) = (
         folder.path().join("run.jsonl"),
@@ -334,6 +336,7 @@ fn a_raft_in_python_passes_and_its_stale_reads_do_not() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn test_refuses_a_program_that_exits_and_an_unknown_fault() {
     let run = temporary("exited.jsonl");
     assert!(refused(&["test", "--out", text_of(&run), "--", "false"]).contains("has exited"));
@@ -341,6 +344,7 @@ fn test_refuses_a_program_that_exits_and_an_unknown_fault() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn test_takes_the_flags_of_maelstrom() {
     let folder = tempfile::tempdir().unwrap();
     let flags = "test -w lin-kv --bin /bin/sh --node-count 1 --time-limit 0 --concurrency 4n --rate 50.5 --latency 5 \
@@ -357,11 +361,8 @@ fn test_takes_the_flags_of_maelstrom() {
 }
 
 #[test]
-#[ignore = "needs setsid: cargo xtask test --all"]
+#[ignore = "needs setsid: cargo xtask test --only tools"]
 fn no_child_outlives_a_test() {
-    if !has("setsid") {
-        return;
-    }
     for signal in ["INT", "KILL"] {
         let folder = tempfile::tempdir().unwrap();
         let script = r#"trap '' HUP INT TERM; read -r _; sleep 600 & near=$!; setsid sleep 600 & echo $$ $near $! >> pids

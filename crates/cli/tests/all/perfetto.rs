@@ -5,13 +5,12 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 use test_kit::process::Run as _;
 
-use crate::tools::{ftq_command, python, python_packages};
+use crate::tools::{ftq_command, python};
 
 /// One run has seven minutes without faults and more messages than 16 bits can count, the other a minute with many faults.
 #[test]
-#[ignore = "needs Python: cargo xtask test --all"]
+#[ignore = "needs Python: cargo xtask test --only tools"]
 fn perfettos_classes_read_long_runs_with_both_ends_of_every_arrow() {
-    let Some(packages) = python_packages() else { return };
     let quiet = [
         "--seed",
         "5",
@@ -24,7 +23,7 @@ fn perfettos_classes_read_long_runs_with_both_ends_of_every_arrow() {
         "--rate",
         "1",
     ];
-    let counts = read_back(&packages, "quiet", &quiet);
+    let counts = read_back("quiet", &quiet);
     assert!(counts.taken > 65_536, "{counts:?}");
     let busy = [
         "--seed",
@@ -40,7 +39,7 @@ fn perfettos_classes_read_long_runs_with_both_ends_of_every_arrow() {
         "--rate",
         "100",
     ];
-    let counts = read_back(&packages, "busy", &busy);
+    let counts = read_back("busy", &busy);
     assert!(counts.lost > 100 && counts.taken > 1_000, "{counts:?}");
 }
 
@@ -92,7 +91,7 @@ impl EventCounts {
 }
 
 /// Simulates a run, exports it, and compares what Perfetto's classes read with the JSON Lines of the run.
-fn read_back(packages: &str, name: &str, settings: &[&str]) -> EventCounts {
+fn read_back(name: &str, settings: &[&str]) -> EventCounts {
     let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR"));
     let file = folder.join(format!("perfetto-{name}.ftq"));
     let packets = folder.join(format!("perfetto-{name}.pftrace"));
@@ -103,7 +102,7 @@ fn read_back(packages: &str, name: &str, settings: &[&str]) -> EventCounts {
         .succeed();
 
     let reader = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/perfetto_reader.py");
-    let read = python(packages).arg(reader).arg(&packets).succeed();
+    let read = python().arg(reader).arg(&packets).succeed();
     let read: Value = serde_json::from_str(&read).unwrap();
 
     let counts = count_json_lines(file);

@@ -42,6 +42,7 @@ fn proxy(at: &str, backend: impl Fn(usize) -> Option<String> + Send + 'static) -
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_node_that_cannot_reach_its_public_address_answers_http() {
     let [public, inside] = Machine::several(1);
     let node = public.start(&format!("--id 1 --new --listen {}", inside.node().host));
@@ -51,6 +52,7 @@ fn a_node_that_cannot_reach_its_public_address_answers_http() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn reset_connections_depose_no_leader() {
     let servers = Servers::new(3);
     // No busy machine causes an election with these timeouts. A closed connection would start one within 5 ms.
@@ -84,6 +86,7 @@ fn reset_connections_depose_no_leader() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_join_through_a_load_balancer_passes_over_bad_backends() {
     let [a, balancer, b] = Machine::several(1);
     let (_first, good) = (serve([&a]), a.address());

@@ -42,6 +42,7 @@ fn relay(caller: TcpStream, address: &str, garbles: &AtomicBool) -> Option<()> {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_follower_that_gets_only_heartbeats_is_not_ready() {
     // The test uses the addresses of `servers.config`. In the file of the nodes, node 3 has the address of the relay.
     let mut servers = Servers::new(3);

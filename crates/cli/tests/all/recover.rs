@@ -87,6 +87,7 @@ fn copy_folder(from: &Path, to: &Path) {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn logs_that_are_all_damaged_are_merged() {
     let mut servers = stopped(StorageKind::Log);
     let files = [1, 2, 3].map(|node| damage(&servers, node, ITEMS[usize::from(node) - 1]));
@@ -122,6 +123,7 @@ fn cut_end(servers: &Servers, node: u8) {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_log_that_has_lost_its_end_counts_as_damaged() {
     let mut servers = stopped(StorageKind::Log);
     [1, 2].into_iter().for_each(|node| cut_end(&servers, node));
@@ -133,6 +135,7 @@ fn a_log_that_has_lost_its_end_counts_as_damaged() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_only_intact_database_is_recovered_on_several_machines() {
     let servers = stopped(StorageKind::Sqlite);
     damage(&servers, 1, ITEMS[0]);
@@ -177,6 +180,7 @@ fn the_only_intact_database_is_recovered_on_several_machines() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_node_that_is_recovered_again_into_a_running_epoch_waits_for_a_leader() {
     let servers = stopped(StorageKind::Sqlite);
     let copies = servers.folder().join("copies");
@@ -221,6 +225,7 @@ fn a_node_that_is_recovered_again_into_a_running_epoch_waits_for_a_leader() {
 
 /// The founder was removed, so its data and its backups lack the items. It was down then, so only the others know of its removal.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn only_the_data_of_a_joined_node_is_current() {
     let mut servers = Servers::started(1);
     let contact = servers.config.nodes[0].address();
@@ -261,6 +266,7 @@ fn only_the_data_of_a_joined_node_is_current() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_backup_of_a_node_that_knows_of_its_removal_fails_and_is_not_restored() {
     let mut servers = Servers::started(1);
     let data = servers.folder().join("second").display().to_string();
@@ -289,6 +295,7 @@ fn the_backup_of_a_node_that_knows_of_its_removal_fails_and_is_not_restored() {
 
 /// The damaged node starts with `--new`, which must not make it vote without its data.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_damaged_node_sets_its_data_aside_and_rejoins() {
     for storage in [StorageKind::Sqlite, StorageKind::Log] {
         let mut servers = stopped(storage);
@@ -309,6 +316,7 @@ fn a_damaged_node_sets_its_data_aside_and_rejoins() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn damaged_data_of_another_epoch_or_cluster_stays() {
     for storage in [StorageKind::Sqlite, StorageKind::Log] {
         let mut servers = stopped(storage);

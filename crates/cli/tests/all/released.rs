@@ -21,7 +21,7 @@ use crate::command::json_of;
 use crate::http::{addresses, front, get, post};
 use crate::own_raft::{leaders, named};
 use crate::servers::Servers;
-use crate::tools::{FTQ, ftq_command, has};
+use crate::tools::{FTQ, ftq_command};
 
 /// The releases, oldest first.
 const RELEASES: [&str; 3] = ["e68f273", "e1f0757", "fd78344a"];
@@ -135,6 +135,7 @@ fn answers(servers: &Servers, operations: &str) -> String {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn clusters_of_release_e68f273_continue() {
     for folder in ["sqlite", "log"] {
         let servers = stored_cluster(folder).start_all();
@@ -170,6 +171,7 @@ fn assert_has_every_queue(servers: &Servers, size: u32, folder: &Path) {
 /// The logs name the addresses of the members, so these cannot change. The releases have used the same ports, so one test
 /// runs their clusters in turn.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn clusters_continue_with_their_members_keys_and_names() {
     for folder in clusters_with_members() {
         let mut servers = Servers::new(3);
@@ -191,6 +193,7 @@ fn clusters_continue_with_their_members_keys_and_names() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn backups_are_restored_to_the_founders() {
     for folder in clusters_with_members() {
         let servers = configured_like(Servers::new(3), &folder);
@@ -296,6 +299,7 @@ fn run_script(release: &str, name: &str, arguments: &[String], folder: &Path) ->
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn scripts_with_every_command_and_flag_of_each_release_run() {
     for release in RELEASES {
         with_timely_transfers(|| run_commands(release));
@@ -351,11 +355,8 @@ fn the_help_has_every_command_and_flag_of_the_latest_release() {
 }
 
 #[test]
-#[ignore = "needs curl: cargo xtask test --all"]
+#[ignore = "needs curl: cargo xtask test --only tools"]
 fn scripts_with_every_http_route_of_each_release_run() {
-    if !has("curl") {
-        return;
-    }
     let folder = tempfile::tempdir().unwrap();
     let servers = Servers::started(3);
     servers.leader_within(WITHIN);
@@ -374,6 +375,7 @@ fn scripts_with_every_http_route_of_each_release_run() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_openapi_document_has_all_that_each_release_had() {
     let servers = Servers::started(1);
     servers.leader_within(WITHIN);

@@ -187,6 +187,7 @@ pub(crate) fn new_queue(client: &ClusterClient, label: i64) -> QueueId {
 
 /// The leader-election exercise: the nodes of a cluster of five start one by one. No leader can be elected before the third one runs.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn staged_start() {
     let mut servers = Servers::new(5);
     for started in 1..=2 {
@@ -217,6 +218,7 @@ fn staged_start() {
 
 /// `cluster.toml` can come from a machine whose clock is ahead, and some machines start in 1970.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_cluster_that_was_created_in_the_future_elects_a_leader() {
     let mut servers = Servers::new(3);
     let text = fs::read_to_string(servers.file()).unwrap();
@@ -229,6 +231,7 @@ fn a_cluster_that_was_created_in_the_future_elects_a_leader() {
 
 /// The same exercise: leaders are killed one after the other. A new one is elected as long as there is a majority.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn kill_leaders() {
     let mut servers = Servers::started(5);
     for _ in 0..2 {
@@ -329,11 +332,13 @@ pub(crate) fn nothing_is_lost(mut servers: Servers, meanwhile: impl FnOnce(&mut 
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn two_crashes_lose_nothing_in_databases() {
     crash_twice(StorageKind::Sqlite);
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn two_crashes_lose_nothing_in_log_files() {
     crash_twice(StorageKind::Log);
 }
@@ -350,13 +355,13 @@ fn crash_twice(storage: StorageKind) {
 
 /// All nodes are killed at once, again and again.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn kill_all() {
     kills_all(12);
 }
 
-/// `cargo test --package ftq --test all kill_all_a_hundred_times -- --ignored`
 #[test]
-#[ignore = "takes minutes"]
+#[ignore = "takes minutes: cargo xtask test --only long"]
 fn kill_all_a_hundred_times() {
     kills_all(100);
 }
@@ -375,6 +380,7 @@ fn kills_all(times: u64) {
 
 /// The leader is cut off in both directions, until another one has been elected. Writes that it received meanwhile were never acknowledged.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn partition() {
     nothing_is_lost(Servers::started(5), |servers, progress| {
         for _ in 0..2 {
@@ -405,6 +411,7 @@ fn partition() {
 
 /// A stopped node does not delay the others, and catches up later.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn slow_peer() {
     nothing_is_lost(Servers::started(3), |servers, progress| {
         let leader = servers.leader_within(WITHIN);
@@ -425,12 +432,10 @@ fn slow_peer() {
 
 /// A node with a full disk acknowledges nothing until there is space. The others continue without it, and it catches up.
 #[test]
-#[ignore = "needs root: cargo xtask test --all"]
+#[ignore = "needs root: cargo xtask test --only tools"]
 fn disk_full() {
     let mut servers = Servers::new(3);
-    let Some(folder) = mount_small_disk(&mut servers, NodeId(2)) else {
-        return;
-    };
+    let folder = mount_small_disk(&mut servers, NodeId(2));
     nothing_is_lost(servers.start_all(), |servers, progress| {
         progress.more(100);
         let ballast = fill(&folder);
@@ -452,12 +457,10 @@ fn disk_full() {
 
 /// The disk of a stopped node fills up.
 #[test]
-#[ignore = "needs root: cargo xtask test --all"]
+#[ignore = "needs root: cargo xtask test --only tools"]
 fn clients_and_readiness_name_a_full_disk() {
     let mut servers = Servers::new(1);
-    let Some(folder) = mount_small_disk(&mut servers, NodeId(1)) else {
-        return;
-    };
+    let folder = mount_small_disk(&mut servers, NodeId(1));
     let mut servers = servers.start_all();
     let client = servers.client();
     new_queue(&client, 7);
@@ -477,16 +480,13 @@ fn clients_and_readiness_name_a_full_disk() {
     wait_until("the obstacle is gone", || client.obstacles().is_none());
 }
 
-/// Mounts a small disk as the folder of a node. Returns the folder, or `None` if the system refuses.
-pub(crate) fn mount_small_disk(servers: &mut Servers, id: NodeId) -> Option<PathBuf> {
+/// Mounts a small disk as the folder of a node. Returns the folder.
+pub(crate) fn mount_small_disk(servers: &mut Servers, id: NodeId) -> PathBuf {
     let folder = servers.config.folder_of(id);
     fs::create_dir_all(&folder).unwrap();
-    if !mount_tmpfs("size=1m", &folder) {
-        eprintln!("skipped: only root can mount a small disk");
-        return None;
-    }
+    assert!(mount_tmpfs("size=1m", &folder), "only root can mount a small disk");
     servers.small_disk = Some(Mounted(folder.clone()));
-    Some(folder)
+    folder
 }
 
 /// Mounts a disk in memory. Reports whether the system allows it.
@@ -516,6 +516,7 @@ impl Drop for Mounted {
 
 /// `ftq store` shows the data, copies it while the nodes run, converts it to the other storage and back, and finds damage.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn store_shows_copies_converts_and_checks_the_data() {
     let mut servers = Servers::started(3);
     let client = servers.client();
@@ -573,6 +574,7 @@ fn store_shows_copies_converts_and_checks_the_data() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn an_answer_that_cannot_be_printed_is_not_lost() {
     let servers = Servers::started(1);
     assert!(servers.ftq(&[], "create_queue 7\npush 1 42\n").status.success());
@@ -584,6 +586,7 @@ fn an_answer_that_cannot_be_printed_is_not_lost() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_closed_pipe_stops_pops_but_no_pushes() {
     let servers = Servers::started(1);
     let mut client = ftq_command(&["client", "--config"]);
@@ -596,6 +599,7 @@ fn a_closed_pipe_stops_pops_but_no_pushes() {
 
 /// Operations come from the arguments or from a pipe.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_client_prints_answers_and_has_the_right_exit_code() {
     let mut servers = Servers::started(3);
     servers.leader_within(WITHIN);
@@ -636,6 +640,7 @@ fn the_client_prints_answers_and_has_the_right_exit_code() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn health_asks_a_node_at_its_own_loopback_address() {
     let servers = Servers::started(1);
     servers.leader_within(WITHIN);
@@ -647,6 +652,7 @@ fn health_asks_a_node_at_its_own_loopback_address() {
 
 /// Documents write a thousand like this. It must not become the items 1 and 0.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_client_refuses_a_number_with_a_no_break_space() {
     let servers = Servers::new(1);
     let argument = servers.ftq_within("1", &["push", "1", "1\u{a0}000"], "").stderr;
@@ -658,6 +664,7 @@ fn the_client_refuses_a_number_with_a_no_break_space() {
 
 /// The client prints the reason.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_client_with_another_secret_is_refused() {
     let servers = Servers::started(1);
     servers.leader_within(WITHIN);
@@ -675,6 +682,7 @@ fn a_client_with_another_secret_is_refused() {
 
 /// Nobody listens at the addresses of this cluster.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_client_without_an_answer_gives_the_reason_and_ends() {
     let servers = Servers::new(1);
     let output = servers.ftq(&["--timeout", "4"], &"qsize 1\n".repeat(60));
@@ -693,6 +701,7 @@ fn a_client_without_an_answer_gives_the_reason_and_ends() {
 
 /// Unauthenticated connections are refused and closed, whatever they send. Members and clients are served meanwhile.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn bad_peer() {
     let servers = Servers::started(3);
     let client = servers.client();
@@ -742,6 +751,7 @@ fn bad_peer() {
 
 /// If the supervisor is killed, its nodes end, too. Until then, it runs even if nobody reads its output.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn supervisor_killed() {
     let servers = Servers::new(3);
     let mut cluster = ftq_command(&["cluster", "--dir"]);

@@ -6,7 +6,7 @@ use std::path::Path;
 use tempfile::TempDir;
 use test_kit::process::{Run as _, command};
 
-use crate::tools::{ftq_command, has};
+use crate::tools::ftq_command;
 
 /// Returns what the completion script offers in `folder` for the last of these words. If it offers nothing, `bash` offers names of files.
 fn offered(script: &Path, folder: &Path, words: &[&str]) -> Vec<String> {
@@ -31,11 +31,8 @@ fn offered(script: &Path, folder: &Path, words: &[&str]) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs bash: cargo xtask test --all"]
+#[ignore = "needs bash: cargo xtask test --only tools"]
 fn bash_completes_names_of_files() {
-    if !has("bash") {
-        return;
-    }
     let folder = TempDir::new().unwrap();
     let script = folder.path().join("ftq.bash");
     fs::write(&script, ftq_command(&["completions", "bash"]).succeed()).unwrap();
@@ -86,6 +83,7 @@ fn the_manual_page_keeps_the_columns_of_examples() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn help_fits_a_small_terminal() {
     for command in [
         "",

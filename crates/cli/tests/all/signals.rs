@@ -1,5 +1,4 @@
 //! Tests how commands end: after a signal, with a full disk, or when nobody reads their output. They must print what they found, with the right exit code.
-#![cfg(unix)]
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -78,6 +77,7 @@ fn finds<'a>(trace: &'a str, more: &[&'a str]) -> Vec<&'a str> {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_report_of_fuzz_is_that_of_the_saved_run() {
     let folder = folder("reported");
     let (small, original) = (folder.join("my run.ftq"), folder.join("my run.original.ftq"));
@@ -144,6 +144,7 @@ fn the_result_is_the_same_on_any_number_of_threads() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn after_ctrl_c_a_search_of_all_states_says_how_far_it_came() {
     let child = start(&["explore", "--terms", "9", "--jobs", "1", "--json"]);
     wait_until_it_works(&child);
@@ -157,6 +158,7 @@ fn after_ctrl_c_a_search_of_all_states_says_how_far_it_came() {
 
 /// The signals are those of a time limit, of a closed terminal and of Ctrl-C.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn after_a_signal_the_result_so_far_is_printed() {
     let folder = folder("signals");
     for (signal, code) in [("TERM", 143), ("HUP", 129), ("INT", 130)] {
@@ -189,6 +191,7 @@ fn after_a_signal_the_result_so_far_is_printed() {
 
 /// It must not report unfinished work as a finding.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn every_command_says_that_a_signal_interrupted_it() {
     let folder = folder("commands");
     let (long, table) = (folder.join("long.ftq"), folder.join("table.md"));
@@ -231,6 +234,7 @@ fn every_command_says_that_a_signal_interrupted_it() {
 
 /// Devices and pipes do not report their length.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn an_endless_file_is_refused_with_little_memory() {
     for line in [
         "replay /dev/zero",
@@ -251,6 +255,7 @@ fn an_endless_file_is_refused_with_little_memory() {
 
 /// The run is saved before it is reduced.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_signal_during_the_reduction_loses_nothing() {
     let folder = folder("shrinking");
     // On a busy machine, the reduction can end before the signal arrives. Then it is tried again.
@@ -294,6 +299,7 @@ fn a_file_that_cannot_be_written_is_refused_before_any_work() {
 
 /// The disk can become full during the search.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_violation_is_reported_even_if_its_run_cannot_be_saved() {
     let (code, found) = json(&finds("/dev/full", &[]));
     assert_eq!(code, 1);
@@ -423,6 +429,7 @@ fn a_closed_pipe_is_no_error() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_full_disk_gives_one_line_of_error() {
     let folder = folder("full");
     let saved = saved_run(&folder);
@@ -477,12 +484,13 @@ fn in_json_seeds_are_text() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn an_export_never_overwrites_its_own_run() {
     let folder = folder("over");
     let saved = saved_run(&folder);
     let before = fs::read(&saved).unwrap();
     let (soft, hard) = (folder.join("soft.ftq"), folder.join("hard.ftq"));
-    std::os::unix::fs::symlink(&saved, &soft).unwrap();
+    command("ln").arg("-s").args([&saved, &soft]).succeed();
     fs::hard_link(&saved, &hard).unwrap();
     let other = folder.join("../over/./saved.ftq");
     for out in [&saved, &soft, &hard, &other] {
@@ -494,6 +502,7 @@ fn an_export_never_overwrites_its_own_run() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_file_appears_when_it_is_complete() {
     let folder = folder("whole");
     let saved = folder.join("long.ftq");

@@ -24,6 +24,7 @@ fn replace_while_frozen(old: &Node, [a, b, c, spare]: [&Machine; 4]) -> Node {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_replaced_node_that_wakes_up_completes_no_majority() {
     let [a, b, c, spare] = Machine::several(3);
     let [first, second, old] = serve([&a, &b, &c]);
@@ -39,6 +40,7 @@ fn a_replaced_node_that_wakes_up_completes_no_majority() {
 
 /// Here the address proves nothing.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_replaced_folder_that_is_put_back_votes_only_after_a_leader_has_admitted_it() {
     let [a, b, c] = Machine::several(3);
     let [first, second, third] = serve([&a, &b, &c]);
@@ -59,6 +61,7 @@ fn a_replaced_folder_that_is_put_back_votes_only_after_a_leader_has_admitted_it(
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_member_whose_disk_has_a_name_does_not_vote_by_calling_itself_new() {
     let [a, b, c] = Machine::several(3);
     let [first, second, third] = serve([&a, &b, &c]);
@@ -82,6 +85,7 @@ fn a_member_whose_disk_has_a_name_does_not_vote_by_calling_itself_new() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_copy_moves_only_when_its_original_has_stopped_and_then_rejoins() {
     let [a, b, c, spare] = Machine::several(3);
     let [_first, _second, third] = serve([&a, &b, &c]);
@@ -115,6 +119,7 @@ fn a_copy_moves_only_when_its_original_has_stopped_and_then_rejoins() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_restore_is_refused_while_the_nodes_that_have_joined_serve() {
     let [a, b, c] = Machine::several(1);
     let [first] = serve([&a]);
@@ -138,6 +143,7 @@ fn a_restore_is_refused_while_the_nodes_that_have_joined_serve() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn folders_that_a_restore_has_left_behind_prove_nothing() {
     let [a, b, c] = Machine::several(3);
     drop(serve([&a, &b, &c]));
@@ -168,6 +174,7 @@ fn folders_that_a_restore_has_left_behind_prove_nothing() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_node_that_is_restored_twice_into_one_epoch_does_not_vote() {
     let [a, b, c] = Machine::several(3);
     drop(serve([&a, &b, &c]));
@@ -193,6 +200,7 @@ fn a_node_that_is_restored_twice_into_one_epoch_does_not_vote() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_machine_from_before_a_recovery_gets_no_address_into_the_log() {
     let [a, b, c, d, e] = Machine::several(3);
     drop(serve([&a, &b, &c]));
@@ -218,6 +226,7 @@ fn a_machine_from_before_a_recovery_gets_no_address_into_the_log() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn founders_stop_serving_when_the_cluster_was_recovered_without_them() {
     let [a, b, c] = Machine::several(3);
     let [first, second, third] = serve([&a, &b, &c]);
@@ -239,6 +248,7 @@ fn founders_stop_serving_when_the_cluster_was_recovered_without_them() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn nodes_with_swapped_folders_found_no_cluster() {
     let [a, b, c] = Machine::several(3);
     drop(serve([&a, &b, &c]));
@@ -256,6 +266,7 @@ fn nodes_with_swapped_folders_found_no_cluster() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_recovery_reads_a_database_that_has_lost_a_file_beside_it() {
     for lost in ["node.db-wal", "promised"] {
         let [a] = Machine::several(1);
@@ -273,6 +284,7 @@ fn a_recovery_reads_a_database_that_has_lost_a_file_beside_it() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_backup_of_a_member_that_is_behind_warns() {
     let [a, b, c] = Machine::several(3);
     let [_first, _second, third] = serve([&a, &b, &c]);
@@ -288,6 +300,7 @@ fn the_backup_of_a_member_that_is_behind_warns() {
 
 /// These are the steps for Kubernetes, without `kubectl exec`.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn nodes_that_never_found_wait_for_a_restore_from_archives() {
     let [a, b, c] = Machine::several(3);
     let (machines, nodes) = ([&a, &b, &c], serve([&a, &b, &c]));
@@ -337,6 +350,7 @@ fn nodes_that_never_found_wait_for_a_restore_from_archives() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn clients_leave_a_replaced_process_when_its_successor_is_back() {
     let [a, b, c, spare] = Machine::several(3);
     let [_first, _second, old] = serve([&a, &b, &c]);
@@ -354,6 +368,7 @@ fn clients_leave_a_replaced_process_when_its_successor_is_back() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_late_founder_that_has_waited_votes_when_it_is_called_new() {
     let [a, b, c] = Machine::several(3);
     let [_first, second] = serve([&a, &b]);
@@ -367,6 +382,7 @@ fn a_late_founder_that_has_waited_votes_when_it_is_called_new() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_restore_warns_of_a_frozen_node_a_wrong_id_and_a_foreign_backup() {
     let ([a, b], [other]) = (Machine::several(2), Machine::several(1));
     let [first, second] = serve([&a, &b]);
@@ -390,6 +406,7 @@ fn a_restore_warns_of_a_frozen_node_a_wrong_id_and_a_foreign_backup() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn peers_report_a_mistyped_address() {
     let [a, b, c] = Machine::several(3);
     let [first, _second, third] = serve([&a, &b, &c]);
@@ -406,6 +423,7 @@ fn peers_report_a_mistyped_address() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_recovery_in_memory_warns_of_its_loss() {
     let machines @ [a, b, c] = &Machine::several(3);
     for machine in machines {

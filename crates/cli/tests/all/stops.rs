@@ -146,6 +146,7 @@ fn pop_at(url: &str, pops: &Pops) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn no_server_loses_an_item_when_it_stops() {
     let mut servers = filled(3);
     let nodes = addresses(&servers);
@@ -167,6 +168,7 @@ fn no_server_loses_an_item_when_it_stops() {
 
 /// These clients use a WebSocket, and have no other node to ask.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_only_node_answers_its_clients_when_it_stops() {
     let mut servers = filled(1);
     let client = servers.client();
@@ -184,6 +186,7 @@ fn the_only_node_answers_its_clients_when_it_stops() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_node_without_a_majority_gives_up_its_requests_and_ends() {
     let mut servers = Servers::new(3);
     servers.supervisor.start(NodeId(1)).unwrap();
@@ -202,6 +205,7 @@ fn a_node_without_a_majority_gives_up_its_requests_and_ends() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_server_that_stops_refuses_new_requests_and_ends_at_the_second_signal() {
     let servers = Servers::started(1);
     new_queue(&servers.client(), 7);

@@ -13,6 +13,7 @@ use crate::servers::{PATIENCE, Servers, new_queue};
 
 /// The backup is made while the nodes run, so each copy is from another time.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_cluster_continues_from_a_backup() {
     let mut servers = Servers::started(3);
     let client = servers.client();
@@ -64,6 +65,7 @@ fn a_cluster_continues_from_a_backup() {
 
 /// Node 1 lacks an item, and could elect a leader together with a new, empty node. Data of the first release learns its members at its next start.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_founder_is_replaced_in_the_file_only_by_a_restore() {
     let new = [StorageKind::Sqlite, StorageKind::Log].map(|storage| Servers::with(3, storage));
     for servers in new.into_iter().chain(["sqlite", "log"].map(stored_cluster)) {
@@ -109,6 +111,7 @@ fn a_founder_is_replaced_in_the_file_only_by_a_restore() {
 
 /// The forgotten node has the longer log, so it would win the election and bring back what the restore has undone.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_node_that_was_not_restored_takes_no_part() {
     let mut servers = Servers::with(3, StorageKind::Log).start_all();
     servers.ask("create_queue 7");
@@ -145,6 +148,7 @@ fn a_node_that_was_not_restored_takes_no_part() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_backup_says_when_it_cannot_know_that_it_is_complete() {
     let servers = stored_cluster("sqlite");
     fs::write(servers.config.folder_of(NodeId(2)).join("promised"), "").unwrap();
@@ -155,6 +159,7 @@ fn a_backup_says_when_it_cannot_know_that_it_is_complete() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_damaged_node_does_not_prevent_the_backup_of_the_others() {
     let servers = stored_cluster("log");
     fs::write(servers.config.folder_of(NodeId(1)).join("first.wal"), [7; 999]).unwrap();

@@ -13,7 +13,7 @@ use test_kit::waiting::{WITHIN, eventually, wait_until};
 use crate::cluster_run::process_of;
 use crate::http::agent;
 use crate::servers::{Servers, new_queue};
-use crate::tools::{FTQ, ftq_command, has};
+use crate::tools::{FTQ, ftq_command};
 
 /// Starts a command whose output cannot be written, as after its terminal was closed.
 fn start_unwritable(command: &mut Command) -> Process {
@@ -30,6 +30,7 @@ pub(crate) fn cluster(folder: &Path) -> Command {
 
 /// Two supervisors in one folder would overwrite the files of each other.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn only_one_cluster_at_a_time_uses_a_folder() {
     let servers = Servers::new(1);
     let folder = servers.folder().join("my cluster");
@@ -79,6 +80,7 @@ fn only_one_cluster_at_a_time_uses_a_folder() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_cluster_starts_only_if_a_majority_has_its_ports() {
     let servers = Servers::new(3);
     let nodes = &servers.config.nodes;
@@ -95,6 +97,7 @@ fn a_cluster_starts_only_if_a_majority_has_its_ports() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn only_one_evaluation_at_a_time_uses_a_folder() {
     let folder = tempfile::tempdir().unwrap();
     let mut evaluate = ftq_command(&[
@@ -117,6 +120,7 @@ fn only_one_evaluation_at_a_time_uses_a_folder() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn configure_prints_the_commands_that_fit_the_hosts() {
     for (hosts, advice, flags) in [
         ("127.0.0.1:1 [::1]:2 localhost:3", "on this machine", "--id 3"),
@@ -139,6 +143,7 @@ fn configure_prints_the_commands_that_fit_the_hosts() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn servers_that_cannot_print_keep_running() {
     let servers = Servers::new(3);
     let mut cluster = start_unwritable(&mut cluster(servers.folder()));
@@ -161,6 +166,7 @@ fn servers_that_cannot_print_keep_running() {
 
 /// Then nothing is recorded, and an empty run must not replace the last one.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_last_run_remains_if_all_nodes_run_elsewhere() {
     let servers = Servers::started(1);
     servers.leader_within(WITHIN);
@@ -174,6 +180,7 @@ fn the_last_run_remains_if_all_nodes_run_elsewhere() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_page_takes_the_next_free_port() {
     let servers = Servers::new(1);
     let site = servers.folder().join("site");
@@ -202,6 +209,7 @@ fn a_page_takes_the_next_free_port() {
 
 /// `ftq open` and `ftq cluster` are in the tests above.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn servers_exit_after_a_signal_with_the_code_of_the_manual() {
     let servers = Servers::new(1);
     let site = servers.folder().join("site");
@@ -223,11 +231,8 @@ fn servers_exit_after_a_signal_with_the_code_of_the_manual() {
 
 /// This is how logrotate works.
 #[test]
-#[ignore = "needs setsid: cargo xtask test --all"]
+#[ignore = "needs setsid: cargo xtask test --only tools"]
 fn a_node_without_a_terminal_starts_a_new_log_after_sighup() {
-    if !has("setsid") {
-        return;
-    }
     let servers = Servers::new(1);
     // A service has no terminal.
     let mut command = command("setsid");
@@ -247,11 +252,8 @@ fn a_node_without_a_terminal_starts_a_new_log_after_sighup() {
 
 /// `script` provides a terminal for the prompt.
 #[test]
-#[ignore = "needs script: cargo xtask test --all"]
+#[ignore = "needs script: cargo xtask test --only tools"]
 fn a_prompt_survives_a_paste_and_ctrl_c() {
-    if !has("script") {
-        return;
-    }
     let mut servers = Servers::started(3);
     let leader = servers.leader_within(WITHIN);
     let (file, state) = (servers.file(), servers.folder().join("state of the person"));

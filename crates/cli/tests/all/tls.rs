@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -18,7 +18,7 @@ use test_kit::waiting::{WITHIN, eventually, wait_until};
 use crate::http::front;
 use crate::machines::{Machine, start};
 use crate::servers::{PATIENCE, Servers, new_queue};
-use crate::tools::{FTQ, has};
+use crate::tools::FTQ;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 /// The section of `cluster.toml` for the files that [`certify`] writes to the folder `tls`.
@@ -70,12 +70,9 @@ fn get(address: &str, path: &str) -> String {
 }
 
 #[test]
-#[ignore = "needs Python: cargo xtask test --all"]
+#[ignore = "needs Python: cargo xtask test --only tools"]
 fn an_expired_certificate_is_explained_and_renewed_without_a_restart() {
     const EXPIRED: &str = "its certificate expired on Sun, 09 Sep 2001 01:46:40 GMT. Replace the certificate";
-    if !has("python3") {
-        return;
-    }
     let servers = Servers::new(2);
     let (node, folder) = (servers.config.nodes[0].clone(), servers.folder().join("tls"));
     let past = SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000_000);
@@ -117,6 +114,7 @@ fn an_expired_certificate_is_explained_and_renewed_without_a_restart() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_node_warns_before_expiry_and_keeps_its_certificate_if_the_new_one_is_unusable() {
     let servers = Servers::new(1);
     let (host, folder) = (servers.config.nodes[0].host.clone(), servers.folder().join("tls"));
@@ -159,6 +157,7 @@ fn a_node_warns_before_expiry_and_keeps_its_certificate_if_the_new_one_is_unusab
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn connections_are_encrypted() {
     let servers = Servers::new(3);
     let member = servers.config.nodes[0].clone();
@@ -195,11 +194,8 @@ fn connections_are_encrypted() {
 
 /// A URL has brackets around such an address, a certificate has none.
 #[test]
+#[ignore = "needs IPv6: cargo xtask test --only tools"]
 fn nodes_can_have_ipv6_addresses() {
-    if TcpListener::bind("[::1]:0").is_err() {
-        eprintln!("skipped: this machine has no IPv6");
-        return;
-    }
     let servers = Servers::new(3);
     let file = servers.file();
     let text = fs::read_to_string(&file).unwrap();
@@ -211,6 +207,7 @@ fn nodes_can_have_ipv6_addresses() {
 
 /// The node refuses to start.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_error_names_a_missing_certificate() {
     let servers =
         Servers::new(1).with_config("\n[tls]\ncertificate = \"a.pem\"\nkey = \"a.key\"\nauthority = \"a.pem\"\n");
@@ -222,11 +219,8 @@ fn the_error_names_a_missing_certificate() {
 
 /// Only `ftq` with the feature `aws-lc` knows the curve P-521.
 #[test]
-#[ignore = "needs OpenSSL: cargo xtask test --all"]
+#[ignore = "needs OpenSSL: cargo xtask test --only tools"]
 fn a_key_of_a_rare_kind_works_or_the_error_names_the_feature() {
-    if !has("openssl") {
-        return;
-    }
     let servers = Servers::new(1);
     let folder = servers.config.folder.join("tls");
     fs::create_dir_all(&folder).unwrap();
@@ -254,6 +248,7 @@ fn a_key_of_a_rare_kind_works_or_the_error_names_the_feature() {
 
 /// A client ends as soon as it has its answer, whatever its connections are doing.
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn clients_that_leave_are_not_logged() {
     for tls in ["", TLS] {
         let servers = Servers::new(3).with_config(tls);
@@ -278,6 +273,7 @@ fn clients_that_leave_are_not_logged() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_node_with_an_expired_intermediate_certificate_is_not_ready() {
     let servers = Servers::new(1);
     let (node, folder) = (servers.config.nodes[0].clone(), servers.folder().join("tls"));
@@ -305,6 +301,7 @@ fn a_node_with_an_expired_intermediate_certificate_is_not_ready() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_node_warns_of_an_expired_authority() {
     let servers = Servers::new(1);
     let (node, folder) = (servers.config.nodes[0].clone(), servers.folder().join("tls"));
@@ -324,6 +321,7 @@ fn a_node_warns_of_an_expired_authority() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_leader_whose_certificate_fails_its_own_check_hands_over() {
     let machines @ [a, b, c] = &Machine::several(3);
     let authority = certify(&a.node().host, &a.path("first"));

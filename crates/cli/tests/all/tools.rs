@@ -1,4 +1,4 @@
-//! Finds `ftq`, and the tools that some tests need. Tests install nothing: `cargo xtask test --all` does.
+//! Finds `ftq`, and the tools that some tests need. Tests install nothing: `cargo xtask test --only tools` does.
 
 use std::env;
 use std::process::Command;
@@ -15,27 +15,14 @@ pub(crate) fn ftq_command(arguments: &[&str]) -> Command {
     command
 }
 
-/// Reports whether a program is installed. Otherwise, says that the test is skipped.
-pub(crate) fn has(program: &str) -> bool {
-    let is_there = env::split_paths(&env::var_os("PATH").unwrap()).any(|folder| folder.join(program).is_file());
-    if !is_there {
-        println!("skipped: {program} is not installed");
-    }
-    is_there
+/// Returns the folder of the Python packages.
+pub(crate) fn python_packages() -> String {
+    env::var("FTQUEUE_PYTHON").expect("`cargo xtask test --only tools` installs the packages, and sets FTQUEUE_PYTHON")
 }
 
-/// Returns the folder of the Python packages. Otherwise, says that the check is skipped.
-pub(crate) fn python_packages() -> Option<String> {
-    let folder = env::var("FTQUEUE_PYTHON").ok();
-    if folder.is_none() {
-        println!("skipped: `cargo xtask test --all` installs the Python packages, and names them in FTQUEUE_PYTHON");
-    }
-    folder
-}
-
-/// Returns the command of a Python that finds the packages in this folder.
-pub(crate) fn python(packages: &str) -> Command {
+/// Returns the command of a Python that finds these packages.
+pub(crate) fn python() -> Command {
     let mut python = command("python3");
-    python.env("PYTHONPATH", packages);
+    python.env("PYTHONPATH", python_packages());
     python
 }

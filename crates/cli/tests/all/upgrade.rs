@@ -94,6 +94,7 @@ fn create_many(client: &ClusterClient, count: usize) {
 
 /// Otherwise an earlier release would call the entry damaged, and advise to delete the data.
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_raised_limit_gives_old_tables_the_new_version() {
     let mut servers = Servers::started(1);
     create_many(&servers.client(), FIRST_QUEUES_MAX);
@@ -109,6 +110,7 @@ fn the_raised_limit_gives_old_tables_the_new_version() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_mixed_cluster_serves_and_changes_its_members_and_its_limit_after_the_upgrade() {
     // Clients use the addresses of `servers`. The file of the nodes has those of the relays.
     let (mut servers, relays) = (Servers::new(3), Servers::new(3));

@@ -184,11 +184,11 @@ fn accused(seeds: impl Iterator<Item = u64>) -> Vec<(u64, String)> {
 
 #[test]
 fn a_correct_raft_takes_no_wrong_step() {
-    assert_eq!(accused((0..24).chain([294, 338])), []);
+    assert_eq!(accused((0..sweep::size(4, 24)).chain([294, 338])), []);
 }
 
 #[test]
-#[ignore = "a long search"]
+#[ignore = "takes minutes: cargo xtask test --only long"]
 fn a_correct_raft_takes_no_wrong_step_with_many_seeds() {
     assert_eq!(accused(0..600), []);
 }

@@ -59,6 +59,7 @@ fn passes(options: &Options) -> Vec<Guarantee> {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_example_passes_all_faults() {
     let held = passes(&node(""));
     for guarantee in [
@@ -72,6 +73,7 @@ fn the_example_passes_all_faults() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_papers_raft_passes_in_another_dialect_and_without_ids() {
     assert!(passes(&node("--paper --camel --pairs --no-ids")).contains(&Guarantee::CommitByMajority));
 }
@@ -95,6 +97,7 @@ fn finds(options: Options, fault: Fault, guarantee: Guarantee, words: &str) -> V
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_second_vote_is_found() {
     finds(
         node("--without vote_once"),
@@ -105,6 +108,7 @@ fn a_second_vote_is_found() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_vote_for_a_worse_log_is_found() {
     let options = node("--without compare_logs_before_voting --camel");
     finds(
@@ -116,6 +120,7 @@ fn a_vote_for_a_worse_log_is_found() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_missing_check_of_the_previous_entry_is_found() {
     let options = node("--without check_previous_entry --pairs");
     finds(
@@ -127,6 +132,7 @@ fn a_missing_check_of_the_previous_entry_is_found() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_commit_without_a_majority_is_found_with_a_mapping_file() {
     let mapping = r#"{"term": "t", "last_log_index": "i", "lastLogTerm": "j", "vote_granted": "g", "prev_log_index": "p",
         "prev_log_term": "q", "leader_commit": "c", "entries": "e"}"#;
@@ -143,6 +149,7 @@ fn a_commit_without_a_majority_is_found_with_a_mapping_file() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_stale_read_is_found_by_the_history_alone() {
     let options = node("--without confirm_leadership_before_read");
     assert_eq!(
@@ -152,6 +159,7 @@ fn a_stale_read_is_found_by_the_history_alone() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn unknown_fields_leave_only_the_history_and_a_warning() {
     let tested = test(&Options {
         faults: vec![Fault::Kill],
@@ -178,6 +186,7 @@ fn store(read: &str) -> String {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn messages_are_numbered_as_in_maelstrom_and_a_written_key_must_exist() {
     let script = format!("seq 2500 >&2; {}", store(r#""type":"error","code":20"#));
     let tested = test(&Options {
@@ -207,6 +216,7 @@ fn messages_are_numbered_as_in_maelstrom_and_a_written_key_must_exist() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_test_without_calls_ends_at_its_time_limit_and_has_its_latency() {
     let options = Options {
         nodes: 3,
@@ -232,6 +242,7 @@ fn a_test_without_calls_ends_at_its_time_limit_and_has_its_latency() {
 }
 
 #[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_program_that_misbehaves_gets_a_sentence() {
     let flood = r#"yes '{"src":"n0","dest":"c99","body":{}}'"#;
     // These lines are too few for the limit of one node.
@@ -291,6 +302,7 @@ fn lines(rows: &[(u8, u8, &str)]) -> String {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn the_habits_of_correct_programs_break_nothing() {
     let ask = r#""term":1,"last_log_index":-1,"last_log_term":-1"#;
     let first = r#""term":1,"prev_log_index":-1,"prev_log_term":-1,"entries":[["a",1]],"leader_commit":0"#;
@@ -321,6 +333,7 @@ fn the_habits_of_correct_programs_break_nothing() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_leader_that_accepts_entries_of_an_earlier_term_is_named() {
     let append = |term| {
         format!(

@@ -108,7 +108,7 @@ fn a_disk_in_memory_counts_indexes_from_its_snapshot() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sweep::size(32, ProptestConfig::default().cases), failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     /// Two copies of each node, in any state, get what is on its way to it.
     #[test]

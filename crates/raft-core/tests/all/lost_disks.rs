@@ -292,7 +292,7 @@ fn majorities_have_data(world: &World) -> bool {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sweep::size(32, ProptestConfig::default().cases), failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     /// Where Raft promises no leader, the cluster may wait. It must never lose or change a committed entry.
     #[test]
@@ -317,6 +317,7 @@ fn heal(world: &mut World) -> Checked {
 }
 
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn random_wipes_show_that_guesses_are_unsafe() {
     let mut runner = TestRunner::deterministic();
     let is_violated = |seed: u64| {

@@ -233,7 +233,7 @@ fn action() -> impl Strategy<Value = Action> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sweep::size(32, ProptestConfig::default().cases), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn any_input_in_any_state(
@@ -396,7 +396,7 @@ fn refused_messages_change_nothing() {
     let mut out: Out = Outbox::default();
     let mut core = Raft::boot(config, recovered, Journal::default(), Instant(0), &mut out).expect("it boots");
     let mut refused = 0;
-    for _ in 0..20_000 {
+    for _ in 0..sweep::size(2_000, 20_000) {
         let message = proptest::strategy::ValueTree::current(&message().new_tree(&mut runner).expect("a message"));
         let before = format!("{core:?}");
         out.clear();
@@ -407,5 +407,8 @@ fn refused_messages_change_nothing() {
             assert!(out.messages.is_empty() && out.persist.is_empty() && out.outcomes.is_empty());
         }
     }
-    assert!(refused > 5_000, "{refused} of the messages were malformed");
+    assert!(
+        refused > sweep::size(500, 5_000),
+        "{refused} of the messages were malformed"
+    );
 }

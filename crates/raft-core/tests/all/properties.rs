@@ -9,7 +9,7 @@ use proptest::test_runner::{RngSeed, TestRunner};
 use raft_core::{Duration, EmptyDisk, Features, Input, Outcome, Role, Rule, Rules};
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: sweep::size(32, ProptestConfig::default().cases), failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     /// Checks all properties after each event: Election Safety, Leader Append-Only, Log Matching, Leader Completeness, State
     /// Machine Safety and more. Then it checks that the cluster works again.
@@ -120,7 +120,7 @@ fn ablations_are_caught() {
         (Rule::WaitForFsync, 3),
         (Rule::CommitBeforeRead, 3),
     ];
-    for (rule, size) in soon {
+    for (rule, size) in sweep::sample(6, soon) {
         assert!(
             find_violation(rule, size, 600).is_some(),
             "no schedule violates a property without {}",
@@ -132,7 +132,7 @@ fn ablations_are_caught() {
 /// Prints for each rule how many schedules it takes until a property is violated without it, and which property.
 /// `RULE=persist_vote` tests only one rule.
 #[test]
-#[ignore = "takes minutes; its results are in the test `ablations_are_caught`"]
+#[ignore = "a measurement of minutes; its results are in the test `ablations_are_caught`"]
 fn survey() {
     let only = std::env::var("RULE").ok();
     for &rule in Rule::ALL

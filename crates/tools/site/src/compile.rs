@@ -219,7 +219,7 @@ fn compile_together<const N: usize>(
     build: &str,
     names: [&'static str; N],
 ) -> Result<[(&'static str, PathBuf); N]> {
-    let target = wasm_target_folder(workspace).join("serve");
+    let target = shared_target(workspace);
     let packages = names.into_iter().flat_map(|name| ["--package", name]);
     let mut cargo = cargo_for_wasm(workspace, "build", profile, build, &target);
     run(cargo.args(packages), "compiling the page to WebAssembly")?;
@@ -296,13 +296,18 @@ fn wasm_target_folder(workspace: &Workspace) -> PathBuf {
     workspace.target.join("wasm")
 }
 
+/// Returns cargo's target folder for the profiles that compile all modules together.
+pub fn shared_target(workspace: &Workspace) -> PathBuf {
+    wasm_target_folder(workspace).join("serve")
+}
+
 fn compiled(target: &Path, profile: Profile, name: &str) -> PathBuf {
     let folder = target.join(WASM_TARGET).join(profile.name());
     folder.join(name).with_extension("wasm")
 }
 
 fn cargo_for_wasm(workspace: &Workspace, subcommand: &str, profile: Profile, build: &str, target: &Path) -> Command {
-    let mut cargo = workspace.cargo_linted(&[
+    let mut cargo = workspace.cargo(&[
         subcommand,
         "--lib",
         "--target",

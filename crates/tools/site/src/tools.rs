@@ -16,7 +16,7 @@ pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 /// # Errors
 /// It cannot be added; the message says how to add it.
 pub fn ensure_target(workspace: &Workspace, target: &str) -> Result<()> {
-    // Several jobs start at once. Two runs of rustup spoil each other's download, and a half-added target looks present.
+    // Several commands can start at once. Two runs of rustup spoil each other's download, and a half-added target looks present.
     let lock = workspace.target.join("rustup.lock");
     let _turn = fs::create_dir_all(&workspace.target)
         .and_then(|()| File::create(&lock))

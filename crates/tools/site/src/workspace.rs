@@ -13,8 +13,6 @@ pub struct Workspace {
     pub root: PathBuf,
     /// Cargo's target folder, wherever the configuration has put it.
     pub target: PathBuf,
-    /// Compiles with clippy's compiler and denies warnings.
-    pub lints: bool,
     /// How [`Workspace::program`] gets a program.
     pub programs: Programs,
 }
@@ -26,17 +24,7 @@ pub enum Programs {
     Alone,
     /// With the features that the whole workspace needs, so that the tests compile nothing again.
     AsForTests,
-    /// Not at all, because cargo has just compiled them with the tests.
-    Compiled,
 }
-
-/// The variable that names the compiler of the workspace's own packages, where it is not `rustc`.
-pub const COMPILER: &str = "RUSTC_WORKSPACE_WRAPPER";
-
-/// The package of the tests that drive the page in a browser.
-pub const BROWSER_TESTS: &str = "tests";
-/// Selects all other packages. Always selected alike: cargo compiles a crate again for each set of features.
-pub const NATIVE_PACKAGES: [&str; 3] = ["--workspace", "--exclude", BROWSER_TESTS];
 
 /// Folders under `crates` that neither the page nor a node is compiled from.
 const NOT_IN_NODES: [&str; 8] = [
@@ -78,7 +66,6 @@ impl Workspace {
         Ok(Workspace {
             root: folder("workspace_root")?,
             target: folder("target_directory")?,
-            lints: false,
             programs: Programs::Alone,
         })
     }
@@ -94,25 +81,17 @@ impl Workspace {
     /// Returns a cargo command that runs in the root.
     pub fn cargo(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(cargo_program());
-        command.args(arguments).current_dir(&self.root).env_remove(COMPILER);
-        if self.programs != Programs::Alone {
-            // In one piece and without incremental state, an optimized crate takes a third less processor time.
-            command.env("CARGO_PROFILE_DEV_INCREMENTAL", "false");
-            command.env("CARGO_PROFILE_DEV_CODEGEN_UNITS", "1");
-            // Line tables take long to compile, and a panic names its line without them.
-            command.env("CARGO_PROFILE_DEV_DEBUG", "false");
+        command.args(arguments).current_dir(&self.root);
+        // Cargo has set these for this program. Some build scripts watch them, such as that of ring, so a plain
+        // `cargo test` would compile much again after each command of `xtask`.
+        for (name, _) in std::env::vars_os() {
+            let text = name.to_string_lossy();
+            if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+                command.env_remove(name);
+            }
         }
-        command
-    }
-
-    /// Returns a cargo command that compiles this workspace: with clippy's compiler where lints are wanted, so that linting compiles nothing again.
-    pub fn cargo_linted(&self, arguments: &[&str]) -> Command {
-        let mut command = self.cargo(arguments);
-        if self.lints {
-            // As `cargo clippy` sets them.
-            command.env(COMPILER, "clippy-driver");
-            command.env("CLIPPY_ARGS", "--deny__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
-        }
+        // Under clippy, the build script of `ftq` would otherwise compile the page with clippy's compiler.
+        command.env_remove("RUSTC_WORKSPACE_WRAPPER");
         command
     }
 
@@ -121,15 +100,15 @@ impl Workspace {
     /// # Errors
     /// It does not compile; the compiler's words are on standard error.
     pub fn program(&self, package: &str, name: &str) -> Result<PathBuf> {
-        let packages: &[&str] = match self.programs {
-            Programs::Alone => &["--package", package],
-            Programs::AsForTests => &NATIVE_PACKAGES,
-            Programs::Compiled => &[],
+        let selection = match self.programs {
+            Programs::Alone => ["--package", package],
+            // Cargo adds the features that tests ask for only if it also builds a test or an example. This one is small.
+            Programs::AsForTests => ["--example", "maelstrom"],
         };
-        if !packages.is_empty() {
-            let mut cargo = self.cargo_linted(&["build", "--bin", name]);
-            run(cargo.args(packages), &format!("compiling {name}"))?;
-        }
+        run(
+            self.cargo(&["build", "--bin", name]).args(selection),
+            &format!("compiling {name}"),
+        )?;
         Ok(self
             .target
             .join("debug")

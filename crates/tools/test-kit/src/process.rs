@@ -3,18 +3,19 @@
 //! A child has the default action for each signal, even if the tests run under `nohup` or in the background of a script. It ends with its test, and so do
 //! the processes that it has started.
 
+#[cfg_attr(unix, path = "process/unix.rs")]
+#[cfg_attr(windows, path = "process/windows.rs")]
+mod system;
+
 use std::ffi::OsStr;
 use std::io::{self, PipeWriter, Read, Write as _};
-use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{fmt, mem, thread};
 
-use nix::sys::signal::{self, SigHandler, SigSet, Signal};
-use nix::unistd::Pid;
-
+pub use self::system::{Group, send};
 use crate::waiting::{WITHIN, poll};
 
 /// The time that a command has for all its work.
@@ -31,7 +32,7 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
 }
 
 /// Returns an address of this machine that no other cluster has. On a shared one, a new cluster could take the port of a
-/// node that another test has just crashed.
+/// node that another test has just crashed. Only Linux has all these addresses without a setup.
 pub fn own_host() -> String {
     static MADE: AtomicU8 = AtomicU8::new(1);
     let [_, _, a, b] = std::process::id().to_be_bytes();
@@ -49,13 +50,6 @@ pub fn serving(command: &mut Command) -> (Process, String) {
 /// Returns a pipe that nobody reads.
 pub fn closed_pipe() -> PipeWriter {
     io::pipe().unwrap().1
-}
-
-/// Sends a signal to a process.
-#[track_caller]
-pub fn send(signal: &str, process: u32) {
-    let signal: Signal = format!("SIG{signal}").parse().unwrap();
-    signal::kill(Pid::from_raw(process.cast_signed()), signal).unwrap();
 }
 
 /// The ways to run a command.
@@ -104,9 +98,8 @@ pub trait Run {
 
 impl Run for Command {
     fn try_start(&mut self) -> io::Result<Process> {
-        let group = Group::new()?;
-        reset_signals(self);
-        let mut child = self.process_group(group.id().as_raw()).spawn().map_err(|error| {
+        let group = Group::around(self)?;
+        let mut child = self.spawn().map_err(|error| {
             let program = self.get_program().display();
             io::Error::new(error.kind(), format!("{program}: {error}"))
         })?;
@@ -125,50 +118,6 @@ impl Run for Command {
         process.write(input);
         process.child.stdin = None;
         process.finish_within(RUN_MAX)
-    }
-}
-
-/// Lets a child start with no signal that is ignored or blocked. It would inherit both from the test program.
-#[expect(unsafe_code, reason = "only code between fork and exec can undo an ignored signal")]
-fn reset_signals(command: &mut Command) {
-    let reset = || {
-        for number in Signal::iterator().filter(|it| ![Signal::SIGKILL, Signal::SIGSTOP].contains(it)) {
-            // SAFETY: The default action runs no code of this program.
-            unsafe { signal::signal(number, SigHandler::SigDfl) }?;
-        }
-        Ok(SigSet::empty().thread_set_mask()?)
-    };
-    // SAFETY: The closure allocates nothing, and calls only functions that are async-signal-safe.
-    unsafe { command.pre_exec(reset) };
-}
-
-/// A process group. Its processes are killed when this value is dropped.
-///
-/// Ctrl-C does not reach the group, and the test program then drops nothing. So a shell leads the group, and kills it when its input closes.
-struct Group(Child);
-
-impl Group {
-    fn new() -> io::Result<Group> {
-        let mut shell = Command::new("/bin/sh");
-        // The system sends SIGHUP to an orphaned group in which a process is stopped.
-        shell.args(["-c", "trap '' HUP; read -r _; kill -s KILL 0"]);
-        shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-        shell.process_group(0).spawn().map(Group)
-    }
-
-    fn id(&self) -> Pid {
-        Pid::from_raw(self.0.id().cast_signed())
-    }
-
-    fn kill(&self) {
-        let _ = signal::killpg(self.id(), Signal::SIGKILL);
-    }
-}
-
-impl Drop for Group {
-    fn drop(&mut self) {
-        self.kill();
-        let _ = self.0.wait();
     }
 }
 

@@ -2,14 +2,13 @@
 //!
 //! The browser opens the site as visitors get it. Ignored tests of the package `tests` drive it.
 
-use std::env;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Result, ensure};
 
-use crate::engines::{ENGINE_VARIABLE, Engine};
-use crate::page_tests::FTQ_VARIABLE;
+use crate::engines::Engine;
+use crate::page_tests::{self, FTQ_VARIABLE, SITE_VARIABLE};
 use crate::{packages, speed, tools};
 use site::compile::{Profile, release_tool};
 use site::layout::Audience;
@@ -153,26 +152,9 @@ fn measure(
     tests: &str,
     variables: &[(&str, String)],
 ) -> Result<()> {
-    let folders = engine.ensure(workspace)?;
-    let mut command = workspace.cargo(&[
-        "test",
-        "--quiet",
-        "--package",
-        "tests",
-        "--test",
-        "page",
-        "--",
-        "--ignored",
-        "--nocapture",
-        "--test-threads=1",
-        tests,
-    ]);
-    let path = env::var_os("PATH").unwrap_or_default();
-    let path: Vec<PathBuf> = folders.into_iter().chain(env::split_paths(&path)).collect();
-    command
-        .env("FTQUEUE_SITE", site)
-        .env(ENGINE_VARIABLE, engine.name())
-        .env("PATH", env::join_paths(path)?);
+    let mut command = page_tests::command(workspace, engine)?;
+    command.args(["--quiet", "--ignored", "--nocapture", "--test-threads=1", tests]);
+    command.env(SITE_VARIABLE, site);
     for (name, value) in variables {
         command.env(name, value);
     }

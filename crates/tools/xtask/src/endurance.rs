@@ -6,29 +6,26 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::{Context, Result};
-use site::workspace::{NATIVE_PACKAGES, Programs, Workspace, run};
+use site::workspace::{Workspace, run};
 
 use crate::packages;
-use crate::test_programs::{TestProgram, TestPrograms};
+
+/// The name of the test.
+pub const TEST: &str = "endurance::servers";
 
 /// Compiles the test, runs five nodes for so many minutes, and prints the result. The seed determines the faults; without one, the test takes a new one.
 ///
 /// # Errors
 /// The machine lacks libfaketime, or a check fails.
-pub fn compile_and_run(workspace: &Workspace, minutes: u32, seed: Option<u64>) -> Result<()> {
-    let programs = TestPrograms::compile(&workspace.with_programs(Programs::AsForTests), &NATIVE_PACKAGES)?;
-    servers(programs.of_ftq()?, minutes, seed)
-}
-
-/// Runs the test, which is among `tests`.
-pub(crate) fn servers(tests: &TestProgram, minutes: u32, seed: Option<u64>) -> Result<()> {
+pub fn servers(workspace: &Workspace, minutes: u32, seed: Option<u64>) -> Result<()> {
     if faketime().is_none() && packages::can_install() {
         packages::install(&["libfaketime"])?;
     }
     let library = faketime().context("clocks cannot be moved: install the package libfaketime")?;
-    let mut command = tests.command();
+    // With all packages, cargo uses what it has compiled for `cargo test`.
+    let mut command = workspace.cargo(&["test", "--quiet", "--test", "all", "--"]);
     command
-        .args(["--ignored", "--nocapture", "--exact", "endurance::servers"])
+        .args(["--ignored", "--nocapture", "--exact", TEST])
         .env("FTQUEUE_FAKETIME", library)
         .env("FTQUEUE_MINUTES", minutes.to_string())
         .envs(seed.map(|seed| ("FTQUEUE_SEED", seed.to_string())));
@@ -37,6 +34,14 @@ pub(crate) fn servers(tests: &TestProgram, minutes: u32, seed: Option<u64>) -> R
 
 /// Returns what a person must do before the test can run on this machine, if anything.
 pub fn to_prepare(workspace: &Workspace) -> Option<&'static str> {
+    if !can_mount(workspace) {
+        return Some("be root on Linux, because the test mounts small disks");
+    }
+    (faketime().is_none() && !packages::can_install()).then_some("install the package libfaketime")
+}
+
+/// Reports whether this process may mount a disk.
+pub(crate) fn can_mount(workspace: &Workspace) -> bool {
     let folder = workspace.target.join("small-disk");
     let succeeds = |command: &mut Command| {
         command
@@ -44,13 +49,9 @@ pub fn to_prepare(workspace: &Workspace) -> Option<&'static str> {
             .output()
             .is_ok_and(|output| output.status.success())
     };
-    let can_mount = fs::create_dir_all(&folder).is_ok()
+    fs::create_dir_all(&folder).is_ok()
         && succeeds(Command::new("mount").args(["-t", "tmpfs", "-o", "size=4k", "tmpfs"]))
-        && succeeds(&mut Command::new("umount"));
-    if !can_mount {
-        return Some("be root on Linux, because the test mounts small disks");
-    }
-    (faketime().is_none() && !packages::can_install()).then_some("install the package libfaketime")
+        && succeeds(&mut Command::new("umount"))
 }
 
 /// Returns the library that moves the clock of a process, in its variant for programs with threads.

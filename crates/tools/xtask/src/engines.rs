@@ -68,8 +68,16 @@ impl Engine {
                 "google-chrome",
                 "google-chrome-stable",
                 "chrome",
+                "/Applications/Google Chrome.app/Contents/MacOS/Google Chrome",
+                "/Applications/Chromium.app/Contents/MacOS/Chromium",
             ],
-            Engine::Firefox => &["firefox-esr", "firefox"],
+            Engine::Firefox => &[
+                "firefox-esr",
+                // Ubuntu's `firefox` is a script that starts the snap, but geckodriver needs the program itself.
+                "/snap/firefox/current/usr/lib/firefox/firefox",
+                "firefox",
+                "/Applications/Firefox.app/Contents/MacOS/firefox",
+            ],
             // Debian installs it outside the PATH.
             Engine::WebKit => &[
                 "MiniBrowser",
@@ -116,7 +124,7 @@ impl Engine {
         match self {
             Engine::Firefox => tools::ensure_geckodriver(workspace),
             Engine::Chromium => {
-                if packages::ensure(SHELL).is_err() {
+                if !packages::is_ubuntu() && packages::ensure(SHELL).is_err() {
                     println!("the tests of the page will take longer without {SHELL}, which Debian has as a package");
                 }
                 Ok(Vec::new())
@@ -145,6 +153,8 @@ impl Engine {
     /// Returns the Debian packages with the browser and its driver.
     fn packages(self) -> &'static [&'static str] {
         match self {
+            Engine::Chromium if packages::is_ubuntu() => &["chromium-browser", "chromium-chromedriver"],
+            Engine::Firefox if packages::is_ubuntu() => &["firefox"],
             Engine::Chromium => &["chromium", "chromium-driver"],
             Engine::Firefox => &["firefox-esr"],
             Engine::WebKit => &["webkit2gtk-driver", "xvfb"],
@@ -157,8 +167,10 @@ impl Engine {
             return format!("run `sudo apt-get install {}`", self.packages().join(" "));
         }
         let remedy = match self {
-            Engine::Chromium if os::IS_MACOS => "run `brew install --cask google-chrome chromedriver`",
-            Engine::Chromium => "install Chrome or Chromium, and the chromedriver of the same version",
+            Engine::Chromium => {
+                "install Chrome or Chromium, and put the chromedriver of the same version on the PATH: \
+                 https://googlechromelabs.github.io/chrome-for-testing/ has it"
+            }
             Engine::Firefox => "install Firefox",
             Engine::WebKit => "install WebKitGTK's WebDriver, its MiniBrowser, and Xvfb (only on Linux)",
         };

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Result;
 
 use crate::tools;
-use site::workspace::{NATIVE_PACKAGES, Workspace, run};
+use site::workspace::{Workspace, run};
 
 /// The fuzz targets. Each is a program of the package `fuzz`.
 pub const FUZZ_TARGETS: [&str; 15] = [
@@ -40,8 +40,7 @@ const MEGABYTES_MAX: &str = "-rss_limit_mb=1024";
 /// Creates the inputs that the fuzzer starts from, and saves them in `fuzz/corpus`. They come from scenarios and seeds.
 pub fn write_corpus(workspace: &Workspace) -> Result<()> {
     // With all packages, cargo uses what it has compiled for the tests.
-    let mut command =
-        workspace.cargo_linted(&[&["test", "--quiet", "--test", "corpus"], &NATIVE_PACKAGES[..]].concat());
+    let mut command = workspace.cargo(&["test", "--quiet", "--test", "corpus"]);
     command.args(["--", "--ignored", "--exact", "plant_seeds"]);
     run(&mut command, "writing the corpus of the fuzzer (fuzz/corpus)")
 }
@@ -93,7 +92,10 @@ pub fn fuzz(workspace: &Workspace, targets: &[&str], seconds: u32) -> Result<()>
 pub fn mutants(workspace: &Workspace, options: &[String]) -> Result<()> {
     let path = tools::path_with(&tools::ensure_cargo_mutants(workspace)?)?;
     let mut command = workspace.cargo(&["mutants", "--timeout", MUTANT_SECONDS_MAX, "--output"]);
-    command.arg(&workspace.target).env("PATH", path);
+    command
+        .arg(&workspace.target)
+        .env("PATH", path)
+        .env(sweep::VARIABLE, "1");
     for package in MUTATED {
         command.args(["--package", package]);
     }

@@ -5,19 +5,29 @@ use clap::ValueEnum;
 use site::workspace::Workspace;
 
 use crate::engines::Engine;
-use crate::{endurance, image, spec};
+use crate::{endurance, image, spec, static_program};
 
-/// A group of checks, which `cargo xtask test --only` can select.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+/// A group of checks, which `cargo xtask test --only` can select. A group is *deep* if it is not in [`CI`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Group {
-    /// Formatting, actionlint, clippy, rustdoc; clippy also checks what other groups compile
-    Lint,
-    /// Unit tests, integration tests and doc tests that need only Rust
+    /// `cargo test`: all that needs only Rust, with a few seeds for each sweep
     Native,
-    /// The native tests that need Python, Go, etcd or root; with it, `native` also uses Python
+    /// Formatting, actionlint, rustdoc, and clippy for native code and for the page
+    Lint,
+    /// `wasm-pack test`: the node in a Worker of a real browser
+    Wasm,
+    /// The main ways through the page, in Chromium, on the site that is inside `ftq`
+    Journeys,
+    /// The tests of `cargo test` with all seeds, and the slow tests that have only one size
+    Sweeps,
+    /// The other tests with clusters of real processes
+    Clusters,
+    /// The native tests that need Python, Go, etcd, another program or root
     Tools,
     /// Simulated clusters: fixed seeds, new seeds, and runs with one rule of Raft off
     Simulation,
+    /// Searches and simulations that take minutes each
+    Long,
     /// The TLA+ specification: one of its models, and runs against it; needs Java
     Spec,
     /// A minute of server processes under load and faults; needs root
@@ -26,12 +36,8 @@ pub enum Group {
     Containers,
     /// The archive of `cargo xtask package`, unpacked into an empty folder; lintian for the Debian package
     Package,
-    /// The README's `cargo install` command, into an empty folder
+    /// The README's commands `cargo xtask serve` and `cargo install`, and their pages
     Install,
-    /// The node in a Worker of a real browser
-    Wasm,
-    /// The main ways through the page, in Chromium, on the site of `cargo xtask serve`
-    Journeys,
     /// The size of the optimized site, and all tests of the page in Chromium
     Browser,
     /// The parts of the page that can behave differently in Firefox
@@ -41,11 +47,18 @@ pub enum Group {
     WebKit,
 }
 
-/// The groups of `cargo xtask test`. They need only Rust and Chromium.
-pub const DEFAULT: [Group; 4] = [Group::Native, Group::Simulation, Group::Wasm, Group::Journeys];
+/// The groups of `cargo xtask test`. The lints are not among them, because each version of Rust has other ones.
+pub const DEFAULT: [Group; 3] = [Group::Native, Group::Wasm, Group::Journeys];
+/// The groups that every change must pass.
+pub const CI: [Group; 4] = [Group::Native, Group::Lint, Group::Wasm, Group::Journeys];
 
-/// Returns the groups of `cargo xtask test --all` that this machine can run. Prints what each other one needs.
-pub fn all(workspace: &Workspace) -> Vec<Group> {
+/// Returns all groups.
+pub fn all() -> &'static [Group] {
+    Group::value_variants()
+}
+
+/// Returns those of `groups` that this machine can run. Prints what each other one needs.
+pub fn possible(workspace: &Workspace, groups: &[Group]) -> Vec<Group> {
     let is_possible = |group: &Group| {
         let remedy = group.to_prepare(workspace);
         if let Some(remedy) = &remedy {
@@ -53,12 +66,7 @@ pub fn all(workspace: &Workspace) -> Vec<Group> {
         }
         remedy.is_none()
     };
-    let groups = Group::value_variants().iter().copied();
-    // `Browser` contains the journeys. `Install` compiles everything once more.
-    groups
-        .filter(|group| ![Group::Journeys, Group::Install].contains(group))
-        .filter(is_possible)
-        .collect()
+    groups.iter().copied().filter(is_possible).collect()
 }
 
 /// Checks that Chromium is there or can be installed, if a group needs it. Its stage would notice that only after all compiling.
@@ -92,7 +100,7 @@ pub fn left_out(ran: &[Group]) -> String {
         return "no group was left out".to_owned();
     }
     format!(
-        "=== left out\n{}`cargo xtask test --only GROUP` runs one group, and `cargo xtask test --all` runs all except install",
+        "=== left out\n{}`cargo xtask test --since main` runs the groups that your changes affect; `--only GROUP` runs one, and `--all` runs all",
         lines.concat()
     )
 }
@@ -112,6 +120,7 @@ impl Group {
     fn to_prepare(self, workspace: &Workspace) -> Option<String> {
         match self {
             Group::Containers => image::to_install(),
+            Group::Package => static_program::to_install(),
             Group::Endurance => endurance::to_prepare(workspace).map(String::from),
             Group::Spec => spec::to_prepare(workspace),
             Group::Firefox | Group::WebKit => self.engine()?.to_install(),
@@ -119,7 +128,8 @@ impl Group {
         }
     }
 
-    fn name(self) -> String {
+    /// Returns the name that `--only` takes.
+    pub fn name(self) -> String {
         let value = self.to_possible_value().expect("no group is hidden");
         value.get_name().to_owned()
     }
@@ -143,7 +153,7 @@ mod tests {
     fn the_default_names_every_group_that_it_leaves_out() {
         assert_eq!(
             named_in(&left_out(&DEFAULT)).join(" "),
-            "lint tools spec endurance containers package install browser firefox webkit"
+            "lint sweeps clusters tools simulation long spec endurance containers package install browser firefox webkit"
         );
     }
 

@@ -1,9 +1,11 @@
-//! The group `lint`, except clippy and rustdoc. Clippy checks each crate while it is compiled, and rustdoc with its doc tests.
+//! The group `lint`.
 
 use std::fs;
 use std::process::Command;
 
 use anyhow::{Result, ensure};
+use site::compile::{Profile, shared_target};
+use site::tools::{WASM_TARGET, ensure_target};
 use site::workspace::{Workspace, run};
 
 use crate::tools;
@@ -14,6 +16,39 @@ pub(crate) fn formatting(workspace: &Workspace) -> Result<()> {
         &mut workspace.cargo(&["fmt", "--all", "--check"]),
         "`cargo fmt --check` (run `cargo fmt --all`)",
     )
+}
+
+/// Runs clippy on all native code, with its tests and examples.
+pub(crate) fn native(workspace: &Workspace) -> Result<()> {
+    // `--all-targets` leaves out a target with `test = false`.
+    for targets in [&["--all-targets"][..], &["--test", "page"]] {
+        deny_warnings(workspace.cargo(&["clippy"]).args(targets))?;
+    }
+    Ok(())
+}
+
+/// Runs clippy on the code that only a browser has: the views, the hosts, and the tests in a Worker.
+pub(crate) fn wasm(workspace: &Workspace) -> Result<()> {
+    ensure_target(workspace, WASM_TARGET)?;
+    let mut clippy = workspace.cargo(&["clippy", "--target", WASM_TARGET, "--lib", "--test", "browser"]);
+    for package in ["page", "recorder", "viewer", "worker"] {
+        clippy.args(["--package", package]);
+    }
+    clippy.args(["--features", "page/split,recorder/split"]);
+    // The site of the journeys has this profile and folder, so cargo compiles the macros once for both.
+    clippy.args(["--profile", Profile::Installed.name()]);
+    deny_warnings(clippy.env("CARGO_TARGET_DIR", shared_target(workspace)))
+}
+
+fn deny_warnings(clippy: &mut Command) -> Result<()> {
+    run(clippy.args(["--keep-going", "--", "--deny", "warnings"]), "clippy")
+}
+
+/// Checks the links and the markup in comments.
+pub(crate) fn comments(workspace: &Workspace) -> Result<()> {
+    // With an example, dependencies have the features of the tests, and clippy has already checked them.
+    let mut doc = workspace.cargo(&["doc", "--no-deps", "--keep-going", "--lib", "--examples"]);
+    run(doc.env("RUSTDOCFLAGS", "--deny warnings"), "rustdoc")
 }
 
 /// Checks the workflows of GitHub.

@@ -4,7 +4,7 @@
 //! the line breaks of further paragraphs, which only `--help` prints.
 
 use std::env;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Instant;
 
@@ -15,15 +15,14 @@ use site::layout::{self, Audience};
 use site::workspace::{Programs, Workspace};
 use xtask::bench::{self, Endurance};
 use xtask::browser;
+use xtask::changes;
 use xtask::checks;
-use xtask::doc_tests;
 use xtask::endurance;
 use xtask::engines::Engine;
 use xtask::fixtures;
 use xtask::fuzz_and_mutants;
 use xtask::group::{self, Group};
 use xtask::image;
-use xtask::jobs::Job;
 use xtask::package;
 use xtask::page_tests;
 use xtask::performance;
@@ -32,6 +31,7 @@ use xtask::server::{Hosted, SiteServer};
 use xtask::spec::{self, Extent, Tlc};
 use xtask::speed;
 use xtask::static_program::{self, Program};
+use xtask::trunk;
 
 /// Builds, serves, tests and packages FTQueue
 ///
@@ -51,8 +51,8 @@ struct Arguments {
 const EXAMPLES: &str = "Examples:
   cargo xtask serve               builds the page and opens it
   cargo xtask test                runs the tests that need only Rust and Chromium
-  cargo xtask test --only native  runs only unit and integration tests, without a browser
-  cargo xtask test --all          runs everything that a change must pass
+  cargo xtask ci                  adds the lints: everything that each change must pass
+  cargo xtask test --since main   adds the deep groups that your changes affect
   cargo xtask dist --out site     writes a folder that any static host can serve";
 
 #[derive(Subcommand)]
@@ -75,18 +75,18 @@ enum Task {
     Package,
     /// Builds the page without serving it, for `trunk serve` or another server
     Build(Build),
-    /// Runs the tests that need only Rust and Chromium; with --all, everything
+    /// Runs the tests that need only Rust and Chromium; with --since or --all, deep groups too
     ///
-    /// Without options, this runs the groups `native`, `simulation`, `wasm` and `journeys`. It
-    /// installs Chromium on Debian if you are root, and otherwise tells you how. It builds wasm-pack
-    /// and its test runner if they are missing.
+    /// Without options, this runs the groups `native`, `wasm` and `journeys`, and shares its build
+    /// with `cargo test`. It installs Chromium on Debian if you are root, and otherwise tells you how.
+    /// It builds wasm-pack and its test runner if they are missing. CI adds the group `lint`.
     ///
-    /// --all runs every group except `install`, on the optimized site. As root on Debian, it installs
-    /// two more browsers, Java, Go, etcd and other tools. It skips a group that this machine cannot
-    /// run, and says what is missing.
+    /// All other groups are deep: they take long, or need more tools. As root on Debian, the command
+    /// installs two more browsers, Java, Go, etcd and other tools for them. --since and --all skip a
+    /// group that this machine cannot run, and say what is missing.
     ///
     /// Each stage begins with its number and the stages that remain. The output ends with the result
-    /// of each stage, the ten slowest tests, and the groups that were left out.
+    /// of each stage, and the groups that were left out.
     #[command(verbatim_doc_comment)]
     Test(Test),
     /// Searches for input that makes a decoder panic, guided by code coverage
@@ -153,16 +153,8 @@ enum Task {
     /// This needs root on Linux. From 30 minutes on, speed, memory and availability are judged, too.
     #[command(verbatim_doc_comment)]
     Endure(Endure),
-    /// Runs everything that a change must pass, as `cargo xtask test --all` does
+    /// Runs everything that a change must pass: `cargo xtask test` and the lints
     Ci,
-    /// Does one piece of background work for `cargo xtask test`
-    #[command(hide = true)]
-    Job {
-        job: Job,
-        /// Compiles with clippy
-        #[arg(long)]
-        lints: bool,
-    },
 }
 
 #[derive(Args)]
@@ -211,6 +203,9 @@ struct Dist {
     /// Adds the folder `licenses`, which a public site needs; installs cargo-deny if it is missing
     #[arg(long)]
     licenses: bool,
+    /// Succeeds even if the site exceeds its size budget
+    #[arg(long)]
+    ignore_budget: bool,
 }
 
 #[derive(Args)]
@@ -235,16 +230,27 @@ struct Build {
 }
 
 #[derive(Args, Default)]
-#[command(after_help = "To run one test:
-  cargo test -p PACKAGE NAME
+#[command(after_help = "Examples:
+  cargo xtask test --since main --list   names the groups that your changes affect, and why
+  cargo xtask test --only sweeps         runs the native tests with all seeds
+
+To run one test, and to run it with all seeds or although it is ignored:
+  cargo test NAME
+  FTQUEUE_DEEP=1 cargo test NAME -- --include-ignored
 
 To run one test of the page:
   cargo xtask dist
-  FTQUEUE_SITE=$PWD/dist cargo test -p tests NAME")]
+  FTQUEUE_SITE=$PWD/dist cargo test --test page NAME")]
 struct Test {
-    /// Runs everything that CI runs
+    /// Runs every group; takes hours on two processors
     #[arg(long, conflicts_with = "only")]
     all: bool,
+    /// Runs the groups of CI, and the deep groups that the changes since this commit affect
+    #[arg(long, value_name = "COMMIT", conflicts_with_all = ["all", "only"])]
+    since: Option<String>,
+    /// Prints the chosen groups, and runs nothing
+    #[arg(long)]
+    list: bool,
     /// Runs only this group; can be given more than once
     #[arg(long, value_enum, value_name = "GROUP")]
     only: Vec<Group>,
@@ -302,10 +308,7 @@ struct Endure {
 }
 
 fn main() -> ExitCode {
-    let outcome = match env::var_os(doc_tests::OUT_VARIABLE) {
-        Some(out) => doc_tests::stand_in_for_rustdoc(out.as_ref()).map(|()| ExitCode::SUCCESS),
-        None => run_task(Arguments::parse().task),
-    };
+    let outcome = run_task(Arguments::parse().task);
     os::wait_if_ending();
     outcome.unwrap_or_else(|error| {
         eprintln!("error: {error:#}");
@@ -337,13 +340,9 @@ fn run_task(task: Task) -> Result<ExitCode> {
         Task::Film => bench::film(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Endure(task) => endure(&task),
         Task::Ci => test(&Test {
-            all: true,
+            only: group::CI.to_vec(),
             ..Test::default()
         }),
-        Task::Job { job, lints } => {
-            let workspace = Workspace::find()?.with_programs(Programs::Compiled);
-            job.run(&Workspace { lints, ..workspace }).map(|()| ExitCode::SUCCESS)
-        }
     }
 }
 
@@ -405,7 +404,7 @@ fn dist(task: &Dist) -> Result<ExitCode> {
         package::licences::write(&workspace, &task.out.join("licenses"))?;
     }
     println!("the site is in {}", task.out.display());
-    Ok(if is_within_budget {
+    Ok(if is_within_budget || task.ignore_budget {
         ExitCode::SUCCESS
     } else {
         ExitCode::FAILURE
@@ -446,19 +445,19 @@ fn build(task: &Build) -> Result<ExitCode> {
     let workspace = Workspace::find()?;
     let is_trunks_release = env::var_os("TRUNK_PROFILE").is_some_and(|profile| profile == "release");
     let profile = profile(task.release || is_trunks_release);
-    match task
-        .out
-        .clone()
-        .or_else(|| env::var_os("TRUNK_STAGING_DIR").map(PathBuf::from))
-    {
-        Some(out) => site::make_in(
+    let build_in = |out: &Path| {
+        site::make_in(
             &workspace,
             profile,
             Audience::Developer,
             &GlueProgram::new(&workspace),
-            &out,
-        )?,
-        None => println!(
+            out,
+        )
+    };
+    match (&task.out, env::var_os("TRUNK_STAGING_DIR").map(PathBuf::from)) {
+        (Some(out), _) => build_in(out)?,
+        (None, Some(staging)) => trunk::keep_reloading(&staging, || build_in(&staging))?,
+        (None, None) => println!(
             "the site is in {}",
             site::make(&workspace, profile, Audience::Developer)?.display()
         ),
@@ -467,24 +466,39 @@ fn build(task: &Build) -> Result<ExitCode> {
 }
 
 fn test(task: &Test) -> Result<ExitCode> {
-    ensure!(os::IS_UNIX, "the tests need Linux; on Windows, run them in WSL");
     let workspace = Workspace::find()?;
-    let groups = if task.all {
-        progress::watch("looking for tools", || group::all(&workspace))
+    let mut groups = if let Some(commit) = &task.since {
+        let due = changes::due_since(&workspace.root, commit)?;
+        for (group, reason) in &due {
+            println!("{:<10}  {reason}", group.name());
+        }
+        due.into_keys().collect()
+    } else if task.all {
+        group::all().to_vec()
     } else if task.only.is_empty() {
         group::DEFAULT.to_vec()
     } else {
         task.only.clone()
     };
+    if task.list {
+        if task.since.is_none() {
+            groups.iter().for_each(|group| println!("{}", group.name()));
+        }
+        return Ok(ExitCode::SUCCESS);
+    }
+    ensure!(os::IS_UNIX, "on Windows, run `cargo test`; the other tests need WSL");
+    if task.all || task.since.is_some() {
+        groups = progress::watch("looking for tools", || group::possible(&workspace, &groups));
+    }
     ensure!(
         !task.keep_screenshot || groups.contains(&Group::Browser),
         "the group `browser` takes the screenshot; add --only browser"
     );
     group::ensure_chromium(&groups)?;
-    if os::IS_MACOS {
-        println!("the tests are made for Linux; on macOS, some tests of server processes fail");
+    if os::IS_MACOS && groups.iter().any(|group| !group::CI.contains(group)) {
+        println!("the deep groups are made for Linux; on macOS, some tests of server processes fail");
     }
-    let stages = checks::run_groups(&workspace, &groups)?;
+    let stages = checks::run_groups(&workspace, &groups);
     println!("\n{stages}\n\n{}", group::left_out(&groups));
     if task.keep_screenshot {
         page_tests::keep_screenshot(&workspace)?;
@@ -524,7 +538,7 @@ fn endure(task: &Endure) -> Result<ExitCode> {
         if let Some(remedy) = endurance::to_prepare(&workspace) {
             bail!("this machine cannot run the test: {remedy}");
         }
-        endurance::compile_and_run(&workspace, task.minutes.unwrap_or(60), task.seed)?;
+        endurance::servers(&workspace, task.minutes.unwrap_or(60), task.seed)?;
         return Ok(ExitCode::SUCCESS);
     }
     let endurance = match task.minutes {

@@ -244,6 +244,7 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
+    #[ignore = "needs GNU tar: cargo xtask test --only tools"]
     fn the_tar_command_of_the_manual_keeps_the_modes_of_existing_folders() {
         use std::os::unix::fs::PermissionsExt;
 

@@ -1,6 +1,6 @@
 //! Installs Debian packages, on Debian and on systems that are based on it.
 
-use std::fs::File;
+use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -9,7 +9,7 @@ use anyhow::{Result, bail};
 use crate::tools::find;
 use site::workspace::run;
 
-/// A file that every system with Debian packages has. It also serves as a lock.
+/// A file that every system with Debian packages has.
 const DEBIAN_VERSION: &str = "/etc/debian_version";
 
 /// Installs these packages with `apt-get`.
@@ -17,9 +17,6 @@ const DEBIAN_VERSION: &str = "/etc/debian_version";
 /// # Errors
 /// `apt-get` fails; the reason is on standard error.
 pub(crate) fn install(packages: &[&str]) -> Result<()> {
-    // Several threads and jobs install packages, and `apt-get` fails if it already runs.
-    let turn = File::open(DEBIAN_VERSION)?;
-    turn.lock()?;
     eprintln!("installing {}", packages.join(" and "));
     let apt = |arguments: &[&str]| {
         let mut command = Command::new("apt-get");
@@ -39,33 +36,34 @@ pub(crate) fn install(packages: &[&str]) -> Result<()> {
 /// # Errors
 /// It is missing and cannot be installed.
 pub(crate) fn ensure(program: &str) -> Result<()> {
+    ensure_from(program, program)
+}
+
+/// Installs a program from this Debian package, if the program is missing.
+///
+/// # Errors
+/// It is missing and cannot be installed.
+pub(crate) fn ensure_from(program: &str, package: &str) -> Result<()> {
     if find(program).is_some() {
         return Ok(());
     }
     if !can_install() {
-        bail!("`{program}` is missing; install your system's package {program}");
+        bail!("`{program}` is missing; install it, on Debian with `sudo apt-get install {package}`");
     }
-    install(&[program])
-}
-
-/// Installs etcd, whose logs a test reads, and Go, in which a test runs an emitter. Without them, these tests say that they skip.
-pub(crate) fn add_etcd_and_go() {
-    let programs = [("etcd", "etcd-server"), ("go", "golang-go")].into_iter();
-    let missing: Vec<&str> = programs
-        .filter(|(program, _)| find(program).is_none())
-        .map(|(_, package)| package)
-        .collect();
-    if !missing.is_empty()
-        && can_install()
-        && let Err(error) = install(&missing)
-    {
-        eprintln!("{error:#}");
-    }
+    install(&[package])
 }
 
 /// Reports whether this system uses Debian packages.
 pub(crate) fn is_debian() -> bool {
     Path::new(DEBIAN_VERSION).exists()
+}
+
+/// Reports whether this system is Ubuntu, or based on it. Its packages of Chromium and Firefox only install snaps.
+pub(crate) fn is_ubuntu() -> bool {
+    let release = fs::read_to_string("/etc/os-release").unwrap_or_default();
+    release
+        .lines()
+        .any(|line| line.starts_with("ID") && line.contains("ubuntu"))
 }
 
 /// Reports whether this program can install Debian packages. Only root can.

@@ -1,18 +1,16 @@
 //! Runs the tests of the page: the journeys, all of them, or those for another browser.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
-use site::layout::{self, Audience};
-use site::workspace::Workspace;
+use anyhow::{Context, Result};
+use site::workspace::{Workspace, run};
 
 use crate::engines::{ENGINE_VARIABLE, Engine};
-use crate::tally::{Tally, run_tests};
-use crate::test_programs::TestProgram;
 use crate::tools;
 
 /// The tests that walk through a main feature as a person does. They need neither a service worker nor a split module.
-const JOURNEYS: &[&str] = &[
+pub const JOURNEYS: &[&str] = &[
     "alterations::branches_are_deleted_restored_and_altered",
     "controls::five_nodes_are_crashed_paused_partitioned_and_loaded",
     "elections::only_a_majority_elects_a_leader_and_answers_reads",
@@ -38,7 +36,7 @@ const JOURNEYS: &[&str] = &[
 ];
 
 /// The tests that run in Firefox: about storage, Workers, messages, canvas, service worker, clocks and focus.
-const IN_FIREFOX: &[&str] = &[
+pub const IN_FIREFOX: &[&str] = &[
     "causes::a_leader_that_crashes_before_the_recorder_runs_is_recorded",
     "causes::no_effect_stands_before_its_cause",
     "cut::a_push_on_each_side_of_a_cut_reaches_only_that_side",
@@ -76,7 +74,12 @@ const IN_FIREFOX: &[&str] = &[
 ];
 
 /// The tests that run in WebKitGTK.
-const IN_WEBKIT: &[&str] = &["engines::a_visit"];
+pub const IN_WEBKIT: &[&str] = &["engines::a_visit"];
+
+/// The test of an installed `ftq`.
+pub const INSTALLED: &str = "installed::an_installed_program_shows_a_leader";
+/// The test of `cargo xtask serve`.
+pub const SERVED: &str = "installed::the_first_command_of_the_readme_shows_a_leader";
 
 /// Two tests with a browser each, one that mostly waits, and one that already waits for its turn.
 const THREADS: &str = "--test-threads=4";
@@ -86,79 +89,69 @@ pub(crate) const FTQ_VARIABLE: &str = "FTQUEUE_FTQ";
 /// Names an installed `ftq`.
 const INSTALLED_VARIABLE: &str = "FTQUEUE_INSTALLED";
 /// Names the folder of the built site.
-const SITE_VARIABLE: &str = "FTQUEUE_SITE";
+pub(crate) const SITE_VARIABLE: &str = "FTQUEUE_SITE";
 /// Names the script axe-core, which checks the accessibility of the page.
 const AXE_VARIABLE: &str = "FTQUEUE_AXE";
 /// Names the file for the screenshot of the workbench in `docs/learn/guide.md`.
 const SCREENSHOT_VARIABLE: &str = "FTQUEUE_SCREENSHOT";
 const DOCS_SCREENSHOT: &str = "docs/learn/workbench.png";
 
-/// The tests of the page, with a browser for them.
-#[derive(Debug)]
-pub(crate) struct PageTests<'a> {
-    pub(crate) workspace: &'a Workspace,
-    pub(crate) program: &'a TestProgram,
-    pub(crate) engine: Engine,
-    /// The folders to put in front of the PATH, so that the tests find the browser's driver.
-    pub(crate) folders: Vec<PathBuf>,
+/// Runs the journeys on this site.
+pub(crate) fn journeys(workspace: &Workspace, site: &Path) -> Result<()> {
+    run(
+        on_site(workspace, Engine::Chromium, site)?.args(JOURNEYS),
+        "the journeys",
+    )
 }
 
-impl PageTests<'_> {
-    /// Runs the journeys on the site of `cargo xtask serve`.
-    pub(crate) fn journeys(&self, tally: &mut Tally) -> Result<()> {
-        self.run(Audience::Developer, JOURNEYS, tally)
-    }
+/// Runs all tests for this browser on the optimized site.
+pub(crate) fn all(workspace: &Workspace, engine: Engine, site: &Path) -> Result<()> {
+    let mut command = on_site(workspace, engine, site)?;
+    match engine {
+        Engine::Chromium => command
+            .env(AXE_VARIABLE, tools::axe(workspace)?)
+            .env(SCREENSHOT_VARIABLE, screenshot(workspace)),
+        Engine::Firefox => command.args(IN_FIREFOX),
+        Engine::WebKit => command.args(IN_WEBKIT),
+    };
+    run(&mut command, "the tests of the page")
+}
 
-    /// Runs all tests for this browser on the optimized site.
-    pub(crate) fn all(&self, tally: &mut Tally) -> Result<()> {
-        let names = match self.engine {
-            Engine::Chromium => &[],
-            Engine::Firefox => IN_FIREFOX,
-            Engine::WebKit => IN_WEBKIT,
-        };
-        self.run(Audience::Visitors, names, tally)
-    }
+/// Starts the `ftq` that is installed in this folder, and checks its page.
+pub(crate) fn installed(workspace: &Workspace, folder: &Path) -> Result<()> {
+    let mut command = command(workspace, Engine::Chromium)?;
+    command.env(INSTALLED_VARIABLE, folder.join("bin").join("ftq"));
+    run(
+        command.args(["--ignored", "--exact", INSTALLED]),
+        "the test of the installed program",
+    )
+}
 
-    /// Starts the `ftq` that is installed in this folder, and checks its page.
-    pub(crate) fn installed(&self, folder: &Path, tally: &mut Tally) -> Result<()> {
-        let mut command = self.program.command();
-        command
-            .args(["--ignored", "--exact", "installed::an_installed_program_shows_a_leader"])
-            .env(INSTALLED_VARIABLE, folder.join("bin").join("ftq"))
-            .env("PATH", tools::path_with(&self.folders)?);
-        run_tests(&mut command, "the test of the installed program", tally)
-    }
+/// Starts `cargo xtask serve`, and checks its page.
+pub(crate) fn served(workspace: &Workspace) -> Result<()> {
+    let mut command = command(workspace, Engine::Chromium)?;
+    run(
+        command.args(["--ignored", "--nocapture", "--exact", SERVED]),
+        "the test of `cargo xtask serve`",
+    )
+}
 
-    /// Runs the tests with these names. Without names, it runs all.
-    fn run(&self, audience: Audience, names: &[&str], tally: &mut Tally) -> Result<()> {
-        let site = layout::folder(self.workspace, audience);
-        ensure!(
-            site.join("index.html").is_file(),
-            "the site is missing: the stage that builds it has failed"
-        );
-        let mut command = self.program.command();
-        command
-            .args([THREADS, "--exact"])
-            .args(names)
-            .env(SITE_VARIABLE, site)
-            .env(ENGINE_VARIABLE, self.engine.name())
-            .env(FTQ_VARIABLE, self.workspace.program("ftq", "ftq")?)
-            .env("PATH", tools::path_with(&self.folders)?);
-        if self.engine == Engine::Chromium {
-            command.env(SCREENSHOT_VARIABLE, screenshot(self.workspace));
-        }
-        if names.is_empty() {
-            command.envs(tools::axe(self.workspace).map(|script| (AXE_VARIABLE, script)));
-        }
-        run_tests(&mut command, "the tests of the page", tally)?;
-        ensure!(
-            names.is_empty() || tally.passed == names.len(),
-            "{} tests were selected, but {} ran: a name in the list has no test",
-            names.len(),
-            tally.passed
-        );
-        Ok(())
-    }
+/// Returns a command that takes the whole names of tests. Without names, it runs all.
+fn on_site(workspace: &Workspace, engine: Engine, site: &Path) -> Result<Command> {
+    let mut command = command(workspace, engine)?;
+    command.args([THREADS, "--exact"]).env(SITE_VARIABLE, site);
+    command.env(FTQ_VARIABLE, workspace.program("ftq", "ftq")?);
+    Ok(command)
+}
+
+/// Installs the browser if it is missing, and returns the command for the tests. Their harness gets further arguments.
+///
+/// The tests share their browsers, so they run in one process, and not with nextest.
+pub(crate) fn command(workspace: &Workspace, engine: Engine) -> Result<Command> {
+    let mut command = workspace.cargo(&["test", "--test", "page", "--"]);
+    command.env(ENGINE_VARIABLE, engine.name());
+    command.env("PATH", tools::path_with(&engine.ensure(workspace)?)?);
+    Ok(command)
 }
 
 /// Copies the latest screenshot of the tests to the place where `docs/learn/guide.md` shows it.

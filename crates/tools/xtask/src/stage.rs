@@ -8,10 +8,6 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 
 use crate::progress;
-use crate::tally::Tally;
-
-/// The number of slowest tests in the summary.
-const SLOWEST_SHOWN: usize = 10;
 
 /// The stages that will run.
 ///
@@ -21,8 +17,8 @@ pub struct StageList<'a> {
     stages: Vec<(&'static str, Work<'a>)>,
 }
 
-/// What a stage does. It adds the results of its tests to the tally.
-pub type Work<'a> = Box<dyn FnOnce(&mut Tally) -> Result<()> + 'a>;
+/// What a stage does.
+pub type Work<'a> = Box<dyn FnOnce() -> Result<()> + 'a>;
 
 impl<'a> StageList<'a> {
     /// Adds a stage at the end.
@@ -69,7 +65,6 @@ pub struct Stages {
 struct Stage {
     name: &'static str,
     took: Duration,
-    tally: Tally,
     error: Option<String>,
 }
 
@@ -77,8 +72,7 @@ impl Stages {
     /// Runs the stage and stores its result.
     fn run(&mut self, name: &'static str, stage: Work) {
         let started = Instant::now();
-        let mut tally = Tally::default();
-        let outcome = progress::watch(name, || stage(&mut tally));
+        let outcome = progress::watch(name, stage);
         os::wait_if_ending();
         let error = outcome.err().map(|error| format!("{error:#}"));
         if let Some(error) = &error {
@@ -87,7 +81,6 @@ impl Stages {
         self.finished.push(Stage {
             name,
             took: started.elapsed(),
-            tally,
             error,
         });
     }
@@ -102,36 +95,12 @@ impl fmt::Display for Stages {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let width = self.finished.iter().map(|stage| stage.name.len()).max().unwrap_or(0);
         writeln!(f, "=== summary")?;
-        for Stage {
-            name,
-            took,
-            tally,
-            error,
-        } in &self.finished
-        {
+        for Stage { name, took, error } in &self.finished {
             let outcome = if error.is_none() { "ok" } else { "FAILED" };
-            write!(f, "{name:<width$}  {outcome:<6}  {:>6.1} s", took.as_secs_f64())?;
-            match (tally.passed, tally.failed) {
-                (0, 0) => writeln!(f)?,
-                (passed, failed) => writeln!(f, "  {passed} passed, {failed} failed")?,
-            }
-            for failure in &tally.failures {
-                writeln!(f, "{:width$}  failed: {failure}", "")?;
-            }
-            for line in tally.panics.iter().flatten().filter(|line| !line.is_empty()) {
-                writeln!(f, "{:width$}  {line}", "")?;
-            }
+            writeln!(f, "{name:<width$}  {outcome:<6}  {:>6.1} s", took.as_secs_f64())?;
             if let Some(error) = error {
                 writeln!(f, "{:width$}  {}", "", error.lines().next().unwrap_or_default())?;
             }
-        }
-        let mut times: Vec<_> = self.finished.iter().flat_map(|stage| &stage.tally.times).collect();
-        times.sort_by(|one, other| other.0.total_cmp(&one.0));
-        if !times.is_empty() {
-            writeln!(f, "the slowest tests:")?;
-        }
-        for (seconds, name) in times.iter().take(SLOWEST_SHOWN) {
-            writeln!(f, "  {seconds:>6.1} s  {name}")?;
         }
         let took: Duration = self.finished.iter().map(|stage| stage.took).sum();
         write!(
@@ -167,8 +136,8 @@ mod tests {
     #[test]
     fn later_stages_run_after_a_failure() {
         let mut plan = StageList::default();
-        plan.add("first", Box::new(|_| bail!("it broke")));
-        plan.add("second", Box::new(|_| Ok(())));
+        plan.add("first", Box::new(|| bail!("it broke")));
+        plan.add("second", Box::new(|| Ok(())));
         let stages = plan.run();
         let results: Vec<_> = stages
             .finished
@@ -177,21 +146,5 @@ mod tests {
             .collect();
         assert_eq!(results, [("first", Some("it broke")), ("second", None)]);
         assert!(!stages.all_passed());
-    }
-
-    #[test]
-    fn the_summary_repeats_the_beginning_of_a_panic() {
-        let output = "before\nthread 'a' (7) panicked at a.rs:1:2:\nassertion failed\n  left: 1\n right: 2\nafter";
-        let mut plan = StageList::default();
-        plan.add(
-            "tests",
-            Box::new(|tally| {
-                output.lines().for_each(|line| tally.count(line));
-                bail!("it broke")
-            }),
-        );
-        let summary = plan.run().to_string();
-        let shown: Vec<_> = output.lines().map(|line| summary.contains(line.trim())).collect();
-        assert_eq!(shown, [false, true, true, true, true, false], "{summary}");
     }
 }

@@ -60,7 +60,7 @@ pub fn compile(workspace: &Workspace, program: Program, site: &Path) -> Result<P
 }
 
 /// Returns the path that [`compile`] writes the program to.
-pub(crate) fn path(workspace: &Workspace, program: Program) -> PathBuf {
+fn path(workspace: &Workspace, program: Program) -> PathBuf {
     workspace.target.join(target()).join(program.profile()).join("ftq")
 }
 

@@ -5,28 +5,17 @@ use std::process::Command;
 
 use anyhow::Result;
 use site::tools::{WASM_TARGET, ensure_target};
-use site::workspace::{COMPILER, Workspace, run};
+use site::workspace::{Workspace, run};
 
-use crate::tally::{Tally, run_tests};
+use crate::engines::Engine;
 use crate::tools;
 
-/// The longest time for the tests. The default of wasm-bindgen is 20 s, which is too short on a busy machine.
-const SECONDS_MAX: &str = "300";
-
-/// The options of cargo for the tests.
-const PROFILE: [&str; 2] = ["--profile", "unoptimized"];
-
-/// Compiles the tests, so that [`run_all`] only has to run them.
-pub(crate) fn compile(workspace: &Workspace) -> Result<()> {
+/// Runs the tests.
+pub(crate) fn run_all(workspace: &Workspace) -> Result<()> {
     ensure_target(workspace, WASM_TARGET)?;
-    let mut cargo = workspace.cargo_linted(&["build", "--tests", "--package", "worker", "--target", WASM_TARGET]);
-    run(cargo.args(PROFILE), "compiling the tests for a Worker")
-}
-
-/// Runs the tests. `tools` are the folders of `wasm-pack` and of wasm-bindgen's test runner.
-pub(crate) fn run_all(workspace: &Workspace, tools: &[PathBuf], tally: &mut Tally) -> Result<()> {
-    let mut command = wasm_pack_test(workspace, tools, &[])?;
-    run_tests(command.args(PROFILE), "wasm-pack test", tally)
+    Engine::Chromium.ensure(workspace)?;
+    let mut command = wasm_pack_test(workspace, &tools::ensure_wasm_tools(workspace)?, &[])?;
+    run(command.args(["--profile", "unoptimized"]), "wasm-pack test")
 }
 
 /// Returns the command for the tests in a Worker. Cargo gets the arguments that the caller adds.
@@ -43,14 +32,6 @@ pub(crate) fn wasm_pack_test(workspace: &Workspace, tools: &[PathBuf], options: 
         .args(["test", "--headless", "--chrome", "--mode", "no-install"])
         .args(options)
         .arg(Path::new("crates").join("browser").join("worker"));
-    // wasm-pack calls cargo, which must use the same compiler as the other stages.
-    let cargo = workspace.cargo_linted(&[]);
-    let compiler = cargo.get_envs().filter_map(|(name, value)| Some((name, value?)));
-    command
-        .current_dir(&workspace.root)
-        .env_remove(COMPILER)
-        .envs(compiler)
-        .env("PATH", path)
-        .env("WASM_BINDGEN_TEST_TIMEOUT", SECONDS_MAX);
+    command.current_dir(&workspace.root).env("PATH", path);
     Ok(command)
 }

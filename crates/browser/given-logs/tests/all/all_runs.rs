@@ -84,7 +84,7 @@ fn reachable(start: Vec<Log>, terms: std::ops::RangeInclusive<u8>, length: usize
 
 #[test]
 fn small_logs_are_called_possible_exactly_if_some_run_reaches_them() {
-    for (nodes, length, terms) in [
+    let sizes = [
         (1, 3, 3),
         (2, 3, 4),
         (3, 3, 4),
@@ -92,7 +92,8 @@ fn small_logs_are_called_possible_exactly_if_some_run_reaches_them() {
         (5, 2, 4),
         (6, 1, 5),
         (7, 1, 6),
-    ] {
+    ];
+    for &(nodes, length, terms) in sweep::size(&[(1, 3, 3), (2, 3, 4), (3, 2, 3)][..], &sizes) {
         let reached = reachable(vec![Log::new(); nodes], 1..=terms + 3, length);
         let mut logs: Vec<Log> = (0..=length)
             .flat_map(|count| choices(&Vec::from_iter(1..=terms), count))
@@ -130,7 +131,7 @@ fn random_term(logs: &mut [Log], term: u8, random: &mut ChaCha8Rng) {
 #[test]
 fn random_runs_are_called_possible_and_never_overwrite_a_safe_entry() {
     let mut safe_entries = 0;
-    for seed in 0..1_500 {
+    for seed in 0..sweep::size(15, 1_500) {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let (mut logs, mut safe) = (vec![Log::new(); 3 + seed as usize % 5], Log::new());
         for term in 1..=20 {
@@ -147,11 +148,12 @@ fn random_runs_are_called_possible_and_never_overwrite_a_safe_entry() {
         }
         safe_entries += safe.len();
     }
-    assert!(safe_entries > 1_500, "{safe_entries}");
+    assert!(safe_entries > sweep::size(15, 1_500), "{safe_entries}");
 }
 
 /// By induction, no run overwrites it.
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn a_safe_entry_of_small_logs_is_safe_after_every_next_term() {
     let safe_part = |logs: &Vec<Log>| {
         let (length, log) = safe_lengths(&report(&given(logs))).into_iter().zip(logs).max().unwrap();

@@ -50,7 +50,7 @@ fn typed(world: &World<'_>) -> Option<GivenLogs> {
 #[test]
 fn simulated_logs_are_possible_and_their_committed_entries_are_safe() {
     let (mut states, mut conflicts) = (0, 0);
-    for seed in 0..300 {
+    for seed in 0..sweep::size(10, 300) {
         let scenario = scenario(seed);
         let mut world = World::new(&scenario).unwrap();
         let (mut last, mut safe) = (None, Log::new());
@@ -80,7 +80,7 @@ fn simulated_logs_are_possible_and_their_committed_entries_are_safe() {
         }
     }
     assert!(
-        states > 10_000 && conflicts > 100,
+        states > sweep::size(200, 10_000) && conflicts > sweep::size(0, 100),
         "{states} states, {conflicts} with conflicts"
     );
 }

@@ -92,7 +92,7 @@ fn files_of_all_editors_read_the_same() {
 #[test]
 fn damaged_files_are_played_or_refused() {
     let mut outcomes = Vec::new();
-    for (seed, (_, text)) in (0..).zip(files("en")) {
+    for (seed, (_, text)) in sweep::sample(8, (0..).zip(files("en"))) {
         let random = &mut ChaCha8Rng::seed_from_u64(seed);
         for separator in b"\n ".repeat(4) {
             let mut pieces: Vec<&[u8]> = text.as_bytes().split(|byte| *byte == separator).collect();
@@ -115,7 +115,7 @@ fn damaged_files_are_played_or_refused() {
 #[test]
 fn random_sentences_are_read_and_played() {
     let mut passed = 0;
-    for seed in 0..40 {
+    for seed in 0..sweep::size(4, 40) {
         let random = &mut ChaCha8Rng::seed_from_u64(seed);
         let (nodes, snapshots) = (pick(random, &[1, 2, 3, 5]), pick(random, &[1, 100]));
         let mut text = format!("title: T\nseed: {seed}\nnodes: {nodes}\nsnapshots: {snapshots}\n");
@@ -143,5 +143,5 @@ fn random_sentences_are_read_and_played() {
             }
         }
     }
-    assert!(passed > 600, "only {passed} sentences were played");
+    assert!(passed > sweep::size(40, 600), "only {passed} sentences were played");
 }

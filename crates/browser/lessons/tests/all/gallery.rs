@@ -30,7 +30,7 @@ fn check_all(kind: LessonKind, at_least: usize) {
     let mut failures = Vec::new();
     for (name, _, lesson) in &all {
         let failure = |seed| Some(format!("{name}, seed {seed}: {}", check(lesson, seed).err()?));
-        failures.extend((lesson.setup.seed..).take(21).find_map(failure));
+        failures.extend((lesson.setup.seed..).take(sweep::size(1, 21)).find_map(failure));
     }
     assert!(failures.is_empty(), "{failures:#?}");
     assert!(all.len() >= at_least, "there are only {}", all.len());

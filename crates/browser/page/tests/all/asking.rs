@@ -315,16 +315,16 @@ fn on_sentence(sentence: &Sentence) -> Option<Click> {
 #[test]
 fn every_drawn_value_gets_an_answer_that_agrees_with_it() {
     let mut asker = Asker::at(Tab::watching(&run_with_old_leader(), 0), "the live run".to_owned());
-    for tenth in 2..24 {
+    for tenth in sweep::sample(3, 2..24) {
         asker.ask_stage(Instant(tenth * 100_000 + 50_000), true);
     }
     let Asker {
         mut kinds, mut errors, ..
     } = asker;
-    for seed in 0..6 {
+    for seed in 0..sweep::size(1, 6) {
         let mut asker = Asker::of(&with_faults(seed));
         let told: ToldRun = codec::decode(&asker.tab.story.take().unwrap()).unwrap();
-        for step in 1..=24 {
+        for step in sweep::sample(5, 1..=24) {
             asker.ask_stage(Instant(step * 203_000), step % 3 == 0);
         }
         let sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
@@ -356,10 +356,14 @@ fn every_drawn_value_gets_an_answer_that_agrees_with_it() {
         "Committed",
     ];
     let missing: Vec<_> = expected.iter().filter(|kind| !kinds.contains(**kind)).collect();
-    assert!(missing.is_empty(), "{missing:?} are not in {kinds:?}");
+    assert!(
+        missing.is_empty() || !sweep::is_deep(),
+        "{missing:?} are not in {kinds:?}"
+    );
 }
 
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn the_sentences_about_a_log_that_catches_up_can_be_asked() {
     let mut missing = vec!["LogEnds", "Drops", "GetsSnapshot"];
     for seed in 0..60 {

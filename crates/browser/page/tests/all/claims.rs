@@ -45,12 +45,14 @@ fn check_card(name: &str, text: &str, findings: &mut Findings) {
 #[test]
 fn every_claim_is_true_at_every_instant_of_every_card() {
     let mut findings = Findings::default();
-    for file in fs::read_dir(texts().join("en/lessons")).unwrap() {
-        let path = file.unwrap().path();
+    let files = fs::read_dir(texts().join("en/lessons")).unwrap();
+    let mut paths = Vec::from_iter(files.map(|file| file.unwrap().path()));
+    paths.sort();
+    for path in sweep::sample(12, paths) {
         let name = path.file_stem().unwrap().to_string_lossy();
         check_card(&name, &fs::read_to_string(&path).unwrap(), &mut findings);
     }
-    findings.conclude(&[
+    findings.conclude_sweep(&[
         "Led",
         "LeaderLacksMajority",
         "TooFewWithData",
@@ -72,7 +74,7 @@ fn every_claim_is_true_at_every_instant_of_every_card() {
 /// Checks seeds with every kind of fault. The faults begin after one second.
 fn check_seeds(seeds: std::ops::Range<u64>) {
     let mut findings = Findings::default();
-    for seed in seeds {
+    for seed in sweep::sample(50, seeds) {
         let options = ScenarioOptions {
             seconds: Some(4),
             rate: Some(10),
@@ -84,7 +86,7 @@ fn check_seeds(seeds: std::ops::Range<u64>) {
         settings.fault_interval = settings.fault_interval.min(Duration::from_millis(400));
         watch::scenario(&format!("seed {seed}"), &Scenario::of(settings), &mut findings);
     }
-    findings.conclude(&[
+    findings.conclude_sweep(&[
         "TooFew",
         "BothMajorities",
         "CommittedUnawares",
@@ -113,7 +115,7 @@ fn every_claim_is_true_under_all_faults_of_the_second_hundred_seeds() {
 fn every_claim_is_true_while_a_person_cuts_crashes_and_pauses_at_random() {
     let mut findings = Findings::default();
     let usual = Lesson::read("title: Usual\nstep:\ndo: start all", None).unwrap().setup;
-    for seed in 0..28_u64 {
+    for seed in sweep::sample(25, 0..28_u64) {
         let setup = Setup {
             seed,
             nodes: [3, 4, 5][seed as usize % 3],
@@ -161,7 +163,7 @@ fn every_claim_is_true_while_a_person_cuts_crashes_and_pauses_at_random() {
         }
         watch::script(&format!("person {seed}"), &setup, &actions, at, &mut findings);
     }
-    findings.conclude(&[
+    findings.conclude_sweep(&[
         "Split",
         "LeaderStalls",
         "LeaderLacksMajority",

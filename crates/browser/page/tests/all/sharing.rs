@@ -130,7 +130,7 @@ fn assert_short(what: &str, mut lengths: Vec<usize>) {
 #[test]
 fn the_link_to_an_election_or_a_push_is_short_and_has_the_same_states_and_story() {
     let (mut elections, mut pushes) = (Vec::new(), Vec::new());
-    for seed in 0..200 {
+    for seed in 0..sweep::size(3, 200) {
         let mut tab = live_tab(seed, seed % 31, &[(10, UserAction::Crash(ONE))]);
         let election = last_live(&mut tab);
         assert!(election.election().is_some(), "seed {seed}: {election:?}");
@@ -199,7 +199,7 @@ fn offers(tab: &mut Tab, passage: &Passage) -> Vec<(Kind, Change, Ending)> {
 #[test]
 fn each_offered_what_if_ends_as_its_words_say_also_for_the_reader_of_its_link() {
     let (mut kinds, mut lengths) = (BTreeSet::new(), Vec::new());
-    for seed in 0..16 {
+    for seed in 0..sweep::size(1, 16) {
         let mut tab = live_tab(seed, 2 * seed, &[(10, UserAction::Crash(ONE))]);
         let passage = if seed % 4 == 3 {
             in_branch(&mut tab, submit("push 1 7"))
@@ -233,14 +233,14 @@ fn each_offered_what_if_ends_as_its_words_say_also_for_the_reader_of_its_link() 
             );
         }
     }
-    assert!(kinds.len() >= 5, "{kinds:?}");
+    assert!(kinds.len() >= sweep::size(2, 5), "{kinds:?}");
     assert_short("what-ifs", lengths);
 }
 
 #[test]
 fn the_episodes_of_a_simulation_with_every_fault_have_what_ifs_and_links() {
     let mut count = 0;
-    for seed in 0..3 {
+    for seed in 0..sweep::size(1, 3) {
         let (mut tab, bytes) = (
             Tab::new(),
             sim::file::write(&Scenario::drawn(seed, with_every_fault(5, 3, 2))).unwrap(),
@@ -249,7 +249,7 @@ fn the_episodes_of_a_simulation_with_every_fault_have_what_ifs_and_links() {
             name: "seed.ftq".to_owned(),
             bytes,
         });
-        for passage in passages(&story(&mut tab)).into_iter().take(4) {
+        for passage in passages(&story(&mut tab)).into_iter().take(sweep::size(2, 4)) {
             assert!(
                 !story(&mut reader(&link(&mut tab, &passage, None))).episodes.is_empty(),
                 "{passage:?}"
@@ -260,7 +260,7 @@ fn the_episodes_of_a_simulation_with_every_fault_have_what_ifs_and_links() {
             }
         }
     }
-    assert!(count >= 6, "{count}");
+    assert!(count >= sweep::size(1, 6), "{count}");
 }
 
 #[test]
@@ -448,7 +448,7 @@ fn a_stored_link_of_real_workers_keeps_its_states_and_its_ending() {
 #[test]
 fn a_link_with_changed_bytes_is_shown_or_refused() {
     let body = recorder::episode_body_of(STORED).unwrap();
-    for round in 0..600 {
+    for round in 0..sweep::size(40, 600) {
         let (mut changed, mut reader) = (body.clone(), Tab::new());
         changed[round * 7_919 % body.len()] ^= 1 << (round / 3 % 8);
         reader.send(ToRecorder::Do(Request::SendStories(true)));

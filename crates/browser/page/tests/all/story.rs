@@ -273,7 +273,7 @@ fn check_texts(texts: &BTreeSet<String>) {
 
 #[test]
 fn every_claim_is_true_whatever_a_person_and_the_faults_do() {
-    let seeds = std::env::var("STORY_SEEDS").unwrap_or("0..200".to_owned());
+    let seeds = std::env::var("STORY_SEEDS").unwrap_or(sweep::size("0..6", "0..200").to_owned());
     let (first, end) = seeds.split_once("..").unwrap();
     let (mut errors, mut kinds, mut texts) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
     for seed in first.parse().unwrap()..end.parse().unwrap() {
@@ -310,7 +310,9 @@ fn every_claim_is_true_whatever_a_person_and_the_faults_do() {
         .map(str::to_owned)
         .chain(headlines);
     let missing: Vec<String> = all.filter(|name| !kinds.contains(name)).collect();
-    assert_eq!(missing, NOT_DRAWN);
+    if sweep::is_deep() {
+        assert_eq!(missing, NOT_DRAWN);
+    }
 }
 
 /// Accepts suggestions until the lessons are next, and returns their kinds.
@@ -368,7 +370,7 @@ fn the_suggestions_lead_to_the_lessons_and_do_no_harm() {
         ),
         "Push CrashLeader Start Transfer Learn"
     );
-    for nodes in [1, 2, 15] {
+    for nodes in sweep::sample(3, [1, 2, 15]) {
         tour(nodes, all, plain);
         tour(nodes, Features::NONE, plain);
         tour(nodes, all, in_memory);

@@ -469,7 +469,7 @@ fn open(tab: &mut Tab, scenario: &Scenario) {
 #[test]
 fn faults_and_calls_begin_the_episodes_of_a_seed() {
     let mut all = String::new();
-    for seed in 0..6 {
+    for seed in 0..sweep::size(1, 6) {
         let mut tab = tab();
         let options = ScenarioOptions {
             seconds: Some(5),
@@ -480,8 +480,10 @@ fn faults_and_calls_begin_the_episodes_of_a_seed() {
         assert_reader_is_not_named(&told);
         all += &text(&told);
     }
-    for expected in ["A client sends", "The client ", "Clients send many requests", "crashes"] {
-        assert!(all.contains(expected), "{expected}");
+    if sweep::is_deep() {
+        for expected in ["A client sends", "The client ", "Clients send many requests", "crashes"] {
+            assert!(all.contains(expected), "{expected}");
+        }
     }
 }
 

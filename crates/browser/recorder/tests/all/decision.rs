@@ -208,6 +208,7 @@ fn the_request_that_passes_a_lossy_link_decides_an_election() {
 }
 
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn the_timeout_of_a_node_that_lags_decides_that_a_push_is_lost_and_a_guarantee_breaks() {
     let (mut page, leader, followers) = calm(Rules::without(Rule::CompareLogsBeforeVoting));
     page.act(UserAction::Submit("create_queue 7".parse().unwrap()));

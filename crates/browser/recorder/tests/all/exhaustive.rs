@@ -39,7 +39,7 @@ fn assert_replays(run: BrokenRun) {
 #[test]
 fn the_run_for_each_rule_replays_to_its_violation() {
     let (mut shortest, german) = (0, Translator::new(catalogue()));
-    for &rule in Rule::ALL {
+    for &rule in sweep::sample(20, Rule::ALL) {
         let mut has_searched = false;
         // A whole reduction takes seconds. Each of its results must hold, because a Worker can run out of time.
         let run = broken_run(rule, |effort| match effort {
@@ -59,8 +59,10 @@ fn the_run_for_each_rule_replays_to_its_violation() {
         shortest += u32::from(has_searched);
         assert_replays(run);
     }
-    let manual = include_str!("../../../../../docs/learn/guide.md");
-    assert!(manual.contains(&format!("For {shortest} rules,")), "{shortest}");
+    if sweep::is_deep() {
+        let manual = include_str!("../../../../../docs/learn/guide.md");
+        assert!(manual.contains(&format!("For {shortest} rules,")), "{shortest}");
+    }
 }
 
 #[test]
@@ -101,17 +103,20 @@ fn decide(page: &mut Page, goal: &str, kinds: &[FutureFault], states_max: u32) -
 #[test]
 fn no_random_future_within_the_bounds_reaches_an_impossible_goal() {
     let all = Rules::default();
-    for (rules, goal, kinds, is_possible) in [
-        (all, TWO_IN_A_TERM, NO_CRASH, false),
-        (all, TWO_IN_A_TERM, &[Crash, Cut, Drop], false),
-        (all, VIOLATED, NO_CRASH, false),
-        (all, TWO_LEAD, NO_CRASH, true),
-        (all, DROPPED, NO_CRASH, true),
-        (Rules::without(Rule::VoteOnce), TWO_IN_A_TERM, NO_CRASH, true),
-        (Rules::without(Rule::PersistVote), TWO_IN_A_TERM, NO_CRASH, false),
-        (Rules::without(Rule::PersistVote), TWO_IN_A_TERM, &[Crash, Cut], true),
-        (Rules::without(Rule::CompareLogsBeforeVoting), VIOLATED, NO_CRASH, true),
-    ] {
+    for (rules, goal, kinds, is_possible) in sweep::sample(
+        5,
+        [
+            (all, TWO_IN_A_TERM, NO_CRASH, false),
+            (all, TWO_IN_A_TERM, &[Crash, Cut, Drop], false),
+            (all, VIOLATED, NO_CRASH, false),
+            (all, TWO_LEAD, NO_CRASH, true),
+            (all, DROPPED, NO_CRASH, true),
+            (Rules::without(Rule::VoteOnce), TWO_IN_A_TERM, NO_CRASH, true),
+            (Rules::without(Rule::PersistVote), TWO_IN_A_TERM, NO_CRASH, false),
+            (Rules::without(Rule::PersistVote), TWO_IN_A_TERM, &[Crash, Cut], true),
+            (Rules::without(Rule::CompareLogsBeforeVoting), VIOLATED, NO_CRASH, true),
+        ],
+    ) {
         let mut page = calm(3, rules);
         let decided = decide(&mut page, goal, kinds, STATES);
         match decided {

@@ -135,14 +135,17 @@ fn a_future_from_any_kind_of_run_holds_in_its_branch_and_in_its_link() {
 
 #[test]
 fn what_raft_allows_is_found_and_violates_nothing() {
-    for goal in [
-        "no node leads for 1000 ms",
-        "the vote is split",
-        "a node dropped entries",
-        "node 4 was elected",
-        "a push waits for 1000 ms",
-        "push 1 7 is committed",
-    ] {
+    for goal in sweep::sample(
+        5,
+        [
+            "no node leads for 1000 ms",
+            "the vote is split",
+            "a node dropped entries",
+            "node 4 was elected",
+            "a push waits for 1000 ms",
+            "push 1 7 is committed",
+        ],
+    ) {
         let mut page = calm(Rules::default());
         let found = find(&mut page, goal, ALL);
         assert!(found.at <= Instant(3_500_000));
@@ -159,7 +162,7 @@ fn a_future_has_only_allowed_faults_and_only_those_that_it_needs() {
         (Drop, "dropped"),
         (Delay, "longer"),
     ];
-    for (kind, word) in words {
+    for (kind, word) in sweep::sample(4, words) {
         let mut page = calm(Rules::default());
         let found = find(&mut page, "a node started an election", &[kind]);
         let faults = found.lines.iter().filter(|line| line.text.contains(word)).count();
@@ -177,22 +180,26 @@ fn a_future_has_only_allowed_faults_and_only_those_that_it_needs() {
 
 #[test]
 fn with_all_rules_no_future_breaks_a_guarantee() {
+    let workers = sweep::size(400, 40);
     for goal in [TWO_IN_A_TERM, LOST, VIOLATED] {
-        let outcome = search(&mut calm(Rules::default()), goal, ALL, 40);
-        assert_eq!(outcome, (FutureOutcome::NotFound, FUTURES_MAX / 40));
+        let outcome = search(&mut calm(Rules::default()), goal, ALL, workers);
+        assert_eq!(outcome, (FutureOutcome::NotFound, FUTURES_MAX / workers));
     }
 }
 
 #[test]
 fn without_a_rule_the_violation_is_found() {
-    for (rule, goal) in [
-        (Rule::CompareLogsBeforeVoting, LOST),
-        (Rule::CompareLogsBeforeVoting, VIOLATED),
-        (Rule::VoteOnce, TWO_IN_A_TERM),
-        (Rule::WaitForFsync, VIOLATED),
-        (Rule::ConfirmLeadershipBeforeRead, VIOLATED),
-        (Rule::PersistVote, TWO_IN_A_TERM),
-    ] {
+    for (rule, goal) in sweep::sample(
+        6,
+        [
+            (Rule::CompareLogsBeforeVoting, LOST),
+            (Rule::CompareLogsBeforeVoting, VIOLATED),
+            (Rule::VoteOnce, TWO_IN_A_TERM),
+            (Rule::WaitForFsync, VIOLATED),
+            (Rule::ConfirmLeadershipBeforeRead, VIOLATED),
+            (Rule::PersistVote, TWO_IN_A_TERM),
+        ],
+    ) {
         let mut page = calm(Rules::without(rule));
         let found = find(&mut page, goal, ALL);
         open(&mut page, &found);

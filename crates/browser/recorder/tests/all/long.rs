@@ -92,7 +92,7 @@ fn all(page: &mut Page, at_us: u64) {
 }
 
 #[test]
-#[ignore = "it measures"]
+#[ignore = "a measurement"]
 fn an_hour() {
     let scenario = busy_scenario(5, SECONDS, 20);
     let since = Wall::now();

@@ -56,6 +56,7 @@ fn all(page: &mut Page) -> (Vec<FromRecorder>, Vec<FilePart>, Vec<u32>) {
 }
 
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn exports_in_steps_show_their_progress_and_have_the_same_content() {
     for branches in [false, true] {
         let (mut at_once, mut page) = (a_minute(branches), a_minute(branches));

@@ -81,7 +81,7 @@ fn a_link_reopens_a_branch_that_started_just_now() {
     let mut far = scenario(3, 6);
     far.settings.delay_us = 30_000;
     let far = posted_in(&far, 6);
-    for before_us in (0..20_000).step_by(1_000) {
+    for before_us in (0..20_000).step_by(sweep::size(5_000, 1_000)) {
         let (mut page, mut posted) = (Page::new(3, 6), far.clone().into());
         comes_to(&mut page, &mut posted, Instant(come_to));
         page.look(come_to - before_us);

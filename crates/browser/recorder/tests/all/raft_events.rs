@@ -66,7 +66,7 @@ fn correct_runs_under_all_faults_come_back_the_same_and_unbroken() {
         ..ScenarioOptions::default()
     };
     let mut compared = 0;
-    for seed in 0..25 {
+    for seed in 0..sweep::size(3, 25) {
         let runs = both(sim::file::write(&Scenario::drawn(seed, options)).unwrap());
         compared += compare_nodes(&runs, &format!("seed {seed}"));
         assert_eq!(
@@ -77,7 +77,7 @@ fn correct_runs_under_all_faults_come_back_the_same_and_unbroken() {
         );
         assert!(runs[0].tape().is_some() && runs[1].tape().is_none());
     }
-    assert!(compared > 400, "{compared}");
+    assert!(compared > sweep::size(20, 400), "{compared}");
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn reopened(page: &mut Page, hash: u64, case: &str) -> Page {
 fn a_branch_is_the_same_in_its_link_and_in_a_link_of_that() {
     for storage in [Durability::Kept, Durability::Memory, Durability::Cleared] {
         let posted = posted_with(storage);
-        for at_us in [100_000, 900_000, 1_500_000, 2_000_000, 2_500_000, 3_500_000] {
+        for at_us in sweep::sample(4, [100_000, 900_000, 1_500_000, 2_000_000, 2_500_000, 3_500_000]) {
             for act in [Start(RESTARTED), Crash(NodeId(2)), UserAction::Recover] {
                 let case = format!("{storage:?}, {act} at {at_us} µs");
                 let mut page = Page::new(3, 4);

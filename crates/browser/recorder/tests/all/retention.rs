@@ -57,6 +57,7 @@ fn retained(page: &mut Page) -> String {
 }
 
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn a_run_stays_within_its_memory_limit_and_the_page_says_what_was_dropped() {
     let scenario = busy_scenario(3, 150, 100);
     let clock = || {

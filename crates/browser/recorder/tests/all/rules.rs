@@ -378,7 +378,7 @@ fn a_rollback_and_its_undo_restore_rules_and_label() {
 /// No mixture of rules may stop the recorder, or leave a state that a file cannot contain.
 #[test]
 fn any_rules_can_change_at_any_time() {
-    for seed in 1..=60_u64 {
+    for seed in 1..=sweep::size(5, 60_u64) {
         let mut state = seed;
         let mut below = |bound: u64| {
             state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);

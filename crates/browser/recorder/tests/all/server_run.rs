@@ -50,6 +50,7 @@ fn files(seconds: u32, actions: &[(u64, UserAction)]) -> Vec<Vec<u8>> {
 
 /// One node restarts, and another stays down.
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn the_file_always_opens_on_the_end_of_the_run_and_stops_growing() {
     let (crash, start) = (|id| UserAction::Crash(NodeId(id)), |id| UserAction::Start(NodeId(id)));
     let files = files(90, &[(5, crash(1)), (6, start(1)), (20, crash(2))]);

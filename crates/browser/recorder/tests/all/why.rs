@@ -71,7 +71,7 @@ fn kind(claim: &Claim) -> String {
 fn every_claim_is_true_of_the_simulator_and_has_a_translation() {
     let translator = Translator::new(catalogue());
     let (mut kinds, mut wrong, mut untranslated) = (BTreeSet::new(), BTreeMap::new(), BTreeSet::new());
-    for seed in 0..8 {
+    for seed in 0..sweep::size(1, 8) {
         let scenario = with_faults(seed);
         let recording = open_recording(sim::file::write(&scenario).unwrap()).unwrap();
         let instants: Vec<Instant> = (1..=20).map(|step| Instant(step * 293_000)).collect();
@@ -115,7 +115,7 @@ fn every_claim_is_true_of_the_simulator_and_has_a_translation() {
     }
     assert!(wrong.is_empty(), "an example of each kind of false claim: {wrong:#?}");
     assert!(untranslated.is_empty(), "{untranslated:#?}");
-    assert!(kinds.len() >= 50, "{kinds:?}");
+    assert!(kinds.len() >= sweep::size(20, 50), "{kinds:?}");
 }
 
 fn texts(explanation: Explanation) -> Vec<String> {

@@ -494,7 +494,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(200))]
+        #![proptest_config(ProptestConfig::with_cases(sweep::size(30, 200)))]
 
         /// A compact list behaves like a plain sorted list.
         #[test]

@@ -720,7 +720,7 @@ fn operations() -> impl Strategy<Value = Vec<Operation>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(512))]
+    #![proptest_config(ProptestConfig::with_cases(sweep::size(64, 512)))]
     #[test]
     fn every_operation_returns_once_and_is_applied_once(
         operations in operations(),

@@ -54,7 +54,7 @@ fn run(path: &str, patterns: Option<&str>) -> Option<Run> {
 }
 
 #[test]
-#[ignore = "needs a folder: `cargo xtask foreign DIR` runs it"]
+#[ignore = "needs a folder: cargo xtask foreign DIR"]
 fn each_file_can_be_read_alone() {
     let is_data = |(name, _): &(String, String)| !name.ends_with(".md") && !name.ends_with(".truth");
     let files: Vec<_> = texts(&folder()).into_iter().filter(is_data).collect();
@@ -88,7 +88,7 @@ fn each_file_can_be_read_alone() {
 }
 
 #[test]
-#[ignore = "needs a folder: `cargo xtask foreign DIR` runs it"]
+#[ignore = "needs a folder: cargo xtask foreign DIR"]
 fn correct_runs_have_their_leaders_and_no_violation() {
     for (path, expected) in LEADERS {
         let Some(run) = run(path, None) else { continue };
@@ -133,7 +133,7 @@ fn correct_runs_have_their_leaders_and_no_violation() {
 }
 
 #[test]
-#[ignore = "needs a folder: `cargo xtask foreign DIR` runs it"]
+#[ignore = "needs a folder: cargo xtask foreign DIR"]
 fn histories_have_their_verdicts() {
     for (path, counts, verdict) in HISTORIES {
         let Some(run) = run(path, None) else { continue };
@@ -157,7 +157,7 @@ fn histories_have_their_verdicts() {
 }
 
 #[test]
-#[ignore = "needs a folder: `cargo xtask foreign DIR` runs it"]
+#[ignore = "needs a folder: cargo xtask foreign DIR"]
 fn patterns_show_the_violations_in_debug_lines() {
     let patterns = Some(include_str!("../debug-lines.patterns"));
     for patterns in [patterns, None] {
@@ -193,7 +193,7 @@ fn patterns_show_the_violations_in_debug_lines() {
 }
 
 #[test]
-#[ignore = "needs a folder: `cargo xtask foreign DIR` runs it"]
+#[ignore = "needs a folder: cargo xtask foreign DIR"]
 fn each_outage_has_the_leaders_of_its_truth_and_ends_without_one() {
     for (path, truth) in texts(&folder()) {
         let Some(logs) = path.strip_suffix(".truth") else {

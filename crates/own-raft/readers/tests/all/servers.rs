@@ -95,7 +95,7 @@ fn any_part_of_a_correct_run_is_not_broken() {
         let files = texts(&sample(folder));
         for (changed, (name, text)) in files.iter().enumerate() {
             let cut = (0..text.len())
-                .step_by(7)
+                .step_by(sweep::size(211, 7))
                 .flat_map(|at| [text[..at].to_owned(), text[at..].to_owned()]);
             let filtered = ["became", "Vote", "leader"]
                 .map(|word| text.split_inclusive('\n').filter(|line| line.contains(word)).collect());

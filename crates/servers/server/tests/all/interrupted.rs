@@ -129,6 +129,7 @@ fn a_backup_is_complete_or_missing() {
 }
 
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn a_restore_of_databases_mixes_no_two_times() {
     interrupt_restore(StorageKind::Sqlite);
 }

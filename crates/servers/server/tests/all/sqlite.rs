@@ -87,9 +87,9 @@ fn survives_crashes_from(first: usize, vfs: &str, steps: &[Step], states: &[Stat
 
 #[test]
 fn a_power_failure_at_any_step_loses_nothing_that_was_acknowledged() {
-    let (steps, states) = written("written", 40);
+    let (steps, states) = written("written", sweep::size(10, 40));
     let tried = survives_every_crash("found", &steps, &states).unwrap();
-    assert!(tried > 1_000, "{tried} crashes");
+    assert!(tried > sweep::size(100, 1_000), "{tried} crashes");
 }
 
 /// The 256th flush lets the thread move the log into the database, and flushes `promised`. The next one overwrites the log.
@@ -436,9 +436,9 @@ fn waits_for_space(vfs: &str, set_full: fn(&CrashDisk, bool)) {
 
 /// SQLite needs 32 KiB for the index that programs share. A node without this space starts all the same, and waits.
 #[test]
-#[ignore = "needs root: cargo xtask test --all"]
+#[ignore = "needs root: cargo xtask test --only tools"]
 fn a_node_starts_on_a_full_disk() {
-    let Some(disk) = SmallDisk::new(1_024) else { return };
+    let disk = SmallDisk::new(1_024);
     let storage = || Files::REAL.storage_in(disk.path(), StorageKind::Sqlite).unwrap();
     let mut node = TestNode::boot(storage()).unwrap();
     node.write(Change::Append(3));

@@ -25,19 +25,14 @@ pub(crate) const KINDS: [StorageKind; 2] = [StorageKind::Sqlite, StorageKind::Lo
 pub(crate) struct SmallDisk(TempDir);
 
 impl SmallDisk {
-    /// Mounts a disk. Returns `None` if the system does not allow it.
-    pub(crate) fn new(kibibytes: u32) -> Option<SmallDisk> {
+    /// Mounts a disk.
+    pub(crate) fn new(kibibytes: u32) -> SmallDisk {
         let folder = tempfile::tempdir().unwrap();
         let size = format!("size={kibibytes}k");
-        if works(
-            Command::new("mount")
-                .args(["-t", "tmpfs", "-o", &size, "tmpfs"])
-                .arg(folder.path()),
-        ) {
-            return Some(SmallDisk(folder));
-        }
-        eprintln!("skipped: only root can mount a small disk");
-        None
+        let mut mount = Command::new("mount");
+        mount.args(["-t", "tmpfs", "-o", &size, "tmpfs"]).arg(folder.path());
+        assert!(works(&mut mount), "only root can mount a small disk");
+        SmallDisk(folder)
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -178,9 +173,9 @@ fn only_lost_data_counts_as_damaged() {
 
 /// SQLite needs space for the data twice: in the write-ahead log, and then in the database. The second part must not be missing.
 #[test]
-#[ignore = "needs root: cargo xtask test --all"]
+#[ignore = "needs root: cargo xtask test --only tools"]
 fn a_conversion_without_enough_space_keeps_the_old_data() {
-    let Some(disk) = SmallDisk::new(1_024) else { return };
+    let disk = SmallDisk::new(1_024);
     let config = config_in(disk.path());
     let expected = write_some(&config, StorageKind::Log);
     let mut refused = 0;

@@ -29,6 +29,7 @@ const GUESS: Mistakes = Mistakes {
 
 /// Figure 8 on three nodes. Nodes 1 and 2 have each led a term, and only they have the entry of that term.
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn figure_8_follows_from_two_leaders_that_reached_nobody() {
     let [one, two, three] = [1, 2, 3].map(NodeId);
     let stands = |node| [Move::FireTimer(node), Move::Flush(node)];
@@ -172,6 +173,7 @@ fn a_wiped_node_that_guesses_believes_the_answers_of_removed_nodes() {
 
 /// Node 2 was the only voter for a while, and the snapshot of its leader is from that time. Nodes 1 and 4 never answer.
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn a_wiped_node_that_guesses_believes_its_half_received_log() {
     let faults = [
         (1_000, change(0b010, 0b001)),

@@ -50,14 +50,16 @@ fn the_simulator_repeats_walks_through_each_case() {
             ..case.bounds
         };
         let mut unseen = BTreeSet::from_iter(case.shows.iter().copied());
-        for seed in 0..SEEDS_MAX {
+        for seed in 0..sweep::size(4, SEEDS_MAX) {
             let seen = compare(&start, bounds, seed);
             unseen.retain(|milestone| !seen.contains(milestone));
             if unseen.is_empty() && seed >= 40 {
                 break;
             }
         }
-        assert_eq!(unseen, BTreeSet::new(), "{}", case.name);
+        if sweep::is_deep() {
+            assert_eq!(unseen, BTreeSet::new(), "{}", case.name);
+        }
     }
 }
 
@@ -91,7 +93,7 @@ fn the_simulator_repeats_walks_from_the_middle_of_runs_with_faults() {
         ..ScenarioOptions::default()
     };
     let mut compared = 0;
-    for seed in 0..60 {
+    for seed in 0..sweep::size(6, 60) {
         let at = Instant(1_000_000 + seed * 50_000);
         match Start::saved(Scenario::drawn(seed, options), at, Mistakes::default()) {
             Ok(start) => {
@@ -101,5 +103,5 @@ fn the_simulator_repeats_walks_from_the_middle_of_runs_with_faults() {
             Err(why) => assert!(why.contains("two histories"), "seed {seed}: {why}"),
         }
     }
-    assert!(compared > 50, "{compared}");
+    assert!(compared > sweep::size(4, 50), "{compared}");
 }

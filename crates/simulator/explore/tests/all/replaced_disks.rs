@@ -43,6 +43,7 @@ fn search_with(has_identity: bool, steps: u32) -> Report {
 }
 
 #[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
 fn a_replaced_disk_loses_a_commit_only_without_an_identity() {
     /// The length of the run in which the old disk gets a vote that is meant for the new one.
     const STEPS: u32 = 18;
@@ -59,7 +60,7 @@ fn a_replaced_disk_loses_a_commit_only_without_an_identity() {
 }
 
 #[test]
-#[ignore = "visits ten million states"]
+#[ignore = "takes minutes: cargo xtask test --only long"]
 fn no_state_with_an_identity_has_a_violation() {
     let report = search_with(true, u32::MAX);
     assert_eq!(report.end, End::Complete);

@@ -33,7 +33,7 @@ fn a_small_form_of_each_case_is_complete_and_gets_to_its_subject() {
         ("wipe", 1, 0, &[Election, Rejoin]),
     ];
     assert!(CASES.iter().map(|case| case.name).eq(forms.map(|(name, ..)| name)));
-    for (name, terms, commands, seen) in forms {
+    for (name, terms, commands, seen) in sweep::sample(6, forms) {
         let report = searched(
             &start(name),
             Bounds {
@@ -59,14 +59,17 @@ fn the_states_of_a_symmetric_search_stand_for_all_states() {
         commands: 0,
         ..one_term(name)
     };
-    for (name, bounds) in [
-        ("basic", two_messages),
-        ("crash", without_command("crash")),
-        ("pre-vote", without_command("pre-vote")),
-        ("transfer", one_term("transfer")),
-        ("snapshot", one_term("snapshot")),
-        ("wipe", without_command("wipe")),
-    ] {
+    for (name, bounds) in sweep::sample(
+        6,
+        [
+            ("basic", two_messages),
+            ("crash", without_command("crash")),
+            ("pre-vote", without_command("pre-vote")),
+            ("transfer", one_term("transfer")),
+            ("snapshot", one_term("snapshot")),
+            ("wipe", without_command("wipe")),
+        ],
+    ) {
         let some = searched(&start(name), bounds);
         let all = searched(&start(name).without_symmetry(), bounds);
         assert_eq!((&some.end, &all.end), (&End::Complete, &End::Complete));

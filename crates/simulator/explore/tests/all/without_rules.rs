@@ -49,7 +49,7 @@ fn search_of(arguments: &str, ablate: Option<Rule>) -> (Start, Bounds) {
 
 #[test]
 fn each_listed_search_notices_its_missing_rule_and_the_simulator_agrees() {
-    for [name, arguments, guarantee] in rows() {
+    for [name, arguments, guarantee] in sweep::sample(20, rows()) {
         let rule = Rule::ALL.iter().find(|rule| rule.name() == name).unwrap();
         let (start, bounds) = search_of(arguments, Some(*rule));
         let (found, _) = confirmed(searched(&start, bounds));

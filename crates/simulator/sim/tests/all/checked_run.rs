@@ -56,7 +56,7 @@ fn run(scenario: &Scenario, bytes_max: usize) -> Run {
 /// Every node of a run with every fault is rebuilt at hundreds of instants, to the last byte of its state.
 #[test]
 fn any_instant_of_a_run_can_be_rebuilt() {
-    for seed in 0..4 {
+    for seed in 0..sweep::size(1, 4) {
         let scenario = scenario(seed, 20, true);
         let run = run(&scenario, TAPE_BYTES_MAX);
         assert_eq!(run.tape.kept_from(), Instant(0));

@@ -78,10 +78,11 @@ fn long(nodes: u8) -> Scenario {
 /// Exports a quarter of an hour with over 100,000 messages, and a minute with every fault, to a reader that checks the
 /// rules of the format.
 fn holds_in_long_runs<R: Reader>(format: Format, nodes: u8) {
-    let counts = read_by::<R>(&long(nodes), format);
-    assert!(counts.received > 100_000, "{counts:?}");
-    assert_eq!((counts.lost, counts.dropped), (0, 0), "{counts:?}");
-
+    if sweep::is_deep() {
+        let counts = read_by::<R>(&long(nodes), format);
+        assert!(counts.received > 100_000, "{counts:?}");
+        assert_eq!((counts.lost, counts.dropped), (0, 0), "{counts:?}");
+    }
     let counts = read_by::<R>(&busy(60), format);
     assert!(counts.received > 1_000 && counts.lost > 100, "{counts:?}");
     assert!(

@@ -92,7 +92,7 @@ fn a_chain_of_seven_has_no_connected_majority() {
 
 /// Writes a run in which node 3 misses entries, and then becomes the hub of a star that lacks the leader, node 1.
 #[test]
-#[ignore = "writes tests/kept/star.ftq"]
+#[ignore = "it writes tests/kept/star.ftq"]
 fn write_the_kept_star() {
     let mut scenario = with(
         calm(5, Features::default()),

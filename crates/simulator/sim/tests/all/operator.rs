@@ -13,11 +13,11 @@ fn check(seeds: Range<u64>) {
 
 #[test]
 fn no_slip_does_harm_without_a_warning() {
-    check(0..2_000);
+    check(0..sweep::size(40, 2_000));
 }
 
 #[test]
-#[ignore = "takes minutes"]
+#[ignore = "takes minutes: cargo xtask test --only long"]
 fn no_slip_does_harm_in_many_seeds() {
     check(2_000..30_000);
 }
@@ -26,16 +26,21 @@ fn no_slip_does_harm_in_many_seeds() {
 fn each_safeguard_is_missed_within_2000_seeds() {
     let is_loss: fn(&Harm) -> bool = |harm| matches!(harm, Harm::Lost(_));
     let is_split: fn(&Harm) -> bool = |harm| matches!(harm, Harm::TwoSides(_));
-    for (safeguard, is_its_harm) in [
-        (Safeguard::DiskIdentity, is_loss),
-        (Safeguard::RestoreAsks, is_split),
-        (Safeguard::DoubtedCopies, is_loss),
-        (Safeguard::TestedGreetings, |harm| matches!(harm, Harm::WrongAddress(_))),
-        (Safeguard::FoundersNotice, is_split),
-        (Safeguard::NeighbourFolders, is_loss),
-        (Safeguard::CopiesRejoin, is_loss),
+    // Each search begins at a seed that has shown the harm before.
+    for (safeguard, known, is_its_harm) in [
+        (Safeguard::DiskIdentity, 43, is_loss),
+        (Safeguard::RestoreAsks, 46, is_split),
+        (Safeguard::DoubtedCopies, 183, is_loss),
+        (Safeguard::TestedGreetings, 185, |harm| {
+            matches!(harm, Harm::WrongAddress(_))
+        }),
+        (Safeguard::FoundersNotice, 58, is_split),
+        (Safeguard::NeighbourFolders, 1, is_loss),
+        (Safeguard::CopiesRejoin, 194, is_loss),
     ] {
-        let seed = (0..2_000).find(|seed| run(*seed, Some(safeguard)).harm.as_ref().is_some_and(is_its_harm));
+        let seed = (known..2_000)
+            .chain(0..known)
+            .find(|seed| run(*seed, Some(safeguard)).harm.as_ref().is_some_and(is_its_harm));
         println!("without {safeguard:?}: seed {seed:?}");
         assert!(seed.is_some(), "{safeguard:?}");
     }

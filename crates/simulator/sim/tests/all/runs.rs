@@ -35,7 +35,7 @@ fn the_same_seed_is_the_same_run() {
 #[test]
 fn no_guarantee_is_violated_and_every_fault_takes_effect() {
     let mut coverage = Coverage::default();
-    for seed in 0..60 {
+    for seed in 0..sweep::size(12, 60) {
         let outcome = outcome(seed, seconds(30));
         assert_eq!(outcome.violation, None, "seed {seed}");
         assert_eq!(outcome.linearizable, Some(true), "seed {seed}");
@@ -46,8 +46,10 @@ fn no_guarantee_is_violated_and_every_fault_takes_effect() {
         assert!(!waits || outcome.served_until_loss.is_some(), "seed {seed}");
         coverage.add(&outcome.coverage);
     }
-    assert_eq!(coverage.lacking(FaultKinds::all()), []);
-    assert_eq!(coverage.of_extensions().find(|(_, count)| *count == 0), None);
+    if sweep::is_deep() {
+        assert_eq!(coverage.lacking(FaultKinds::all()), []);
+        assert_eq!(coverage.of_extensions().find(|(_, count)| *count == 0), None);
+    }
 }
 
 /// A fault that leaves no working cluster would hide all others.
@@ -58,7 +60,7 @@ fn clusters_serve_their_clients_among_all_faults() {
         every_fault: true,
         ..seconds(60)
     };
-    for seed in 0..40 {
+    for seed in 0..sweep::size(3, 40) {
         for options in [seconds(60), every_fault] {
             let scenario = Scenario::drawn(seed, options);
             service.add(seed, &run(&scenario, |_| true));
@@ -168,15 +170,18 @@ fn an_idle_second_costs_only_its_heartbeats() {
 /// The rules that are found quickly. `ftq ablations` tests all of them.
 #[test]
 fn a_missing_rule_is_caught() {
-    for rule in [
-        Rule::VoteOnce,
-        Rule::PersistVote,
-        Rule::CheckPreviousEntry,
-        Rule::WaitForFsync,
-        Rule::CommitBeforeRead,
-        Rule::RewriteAfterFailedFlush,
-        Rule::BelieveOnlyPlausibleCounts,
-    ] {
+    for rule in sweep::sample(
+        3,
+        [
+            Rule::VoteOnce,
+            Rule::PersistVote,
+            Rule::CheckPreviousEntry,
+            Rule::WaitForFsync,
+            Rule::CommitBeforeRead,
+            Rule::RewriteAfterFailedFlush,
+            Rule::BelieveOnlyPlausibleCounts,
+        ],
+    ) {
         assert!(hunt(rule, 100, || true).ordinary.caught.is_some(), "{rule:?}");
     }
 }
@@ -238,7 +243,7 @@ fn a_failure_at_the_end_of_a_run_is_reduced_too() {
 #[test]
 fn a_reduced_run_has_the_same_failure() {
     for rule in [Rule::PersistVote, Rule::CheckPreviousEntry] {
-        for seed in 0..4 {
+        for seed in 0..sweep::size(1, 4) {
             let scenario = ablations::ordinary(rule, seed);
             if let Some(violation) = run(&scenario, |_| true).violation {
                 let shrunk = shrink(&scenario, &violation, 60, |_| true);

@@ -134,10 +134,12 @@ fn agreed_verdict(seed: u64, ablate: Option<Rule>) -> Option<(bool, usize)> {
 
 #[test]
 fn both_checkers_accept_correct_runs() {
-    let verdicts: Vec<(bool, usize)> = (0..30).map(|seed| agreed_verdict(seed, None).unwrap()).collect();
+    let verdicts: Vec<(bool, usize)> = (0..sweep::size(3, 30))
+        .map(|seed| agreed_verdict(seed, None).unwrap())
+        .collect();
     assert!(verdicts.iter().all(|(is_linearizable, _)| *is_linearizable));
     let long = verdicts.iter().filter(|(_, calls)| *calls >= 200);
-    assert!(long.count() >= 20, "{verdicts:?}");
+    assert!(long.count() >= sweep::size(1, 20), "{verdicts:?}");
 }
 
 #[test]

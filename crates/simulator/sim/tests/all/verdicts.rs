@@ -250,7 +250,7 @@ fn a_minute_of_kills_has_the_same_verdict_from_all_judges() {
 }
 
 #[test]
-#[ignore = "it takes minutes; see the beginning of this file"]
+#[ignore = "takes minutes: cargo xtask test --only long"]
 fn an_hour_of_kills_has_the_same_verdict_from_all_judges() {
     judged_by_all(3_600);
 }
@@ -339,7 +339,7 @@ fn drawn(seed: u64) -> Calls {
 #[test]
 fn two_judges_that_share_no_code_agree() {
     let (mut right, mut wrong, mut open) = (0, 0, 0);
-    for seed in 0..1_500 {
+    for seed in 0..sweep::size(60, 1_500) {
         let calls = drawn(seed);
         let plain_verdict = reference_checker::judge(&calls);
         let verdict = sim::check::judge(history(&calls).calls());
@@ -352,10 +352,13 @@ fn two_judges_that_share_no_code_agree() {
     }
     println!("{right} right, {wrong} wrong, {open} not known");
     assert!(
-        right > 500 && wrong > 250,
+        right > sweep::size(20, 500) && wrong > sweep::size(5, 250),
         "{right} right, {wrong} wrong, {open} not known"
     );
-    assert!(open < 150, "{right} right, {wrong} wrong, {open} not known");
+    assert!(
+        open < sweep::size(10, 150),
+        "{right} right, {wrong} wrong, {open} not known"
+    );
 }
 
 /// A page's recorder is late by many seconds, each time with another node, while clients continue and nodes are killed.
@@ -392,7 +395,7 @@ fn a_late_recorder_never_reports_a_false_violation() {
 /// Measures how much time the checks of clients' answers take on a page. Run it with `--ignored --nocapture`, like the
 /// hour.
 #[test]
-#[ignore = "it measures"]
+#[ignore = "a measurement"]
 fn measure_the_checks_of_fifteen_minutes() {
     let page = watched(&kills(900, QUEUES), |_, _| 0, |_| ());
     println!(

@@ -1,7 +1,7 @@
 //! The integration tests of this crate. They are one program, because linking takes long for every further one.
 
 mod circles;
-mod features;
+mod groups;
 mod manual;
 mod map;
 mod missing_tools;

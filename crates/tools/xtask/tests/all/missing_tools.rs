@@ -3,6 +3,7 @@
 use std::process::Command;
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_missing_chromium_is_named_at_once_with_the_groups_that_need_none() {
     // Without a PATH, there is no browser, and no program that installs one.
     let mut xtask = Command::new(env!("CARGO_BIN_EXE_xtask"));
@@ -11,6 +12,6 @@ fn a_missing_chromium_is_named_at_once_with_the_groups_that_need_none() {
     let error = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1));
     assert!(error.contains("chromedriver is missing"), "{error}");
-    assert!(error.contains("test --only native --only simulation\n"), "{error}");
+    assert!(error.contains("test --only native\n"), "{error}");
     assert_eq!(String::from_utf8_lossy(&output.stdout), "", "no stage has begun");
 }

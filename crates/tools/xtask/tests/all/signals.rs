@@ -1,6 +1,5 @@
 //! Checks that `cargo xtask` leaves no compiler behind when it receives SIGTERM.
 
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -27,13 +26,15 @@ fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn sigterm_ends_the_compilers_and_starts_no_further_stage() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("sigterm");
     site::files::remove(&folder).unwrap();
     fs::create_dir_all(&folder).unwrap();
     let cargo = folder.join("cargo");
     fs::write(&cargo, CARGO).unwrap();
-    fs::set_permissions(&cargo, fs::Permissions::from_mode(0o755)).unwrap();
+    #[cfg(unix)]
+    fs::set_permissions(&cargo, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
     let compilers = || fs::read_to_string(cargo.with_extension("compilers")).unwrap_or_default();
 
     // The first stage of this group calls cargo, and so would the later ones.

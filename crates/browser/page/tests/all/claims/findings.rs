@@ -79,6 +79,11 @@ impl Findings {
         }
     }
 
+    /// Like [`Findings::conclude`], but expects these kinds of claims only if the sweep has tried all its inputs.
+    pub(super) fn conclude_sweep(self, expected: &[&str]) {
+        self.conclude(sweep::size(&[], expected));
+    }
+
     /// Fails if a claim was false, if one of these kinds was never made, or if a sentence has no German.
     pub(super) fn conclude(self, expected: &[&str]) {
         println!("{} claims of {} kinds", self.judged, self.kinds.len());

@@ -443,7 +443,7 @@ fn play(seed: u64, is_printing: bool) -> BTreeSet<Seen> {
 
 #[test]
 fn the_stage_never_sticks_whatever_a_monkey_presses() {
-    let seeds = std::env::var("MONKEY_SEEDS").unwrap_or("0..100".to_owned());
+    let seeds = std::env::var("MONKEY_SEEDS").unwrap_or(sweep::size("0..2", "0..100").to_owned());
     let (first, end) = seeds.split_once("..").unwrap();
     let seeds = first.parse::<u64>().unwrap()..end.parse().unwrap();
     let (is_printing, mut seen, mut stuck) = (seeds.clone().count() == 1, BTreeSet::new(), Vec::new());
@@ -467,5 +467,8 @@ fn the_stage_never_sticks_whatever_a_monkey_presses() {
         .chain([Goal::Present, Goal::EndOfBranch].map(Seen::Arrival))
         .chain([Seen::Still, Seen::FullSpeedAgain]);
     let missing: Vec<Seen> = expected.filter(|it| !seen.contains(it)).collect();
-    assert!(is_printing || missing.is_empty(), "never seen: {missing:?}");
+    assert!(
+        is_printing || !sweep::is_deep() || missing.is_empty(),
+        "never seen: {missing:?}"
+    );
 }

@@ -13,7 +13,7 @@ use super::{check_texts, faults_of_form};
 
 /// For each seed, gives a working cluster this delay, and calls `test` when that episode has ended.
 fn with_delay(ms: u64, test: impl Fn(&mut Stage, u64)) {
-    for seed in 0..30 {
+    for seed in 0..sweep::size(2, 30) {
         let mut scenario = calm(5, Features::default());
         scenario.settings.seed = seed;
         let delay_us = ms * 1_000 - scenario.settings.delay_us;

@@ -10,7 +10,7 @@ use super::stage::{Sight, Stage};
 
 /// Calls `test` with five nodes whose queue has one item, for each seed.
 pub(super) fn with_an_item(seeds: u64, mut test: impl FnMut(&mut Stage, u64)) {
-    for seed in 0..seeds {
+    for seed in sweep::sample(7, 0..seeds) {
         let mut scenario = calm(5, Features::default());
         scenario.settings.seed = seed;
         let mut stage = Stage::new(&scenario, Sight::default());
@@ -64,7 +64,7 @@ fn a_push_has_at_most_25_words_and_an_ordinary_election_50() {
             assert!(words(election) <= 50, "{election:?}");
         }
     });
-    assert!(ordinary >= 20, "{ordinary}");
+    assert!(ordinary >= sweep::size(2, 20), "{ordinary}");
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn watch(stage: &mut Stage, action: Action) -> Watched {
 #[test]
 fn a_push_and_an_election_take_the_time_that_an_eye_needs() {
     let (mut pushes, mut elections, mut too_fast) = (Vec::new(), Vec::new(), Vec::new());
-    for seed in 0..200 {
+    for seed in sweep::sample(45, 0..200) {
         let mut scenario = calm(5, Features::default());
         scenario.settings.seed = seed;
         let mut stage = Stage::new(&scenario, Sight::default());
@@ -101,7 +101,7 @@ fn a_push_and_an_election_take_the_time_that_an_eye_needs() {
 /// On a busy machine, the page stands still for seconds, and the nodes slow down late and answer a roll call late.
 #[test]
 fn no_wave_of_messages_passes_without_a_still_however_late_the_page_looks() {
-    for seed in 0..100 {
+    for seed in sweep::sample(13, 0..100) {
         let mut scenario = calm(5, Features::default());
         scenario.settings.seed = seed;
         let mut stage = Stage::new(&scenario, Sight::default());
@@ -148,7 +148,7 @@ fn no_wave_of_messages_passes_without_a_still_however_late_the_page_looks() {
 /// The tests in a browser follow the same way, and rely on these sentences.
 #[test]
 fn a_push_survives_the_crash_of_its_leader_in_every_election() {
-    for seed in 0..200 {
+    for seed in sweep::sample(45, 0..200) {
         let mut scenario = calm(5, Features::default());
         scenario.settings.seed = seed;
         let mut stage = Stage::new(&scenario, Sight::default());

@@ -1,0 +1,23 @@
+name: Newest Rust
+
+# Nothing waits for this workflow. When it passes, the version in .github/actions/rust can rise.
+on:
+  schedule:
+    - cron: "43 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  ci:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/rust
+        with:
+          toolchain: stable
+      - run: .ci/run
