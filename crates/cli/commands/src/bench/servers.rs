@@ -63,6 +63,8 @@ struct Cell {
     took: Duration,
     /// The latency of each answered write, in microseconds.
     latencies: Vec<u32>,
+    /// The writes a second in each turn.
+    turns: Vec<f64>,
 }
 
 /// Runs the command.
@@ -170,8 +172,10 @@ impl Row {
         self.idle_bytes.extend(processes.filter_map(os::resident_bytes));
         for (cell, clients) in self.cells.iter_mut().zip(CLIENTS) {
             let (began, time) = (Instant::now(), Duration::from_secs(args.seconds.into()));
-            cell.latencies.extend(cluster.load(clients, time, signals)?);
-            cell.took += began.elapsed();
+            let (latencies, took) = (cluster.load(clients, time, signals)?, began.elapsed());
+            cell.turns.push(latencies.len() as f64 / took.as_secs_f64());
+            cell.latencies.extend(latencies);
+            cell.took += took;
         }
         Ok(())
     }
@@ -181,6 +185,7 @@ impl Row {
             json!({
                 "clients": clients,
                 "writes_per_s": cell.per_second(),
+                "turns_writes_per_s": cell.turns,
                 "median_ms": cell.percentile_ms(50),
                 "p99_ms": cell.percentile_ms(99),
             })
