@@ -162,6 +162,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(windows, ignore = "needs Unix")]
     fn a_path_in_a_command_line_is_quoted() {
         for (path, written) in [
             ("x.ftq", "x.ftq"),

@@ -8,6 +8,9 @@ use test_kit::process::Run as _;
 
 use crate::tools::ftq_command;
 
+/// The words of the system for a path in a missing folder.
+const NOT_FOUND: &str = if cfg!(windows) { "os error 3" } else { "No such file" };
+
 #[track_caller]
 pub(crate) fn ftq(arguments: &[&str]) -> Output {
     ftq_command(arguments).run()
@@ -204,8 +207,8 @@ fn errors_say_what_helps() {
             &["replay", "x.ftq", "--at", "1", "--until", "violation"],
             "cannot be used with",
         ),
-        (&["replay", "/nowhere/at-all.ftq"], "No such file"),
-        (&["export", "/nowhere/at-all.ftq", "--to", "chrome"], "No such file"),
+        (&["replay", "/nowhere/at-all.ftq"], NOT_FOUND),
+        (&["export", "/nowhere/at-all.ftq", "--to", "chrome"], NOT_FOUND),
         (&["export", "x.ftq", "--to", "pdf"], "use one of jsonl, shiviz"),
         (&["frobnicate"], "unrecognized subcommand"),
     ] {
@@ -500,7 +503,7 @@ fn with_json_an_error_is_one_object_too() {
             &["sim", "--seconds", "1", "--trace", "/nowhere/x.ftq"],
             "cannot be written",
         ),
-        (&["replay", "/nowhere/at-all.ftq"], "No such file"),
+        (&["replay", "/nowhere/at-all.ftq"], NOT_FOUND),
         (&["replay", "x.ftq", "--at", "-1"], "use a time in seconds, 0 to"),
         (&["fuzz", "--seeds", "7"], "write it like 0..1000"),
         (&["fuzz"], "required arguments were not provided: --seeds"),

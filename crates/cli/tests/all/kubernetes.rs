@@ -31,6 +31,7 @@ fn the_manifests_are_valid() {
 
 /// No schema knows the arguments of `ftq`. So each command runs until it misses a file.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn ftq_accepts_the_arguments_of_its_containers() {
     let folder = tempfile::tempdir().unwrap();
     let nowhere = folder.path().join("nowhere");

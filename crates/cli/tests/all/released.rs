@@ -93,6 +93,7 @@ fn configured_like(mut servers: Servers, folder: &Path) -> Servers {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn the_data_of_nodes_of_release_e68f273_is_read_completely() {
     for folder in ["sqlite", "log"] {
         let servers = stored_cluster(folder);
@@ -453,6 +454,7 @@ fn list(value: &Value) -> &[Value] {
 
 /// SQLite deletes the write-ahead log of an empty database. But the database may still be somewhere, and needs that log.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn an_emptied_database_is_damage_and_keeps_its_write_ahead_log() {
     let servers = stored_cluster("sqlite");
     let [database, log] = ["node.db", "node.db-wal"].map(|name| servers.config.folder_of(NodeId(1)).join(name));

@@ -114,6 +114,7 @@ fn the_report_of_fuzz_is_that_of_the_saved_run() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn fuzz_prints_the_command_that_shows_the_run_on_the_page() {
     let folder = folder("looked at");
     let saved = folder.join("my run.ftq");
@@ -389,6 +390,7 @@ fn saved_run(folder: &Path) -> PathBuf {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_closed_pipe_is_no_error() {
     let folder = folder("pipes");
     let saved = saved_run(&folder);

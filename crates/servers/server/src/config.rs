@@ -542,6 +542,7 @@ mod tests {
 
     /// The limit also holds for a file that never ends.
     #[test]
+    #[cfg_attr(windows, ignore = "needs Unix")]
     fn a_file_that_is_too_long_is_refused() {
         let endless = ClusterConfig::read(Path::new("/dev/zero")).unwrap_err().to_string();
         assert!(endless.ends_with("the file has more than 262144 bytes"), "{endless}");

@@ -194,6 +194,7 @@ mod tests {
     const FAMILY: &str = r#"sh -c 'trap "" TERM; echo "grandchild $$"; exec sleep 60' & wait"#;
 
     #[test]
+    #[ignore = "another test runs it as a program"]
     fn parent() {
         if std::env::var_os(IS_PARENT).is_some() {
             end_descendants_on_signal().unwrap();
@@ -204,7 +205,7 @@ mod tests {
 
     /// Starts [`parent`] through a shell that runs `setup` first. Returns it with the id of its grandchild.
     fn start_parent(setup: &str) -> (Child, u32) {
-        let script = format!("{setup}; exec \"$0\" --exact unix::processes::tests::parent");
+        let script = format!("{setup}; exec \"$0\" --ignored --exact unix::processes::tests::parent");
         let mut command = Command::new("/bin/sh");
         command.args(["-c", &script]).arg(std::env::current_exe().unwrap());
         let mut parent = command.env(IS_PARENT, "1").stdout(Stdio::piped()).spawn().unwrap();

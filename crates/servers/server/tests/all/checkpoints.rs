@@ -79,6 +79,7 @@ fn assert_survives(FaultyDisk(disk, vfs): &FaultyDisk, crashed: &CrashDisk, ackn
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_failed_checkpoint_fails_the_next_flush_and_loses_nothing() {
     let failures = [
         (Operation::Flush, true),
@@ -109,6 +110,7 @@ fn a_failed_checkpoint_fails_the_next_flush_and_loses_nothing() {
 
 /// This write can flush the header of the log, and the system reports an error only once.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn an_error_while_the_applied_entry_is_stored_fails_the_next_flush() {
     let FaultyDisk(disk, vfs) = FaultyDisk::new("applied-fails".to_owned());
     let mut node = TestNode::boot(storage(&vfs, &disk)).unwrap();
@@ -119,6 +121,7 @@ fn an_error_while_the_applied_entry_is_stored_fails_the_next_flush() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_checkpoint_without_space_is_repeated_later() {
     let faulty = FaultyDisk::new("checkpoint-full".to_owned());
     let FaultyDisk(disk, vfs) = &faulty;
@@ -138,6 +141,7 @@ fn a_checkpoint_without_space_is_repeated_later() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_power_failure_while_the_thread_works_beside_the_node_loses_nothing() {
     let faulty = FaultyDisk::new("checkpoint-beside".to_owned());
     let (disk, mut node) = (faulty.0.clone(), after_partial_checkpoint(&faulty));

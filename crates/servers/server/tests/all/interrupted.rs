@@ -78,6 +78,7 @@ pub(crate) fn at_every_step(
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_conversion_loses_nothing() {
     for [from, to] in [KINDS, [KINDS[1], KINDS[0]]] {
         let (disk, config) = (FaultyDisk::new(format!("convert-{from}")), config("/data", from));
@@ -108,6 +109,7 @@ fn a_conversion_loses_nothing() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_backup_is_complete_or_missing() {
     for kind in KINDS {
         let (disk, copies, config) = (
@@ -135,6 +137,7 @@ fn a_restore_of_databases_mixes_no_two_times() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_restore_of_log_files_mixes_no_two_times() {
     interrupt_restore(StorageKind::Log);
 }

@@ -27,6 +27,7 @@ fn write(folder: &Path, changes: impl IntoIterator<Item = Change>) -> State {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_file_that_is_cut_or_overwritten_anywhere_is_complete_or_damaged() {
     let cluster = tempfile::tempdir().unwrap();
     let config = config_in(cluster.path());
@@ -58,6 +59,7 @@ fn a_file_that_is_cut_or_overwritten_anywhere_is_complete_or_damaged() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_file_from_before_the_last_snapshot_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let [first, second] = ["first.wal", "second.wal"].map(|name| folder.path().join(name));
@@ -70,6 +72,7 @@ fn a_file_from_before_the_last_snapshot_is_refused() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn the_generations_can_start_again() {
     let folder = tempfile::tempdir().unwrap();
     for _ in 0..3 {
@@ -86,6 +89,7 @@ fn the_generations_can_start_again() {
 
 /// Earlier versions wrote no file `flushed`, and a person could delete the log files to get an empty node.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn each_kind_of_file_can_be_missing() {
     let folder = tempfile::tempdir().unwrap();
     let expected = write(folder.path(), [Change::Append(99)]);

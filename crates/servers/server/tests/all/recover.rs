@@ -323,6 +323,7 @@ fn copies_of_two_histories_are_never_mixed() {
 
 /// The recovery replaces its own copies. No node may start meanwhile, and a repetition must find the same log.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_recovery_can_be_interrupted_at_every_step() {
     let (disk, config) = (FaultyDisk::new("recover".to_owned()), config("/data", StorageKind::Log));
     let log = log();
@@ -361,6 +362,7 @@ fn a_recovery_can_be_interrupted_at_every_step() {
 
 /// The data is intact here, so a node would start from any part of it that it finds.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_node_that_sets_its_data_aside_finds_all_of_it_or_knows_that_it_had_some() {
     for kind in KINDS {
         let (disk, config) = (FaultyDisk::new(format!("aside-{kind}")), config("/data", kind));

@@ -86,6 +86,7 @@ fn survives_crashes_from(first: usize, vfs: &str, steps: &[Step], states: &[Stat
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_power_failure_at_any_step_loses_nothing_that_was_acknowledged() {
     let (steps, states) = written("written", sweep::size(10, 40));
     let tried = survives_every_crash("found", &steps, &states).unwrap();
@@ -94,6 +95,7 @@ fn a_power_failure_at_any_step_loses_nothing_that_was_acknowledged() {
 
 /// The 256th flush lets the thread move the log into the database, and flushes `promised`. The next one overwrites the log.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_power_failure_around_a_checkpoint_loses_nothing() {
     let (steps, states) = written_with("checkpointed", 259, |_| Change::Vote);
     let first = steps.iter().position(|step| *step == Step::Promise(254)).unwrap();
@@ -130,6 +132,7 @@ fn an_entry_costs_one_flush_and_less_than_a_block() {
 
 /// Writing all entries again would hold up every client.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_snapshot_leaves_later_rows_alone_and_earlier_ones_go_in_steps() {
     let folder = tempfile::tempdir().unwrap();
     let storage = || Files::REAL.storage_in(folder.path(), StorageKind::Sqlite).unwrap();
@@ -157,6 +160,7 @@ fn a_snapshot_leaves_later_rows_alone_and_earlier_ones_go_in_steps() {
 
 /// Without a pause, the thread of the checkpoints never catches up. The log must start again all the same.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn the_log_starts_again_under_steady_load() {
     let folder = tempfile::tempdir().unwrap();
     let storage = || Files::REAL.storage_in(folder.path(), StorageKind::Sqlite).unwrap();
@@ -198,6 +202,7 @@ fn without_flushes_a_power_failure_loses_something() {
 
 /// On a real disk, SQLite writes each page of a commit once. If it distrusts the disk, it repeats the last one, which hides torn commits.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn the_faulty_disk_gets_the_same_log_as_a_real_one() {
     let (folder, disk) = (tempfile::tempdir().unwrap(), FaultyDisk::new("compared".to_owned()));
     let [real, faulty] = [Files::REAL, Files(&disk)].map(|files| {
@@ -235,6 +240,7 @@ fn killed(folder: &Path) -> State {
 
 /// Flips one bit in each 64 bytes. The node must find everything that it had acknowledged, or refuse to start.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_flipped_bit_is_harmless_or_noticed() {
     let folder = tempfile::tempdir().unwrap();
     let expected = killed(folder.path());
@@ -262,6 +268,7 @@ fn a_flipped_bit_is_harmless_or_noticed() {
 
 /// A script must be able to tell this from a disk that cannot be read.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_database_without_its_end_counts_as_damaged() {
     let folder = tempfile::tempdir().unwrap();
     let expected = killed(folder.path());
@@ -282,6 +289,7 @@ fn a_database_without_its_end_counts_as_damaged() {
 
 /// After a power failure, `promised` may have an early number. Later frames of the log then show that a damaged flush was acknowledged.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_flipped_bit_is_noticed_after_a_power_failure() {
     for page_bytes in [512, 4_096] {
         let folder = tempfile::tempdir().unwrap();
@@ -318,6 +326,7 @@ fn a_flipped_bit_is_noticed_after_a_power_failure() {
 
 /// The backup must also leave the proof of the loss in place.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_database_that_has_lost_flushes_is_not_copied() {
     const LOG: &str = "node.db-wal";
     let running = tempfile::tempdir().unwrap();
@@ -368,6 +377,7 @@ fn a_database_that_has_lost_flushes_is_not_copied() {
 
 /// If the list of free pages names a page in use, a later write destroys that page. No checksum of a row covers this list.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_damaged_free_list_is_noticed() {
     for has_old_schema in [false, true] {
         let folder = tempfile::tempdir().unwrap();
@@ -466,6 +476,7 @@ fn entries(reader: &rusqlite::Connection) -> i64 {
 
 /// A long transaction of a reader delays neither a start nor a flush.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_node_starts_while_another_program_reads() {
     let folder = tempfile::tempdir().unwrap();
     let storage = || Files::REAL.storage_in(folder.path(), StorageKind::Sqlite).unwrap();
@@ -490,6 +501,7 @@ fn a_node_starts_while_another_program_reads() {
 
 /// While another program reads, SQLite cannot start its write-ahead log again. A person must learn about it, and get the space back.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_long_log_is_reported_and_emptied() {
     const LONG: u64 = 16 << 20;
     let folder = tempfile::tempdir().unwrap();
@@ -530,6 +542,7 @@ fn a_long_log_is_reported_and_emptied() {
 
 /// Another program that writes to the database delays the node, but breaks nothing.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn flushes_are_retried_while_another_program_writes() {
     let folder = tempfile::tempdir().unwrap();
     let mut node = TestNode::boot(Files::REAL.storage_in(folder.path(), StorageKind::Sqlite).unwrap()).unwrap();
@@ -547,6 +560,7 @@ fn flushes_are_retried_while_another_program_writes() {
 
 /// The data is intact, so the reason must not sound like damage or a full disk.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_database_that_another_program_has_locked_is_not_called_damaged() {
     let folder = tempfile::tempdir().unwrap();
     let storage = || Files::REAL.storage_in(folder.path(), StorageKind::Sqlite).unwrap();
@@ -572,6 +586,7 @@ fn a_database_that_another_program_has_locked_is_not_called_damaged() {
 
 /// Any SQLite tool can read the committed operations, also while the node runs.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_person_can_read_the_committed_operations() {
     let folder = tempfile::tempdir().unwrap();
     let mut node = TestNode::boot(Files::REAL.storage_in(folder.path(), StorageKind::Sqlite).unwrap()).unwrap();

@@ -99,6 +99,7 @@ fn boot(folder: &Path, kind: StorageKind) -> TestNode<Box<dyn Storage>> {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn an_empty_folder_is_an_empty_log() {
     for kind in KINDS {
         let folder = tempfile::tempdir().unwrap();
@@ -109,6 +110,7 @@ fn an_empty_folder_is_an_empty_log() {
 
 /// The next boot finds entries, votes, overwritten entries and snapshots, written in any order.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn the_next_boot_finds_everything_that_was_flushed() {
     for kind in KINDS {
         for seed in 0..12 {
@@ -133,6 +135,7 @@ fn the_next_boot_finds_everything_that_was_flushed() {
 
 /// The error has the reason of the system.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_path_that_is_not_a_folder_is_refused() {
     for kind in KINDS {
         let folder = tempfile::tempdir().unwrap();
@@ -148,6 +151,7 @@ fn a_path_that_is_not_a_folder_is_refused() {
 
 /// `ftq store check` must not call data damaged that belongs to another node.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn only_lost_data_counts_as_damaged() {
     let folder = tempfile::tempdir().unwrap();
     let config = config_in(folder.path());
@@ -197,6 +201,7 @@ fn a_conversion_without_enough_space_keeps_the_old_data() {
 
 /// A conversion can end while it deletes the old files. The next one can have the same direction or the other.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_partly_deleted_storage_never_replaces_the_other() {
     for next in KINDS {
         let folder = tempfile::tempdir().unwrap();
@@ -214,6 +219,7 @@ fn a_partly_deleted_storage_never_replaces_the_other() {
 
 /// The node changes between its two files all the time.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_copy_of_a_running_node_has_everything_that_was_flushed_before() {
     for kind in KINDS {
         let folder = tempfile::tempdir().unwrap();
@@ -244,6 +250,7 @@ fn a_copy_of_a_running_node_has_everything_that_was_flushed_before() {
 
 /// A transfer of the backup to another machine was interrupted.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn a_copy_without_its_end_is_refused() {
     for kind in KINDS {
         let folder = tempfile::tempdir().unwrap();
@@ -264,6 +271,7 @@ fn a_copy_without_its_end_is_refused() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn an_epoch_belongs_to_one_restore_of_one_backup() {
     let folder = tempfile::tempdir().unwrap();
     let config = config_in(folder.path());
@@ -302,6 +310,7 @@ fn an_epoch_belongs_to_one_restore_of_one_backup() {
 
 /// Four new nodes of seven could elect a leader without any data.
 #[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
 fn added_members_are_noticed_before_they_start() {
     let folder = tempfile::tempdir().unwrap();
     let mut config = config_in(folder.path());
