@@ -31,6 +31,7 @@ jobs:
           - browser
           - firefox
           - webkit
+          - crashes
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:

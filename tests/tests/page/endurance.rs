@@ -77,7 +77,7 @@ fn settle(page: &Page, what: &str) {
 }
 
 #[test]
-#[ignore = "it takes minutes: cargo xtask endure"]
+#[ignore = "takes minutes: cargo xtask test --only crashes"]
 fn kills() {
     let kills = number_of("FTQUEUE_KILLS", 1_000);
     drive("?nodes=5", |page| {

@@ -317,7 +317,6 @@ fn heal(world: &mut World) -> Checked {
 }
 
 #[test]
-#[ignore = "slow: cargo xtask test --only sweeps"]
 fn random_wipes_show_that_guesses_are_unsafe() {
     let mut runner = TestRunner::deterministic();
     let is_violated = |seed: u64| {

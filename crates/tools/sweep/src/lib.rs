@@ -1,7 +1,7 @@
 //! Chooses the size of a sweep: a test that checks one property for many seeds or inputs.
 //!
 //! `cargo test` tries a few of them. With `FTQUEUE_DEEP=1`, as in `cargo xtask test --only sweeps`, the same programs try
-//! all. The inputs are the same in each run.
+//! all.
 //!
 //! ```
 //! for seed in 0..sweep::size(5, 200) {

@@ -131,7 +131,7 @@ pub fn endure(workspace: &Workspace, engine: Engine, endurance: Endurance, site:
     match endurance {
         Endurance::Kills(kills) => {
             let kills = ("FTQUEUE_KILLS", kills.to_string());
-            measure(workspace, engine, &site, "endurance::kills", &[kills])
+            measure(workspace, engine, &site, page_tests::CRASHES, &[kills])
         }
         Endurance::Minutes(minutes) => {
             let minutes = ("FTQUEUE_MINUTES", minutes.to_string());

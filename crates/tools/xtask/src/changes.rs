@@ -7,14 +7,19 @@ use std::process::Command;
 use anyhow::{Context, Result};
 
 use crate::group::Group::{
-    Browser, Clusters, Containers, Endurance, Firefox, Install, Long, Package, Simulation, Spec, Sweeps, Tools, WebKit,
+    Browser, Clusters, Containers, Crashes, Endurance, Firefox, Install, Long, Package, Simulation, Spec, Sweeps,
+    Tools, WebKit,
 };
 use crate::group::{self, Group};
 use crate::tools::output;
 
-const NODE: &[Group] = &[Sweeps, Clusters, Tools, Simulation, Long, Spec, Endurance, Browser];
-const PAGE: &[Group] = &[Sweeps, Browser, Firefox, WebKit];
-const SERVERS: &[Group] = &[Sweeps, Clusters, Tools, Long, Endurance, Containers, Browser];
+const NODE: &[Group] = &[
+    Sweeps, Clusters, Tools, Simulation, Long, Spec, Endurance, Browser, Crashes,
+];
+const PAGE: &[Group] = &[Sweeps, Install, Browser, Firefox, WebKit, Crashes];
+const SERVERS: &[Group] = &[
+    Sweeps, Clusters, Tools, Long, Endurance, Containers, Package, Install, Browser,
+];
 const SITE: &[Group] = &[Containers, Package, Install, Browser, Firefox, WebKit];
 
 /// The deep groups that a change to a file or folder makes due. The longest matching path counts.
@@ -31,12 +36,14 @@ const PATHS: &[(&str, &[Group])] = &[
     // `ftq cluster` records its nodes, too.
     (
         "crates/browser/recorder",
-        &[Sweeps, Clusters, Tools, Spec, Endurance, Browser, Firefox, WebKit],
+        &[
+            Sweeps, Clusters, Tools, Spec, Endurance, Install, Browser, Firefox, WebKit, Crashes,
+        ],
     ),
     (
         "crates/cli/commands",
         &[
-            Sweeps, Clusters, Tools, Simulation, Spec, Endurance, Containers, Package, Browser,
+            Sweeps, Clusters, Tools, Simulation, Long, Spec, Endurance, Containers, Package, Install, Browser,
         ],
     ),
     (
@@ -56,15 +63,17 @@ const PATHS: &[(&str, &[Group])] = &[
     ("deny.toml", &[Package]),
     ("deploy", &[Clusters, Tools, Containers]),
     ("docs", &[]),
-    // Tests run the commands, programs and seeds in these two folders.
+    // Deep tests check the numbers, commands, programs and seeds in these parts of the manual.
+    ("docs/learn/guide.md", &[Sweeps]),
     ("docs/operate", &[Clusters, Tools]),
     ("docs/reference", &[Sweeps, Tools, Simulation, Spec]),
     ("docs/reference/performance.md", &[]),
     ("fuzz", &[Sweeps]),
     ("rustfmt.toml", &[]),
     ("spec", &[Spec]),
-    ("tests/src", &[Package, Install, Browser, Firefox, WebKit]),
+    ("tests/src", &[Package, Install, Browser, Firefox, WebKit, Crashes]),
     ("tests/tests", &[Browser, Firefox, WebKit]),
+    ("tests/tests/page/endurance.rs", &[Browser, Crashes]),
     ("tests/tests/page/installed.rs", &[Package, Install]),
     ("www", PAGE),
 ];
@@ -120,7 +129,7 @@ mod tests {
 
     #[test]
     fn the_longest_path_counts_and_changes_add_up() {
-        assert_eq!(deep(due(["docs/learn/guide.md"])), []);
+        assert_eq!(deep(due(["docs/README.md"])), []);
         assert_eq!(
             deep(due(["spec/Raft.tla", "docs/operate/storage.md"])),
             [Clusters, Tools, Spec]

@@ -8,6 +8,7 @@ use site::compile::{Profile, release_tool};
 use site::layout::Audience;
 use site::workspace::{Programs, Workspace, run};
 
+use crate::bench::{self, Endurance};
 use crate::engines::Engine;
 use crate::group::Group;
 use crate::spec::{self, Extent, Tlc};
@@ -24,6 +25,7 @@ const WITH_SITE: &[Group] = &[
     Group::Browser,
     Group::Firefox,
     Group::WebKit,
+    Group::Crashes,
     Group::Containers,
     Group::Package,
 ];
@@ -55,6 +57,7 @@ const STAGES: &[Row] = &[
     (&[Group::Browser], "page in Chromium", |it| it.page(Engine::Chromium)),
     (&[Group::Firefox], "page in Firefox", |it| it.page(Engine::Firefox)),
     (&[Group::WebKit], "page in WebKitGTK", |it| it.page(Engine::WebKit)),
+    (&[Group::Crashes], "crashes of Workers", Checks::crashes),
     (&[Group::Containers], "containers", Checks::containers),
     (&[Group::Package], "archive in an empty home", Checks::archive),
     (&[Group::Install], "cargo xtask serve", |it| page_tests::served(&it.workspace)),
@@ -112,6 +115,15 @@ impl Checks {
 
     fn page(&self, engine: Engine) -> Result<()> {
         page_tests::all(&self.workspace, engine, self.site()?)
+    }
+
+    fn crashes(&self) -> Result<()> {
+        bench::endure(
+            &self.workspace,
+            Engine::Chromium,
+            Endurance::Kills(1_000),
+            Some(self.site()?),
+        )
     }
 
     fn static_program(&self) -> Result<PathBuf> {

@@ -45,6 +45,8 @@ pub enum Group {
     /// One complete visit to the page in WebKitGTK
     #[value(name = "webkit")]
     WebKit,
+    /// A thousand crashes of Workers under load, in Chromium
+    Crashes,
 }
 
 /// The groups of `cargo xtask test`. The lints are not among them, because each version of Rust has other ones.
@@ -109,7 +111,9 @@ impl Group {
     /// Returns the browser that the group needs.
     pub(crate) fn engine(self) -> Option<Engine> {
         match self {
-            Group::Package | Group::Install | Group::Wasm | Group::Journeys | Group::Browser => Some(Engine::Chromium),
+            Group::Package | Group::Install | Group::Wasm | Group::Journeys | Group::Browser | Group::Crashes => {
+                Some(Engine::Chromium)
+            }
             Group::Firefox => Some(Engine::Firefox),
             Group::WebKit => Some(Engine::WebKit),
             _ => None,
@@ -153,7 +157,7 @@ mod tests {
     fn the_default_names_every_group_that_it_leaves_out() {
         assert_eq!(
             named_in(&left_out(&DEFAULT)).join(" "),
-            "lint sweeps clusters tools simulation long spec endurance containers package install browser firefox webkit"
+            "lint sweeps clusters tools simulation long spec endurance containers package install browser firefox webkit crashes"
         );
     }
 

@@ -30,11 +30,18 @@ pub(crate) fn native(workspace: &Workspace) -> Result<()> {
 /// Runs clippy on the code that only a browser has: the views, the hosts, and the tests in a Worker.
 pub(crate) fn wasm(workspace: &Workspace) -> Result<()> {
     ensure_target(workspace, WASM_TARGET)?;
+    // Only the site for visitors splits its modules.
+    ["", "page/split,recorder/split"]
+        .into_iter()
+        .try_for_each(|features| wasm_with(workspace, features))
+}
+
+fn wasm_with(workspace: &Workspace, features: &str) -> Result<()> {
     let mut clippy = workspace.cargo(&["clippy", "--target", WASM_TARGET, "--lib", "--test", "browser"]);
     for package in ["page", "recorder", "viewer", "worker"] {
         clippy.args(["--package", package]);
     }
-    clippy.args(["--features", "page/split,recorder/split"]);
+    clippy.args(["--features", features]);
     // The site of the journeys has this profile and folder, so cargo compiles the macros once for both.
     clippy.args(["--profile", Profile::Installed.name()]);
     deny_warnings(clippy.env("CARGO_TARGET_DIR", shared_target(workspace)))

@@ -19,7 +19,8 @@ pub(crate) fn quick(workspace: &Workspace) -> Result<()> {
 
 /// Runs the tests of `cargo test` with all seeds.
 pub(crate) fn sweeps(workspace: &Workspace) -> Result<()> {
-    run(&mut nextest(workspace)?, "nextest")
+    // Proptest ignores a value that is no number. So a test draws a new seed, unless its own code fixes one.
+    run(nextest(workspace)?.env("PROPTEST_RNG_SEED", "random"), "nextest")
 }
 
 /// Runs the ignored tests whose reason names this group, with these variables in the environment.

@@ -81,6 +81,9 @@ pub const INSTALLED: &str = "installed::an_installed_program_shows_a_leader";
 /// The test of `cargo xtask serve`.
 pub const SERVED: &str = "installed::the_first_command_of_the_readme_shows_a_leader";
 
+/// The test that crashes Workers under load.
+pub const CRASHES: &str = "endurance::kills";
+
 /// Two tests with a browser each, one that mostly waits, and one that already waits for its turn.
 const THREADS: &str = "--test-threads=4";
 

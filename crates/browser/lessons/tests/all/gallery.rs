@@ -23,7 +23,7 @@ fn lines_with(key: &str, text: &str) -> usize {
         .count()
 }
 
-/// Checks each file of a kind with its own seed and 20 others.
+/// Checks each file of a kind with its own seed, and in depth with 20 others.
 fn check_all(kind: LessonKind, at_least: usize) {
     let mut all = gallery();
     all.retain(|(.., lesson)| lesson.about.kind == kind);

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use serde_json::Value;
+use site::workspace::Workspace;
 use xtask::group::{self, Group};
-use xtask::page_tests::{IN_FIREFOX, IN_WEBKIT, INSTALLED, JOURNEYS, SERVED};
+use xtask::page_tests::{CRASHES, IN_FIREFOX, IN_WEBKIT, INSTALLED, JOURNEYS, SERVED};
 use xtask::test_list::{self, Test};
 
 /// The tests of the page, and those in a Worker.
@@ -17,7 +17,7 @@ const WORKER: &str = "crates/browser/worker/tests/browser";
 /// The beginnings of the reasons of functions that use the harness of tests, but are no checks.
 const NO_CHECKS: [&str; 3] = ["a measurement", "it writes ", "another test runs it"];
 /// The commands for checks that need a person's input: a folder of logs that may not be published, or a length of time.
-const WITH_INPUT: [&str; 2] = [": cargo xtask foreign", ": cargo xtask endure"];
+const WITH_INPUT: [&str; 2] = [": cargo xtask foreign", ": cargo xtask endure --minutes"];
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(3).unwrap()
@@ -47,6 +47,7 @@ fn each_ignored_test_names_a_group_that_runs_it() {
         Some(Group::Endurance) => full_name(test) == xtask::endurance::TEST,
         Some(Group::Package) => full_name(test) == INSTALLED,
         Some(Group::Install) => full_name(test) == SERVED,
+        Some(Group::Crashes) => full_name(test) == CRASHES,
         Some(_) => false,
         None => test.ignored.as_ref().is_none_or(|reason| {
             NO_CHECKS.iter().any(|it| reason.starts_with(it)) || WITH_INPUT.iter().any(|it| reason.contains(it))
@@ -72,9 +73,10 @@ fn ignored_tests_with_the_same_name_have_the_same_reason() {
 /// Finds a file that no `mod` names, a target with `test = false`, and a test in a module that only the browser has.
 #[test]
 fn each_test_is_compiled_into_a_program_that_a_group_runs() {
-    let mut cargo = Command::new(env!("CARGO"));
-    cargo.current_dir(root());
-    let metadata = cargo.args(["metadata", "--format-version=1", "--no-deps"]).output();
+    let workspace = Workspace::find().unwrap();
+    let metadata = workspace
+        .cargo(&["metadata", "--format-version=1", "--no-deps"])
+        .output();
     let metadata: Value = serde_json::from_slice(&metadata.unwrap().stdout).unwrap();
     let count = |key: &str| metadata[key].as_array().unwrap().len();
     assert_eq!(count("workspace_default_members"), count("workspace_members"));
@@ -82,7 +84,7 @@ fn each_test_is_compiled_into_a_program_that_a_group_runs() {
     for package in metadata["packages"].as_array().unwrap() {
         for target in package["targets"].as_array().unwrap() {
             let file = Path::new(target["src_path"].as_str().unwrap())
-                .strip_prefix(root())
+                .strip_prefix(&workspace.root)
                 .unwrap();
             if (target["test"] == true && target["required-features"].is_null()) || file.starts_with(PAGE) {
                 add_with_modules(file, file.parent().unwrap(), &mut compiled);
@@ -117,7 +119,7 @@ fn each_name_in_a_list_of_the_page_has_a_test() {
     for name in [JOURNEYS, IN_FIREFOX, IN_WEBKIT].concat() {
         assert_eq!(is_ignored.get(name), Some(&false), "{name}");
     }
-    for name in [INSTALLED, SERVED] {
+    for name in [INSTALLED, SERVED, CRASHES] {
         assert_eq!(is_ignored.get(name), Some(&true), "{name}");
     }
 }
