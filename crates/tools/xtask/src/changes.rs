@@ -67,6 +67,7 @@ const PATHS: &[(&str, &[Group])] = &[
     ("docs/learn/guide.md", &[Sweeps]),
     ("docs/operate", &[Clusters, Tools]),
     ("docs/reference", &[Sweeps, Tools, Simulation, Spec]),
+    ("docs/reference/performance", &[]),
     ("docs/reference/performance.md", &[]),
     ("fuzz", &[Sweeps]),
     ("rustfmt.toml", &[]),

@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use anyhow::{Result, bail, ensure};
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, Parser, Subcommand, ValueEnum as _};
 use site::compile::{GlueProgram, LATER_FILES, Profile, release_tool};
 use site::layout::{self, Audience};
 use site::workspace::{Programs, Workspace};
@@ -25,7 +25,7 @@ use xtask::group::{self, Group};
 use xtask::image;
 use xtask::package;
 use xtask::page_tests;
-use xtask::performance;
+use xtask::performance::{self, Part};
 use xtask::progress;
 use xtask::server::{Hosted, SiteServer};
 use xtask::spec::{self, Extent, Tlc};
@@ -128,10 +128,18 @@ enum Task {
     Mutants(Mutants),
     /// Runs the benchmarks, and writes their figures into docs/reference/performance.md and the README
     ///
-    /// It measures the core, servers, the disk, the simulator and the page, one after the other. This
-    /// takes about ten minutes after the builds, and needs an idle machine, etcd and Chromium.
+    /// It measures the core, servers, the simulator and the page, one after the other. This takes
+    /// about half an hour after the builds, and needs an idle machine, etcd and Chromium. The result
+    /// of each part is kept in docs/reference/performance, and a test holds the tables against it.
     #[command(verbatim_doc_comment)]
-    Performance,
+    Performance {
+        /// Measures only this part; can be given more than once
+        #[arg(long, value_enum, value_name = "PART")]
+        only: Vec<Part>,
+        /// Measures nothing, and writes the tables from the kept results
+        #[arg(long, conflicts_with = "only")]
+        no_run: bool,
+    },
     /// Measures the simulator, next to an earlier commit and in a browser
     Speed,
     /// Measures the page in a browser: a push, the first leader, the timeline, the recorder
@@ -333,7 +341,14 @@ fn run_task(task: Task) -> Result<ExitCode> {
         Task::Mutants(task) => {
             fuzz_and_mutants::mutants(&Workspace::find()?, &task.options).map(|()| ExitCode::SUCCESS)
         }
-        Task::Performance => performance::measure(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
+        Task::Performance { only, no_run } => {
+            let parts = if only.is_empty() && !no_run {
+                Part::value_variants()
+            } else {
+                &only
+            };
+            performance::measure(&Workspace::find()?, parts).map(|()| ExitCode::SUCCESS)
+        }
         Task::Speed => speed::speed(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Bench => bench::bench(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Pictures => bench::pictures(&Workspace::find()?).map(|()| ExitCode::SUCCESS),

@@ -1,73 +1,126 @@
-//! Runs all benchmarks one after the other, and writes their figures into `docs/reference/performance.md` and the README.
+//! Runs the benchmarks, keeps the result of each as JSON, and writes the figures of the manual and the README from these files.
 
 mod tables;
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use anyhow::{Context, Result, bail};
-use serde_json::Value;
-use site::workspace::{Workspace, run};
+use anyhow::{Context, Result};
+use clap::ValueEnum;
+use serde_json::{Value, json};
+use site::files::{self, read, write};
+use site::workspace::{Programs, Workspace, run};
 
-use self::tables::Figures;
 use crate::{bench, packages, speed, tools};
 
 /// The lines around a text that this command writes.
 const BEGIN: &str = "<!-- `cargo xtask performance` writes from here -->\n";
 const END: &str = "<!-- to here -->\n";
 
-/// Measures everything, and rewrites the figures in the docs.
+/// The documents with figures, and the folder with the result of the latest run of each part.
+const MANUAL: &str = "docs/reference/performance.md";
+const README: &str = "README.md";
+const RUNS: &str = "docs/reference/performance";
+
+/// A part of the product. All figures of a part come from one run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Part {
+    /// The core beside raft-rs and OmniPaxos
+    Core,
+    /// Server processes beside etcd
+    Servers,
+    /// The speed of the simulator, and how it and a node grow
+    Simulator,
+    /// The page in Chromium
+    Page,
+}
+
+impl Part {
+    fn file(self, root: &Path) -> PathBuf {
+        let value = self.to_possible_value().expect("no part is hidden");
+        root.join(RUNS).join(value.get_name()).with_extension("json")
+    }
+
+    fn latest_run(self, root: &Path) -> Result<Value> {
+        let file = self.file(root);
+        serde_json::from_str(&read(&file)?).with_context(|| format!("{} is no JSON", file.display()))
+    }
+
+    /// Runs the benchmarks of this part in an empty folder, and returns their results.
+    fn measure(self, workspace: &Workspace, folder: &Path) -> Result<Value> {
+        let program = speed::compile_this_commit(workspace)?;
+        let cargo = |line: &str| workspace.cargo(&Vec::from_iter(line.split(' ')));
+        let ftq = |line: &str| {
+            let mut command = Command::new(&program);
+            command.args(line.split(' ')).current_dir(folder);
+            command
+        };
+        if matches!(self, Part::Core | Part::Servers) {
+            run(
+                &mut cargo("build --quiet --release --bin ftq-peers"),
+                "compiling ftq-peers",
+            )?;
+        }
+        Ok(match self {
+            Part::Core => json!({ "bench": json_of(&mut ftq("bench core --peers --json"))? }),
+            Part::Servers => {
+                packages::ensure_from("etcd", "etcd-server")?;
+                let bench = json_of(&mut ftq("bench servers --json"))?;
+                run(&mut ftq("evaluate messages --out messages"), "`ftq evaluate`")?;
+                json!({ "bench": bench, "load": first_scenario(&folder.join("messages/figures.csv"))? })
+            }
+            Part::Simulator => json!({
+                "events_per_s": speed::events_a_second(&program)?,
+                "scale": json_of(&mut cargo("run --quiet --release --package sim --example scale -- --json"))?,
+            }),
+            Part::Page => {
+                let file = folder.join("page.txt");
+                bench::figures(&workspace.with_programs(Programs::AsForTests), &program, &file)?;
+                json!({ "figures": numbers(read(&file)?.lines().filter_map(|line| line.split_once(' '))) })
+            }
+        })
+    }
+}
+
+/// Measures these parts, and rewrites the figures in the docs. The other parts keep the figures of their latest runs.
 ///
 /// # Errors
-/// A benchmark fails, etcd is missing, or a document cannot be written.
-pub fn measure(workspace: &Workspace) -> Result<()> {
-    ensure_etcd()?;
-    let folder = workspace.target.join("performance");
-    let _ = fs::remove_dir_all(&folder);
-    fs::create_dir_all(&folder).with_context(|| format!("{} cannot be created", folder.display()))?;
-    let program = speed::compile_this_commit(workspace)?;
-    let events_a_second = speed::events_a_second(&program)?;
-    let peers = ["build", "--quiet", "--release", "--package", "ftq-peers"];
-    run(&mut workspace.cargo(&peers), "compiling ftq-peers")?;
-    let ftq = |line: &str| {
-        let mut command = Command::new(&program);
-        command.args(line.split(' ')).current_dir(&folder);
-        command
-    };
-    let scale = "run --quiet --release --package sim --example scale -- --json";
-    let figures = Figures {
-        machine: machine(),
-        core: json_of(&mut ftq("bench core --peers --json"))?,
-        servers: json_of(&mut ftq("bench servers --json"))?,
-        load: {
-            let mut evaluate = ftq("evaluate messages --out messages");
-            run(&mut evaluate, "`ftq evaluate`")?;
-            first_scenario(&folder.join("messages/figures.csv"))?
-        },
-        scale: json_of(&mut workspace.cargo(&scale.split(' ').collect::<Vec<_>>()))?,
-        page: {
-            let file = folder.join("page.txt");
-            bench::figures(workspace, &program, &file)?;
-            numbers(read(&file)?.lines().filter_map(|line| line.split_once(' ')))
-        },
-        events_a_second,
-    };
-    let (all, headlines) = (tables::all(&figures)?, tables::headlines(&figures)?);
-    print!("\n{all}");
-    rewrite(&workspace.root.join("docs/reference/performance.md"), &all)?;
-    rewrite(&workspace.root.join("README.md"), &headlines)?;
-    eprintln!("\nwrote these figures into docs/reference/performance.md, and three of them into README.md");
+/// A benchmark fails, etcd is missing, or a file cannot be written.
+pub fn measure(workspace: &Workspace, parts: &[Part]) -> Result<()> {
+    let (root, folder) = (&workspace.root, workspace.target.join("performance"));
+    for part in parts {
+        files::remove(&folder)?;
+        fs::create_dir_all(&folder).with_context(|| format!("{} cannot be created", folder.display()))?;
+        let mut result = part.measure(workspace, &folder)?;
+        let commit = tools::output(
+            Command::new("git")
+                .args(["describe", "--always", "--dirty"])
+                .current_dir(root),
+        );
+        result["commit"] = json!(commit.as_deref().map(str::trim).ok());
+        result["machine"] = json!(machine());
+        write(&part.file(root), &format!("{result:#}\n"))?;
+    }
+    let texts = texts(root)?;
+    print!("\n{}", texts[0].1);
+    for (file, text) in texts {
+        write(&root.join(file), &with_figures(&root.join(file), &text)?)?;
+    }
+    eprintln!("\nwrote these figures into {MANUAL}, and three of them into {README}; their runs are in {RUNS}");
     Ok(())
 }
 
-fn ensure_etcd() -> Result<()> {
-    match tools::find("etcd") {
-        Some(_) => Ok(()),
-        None if packages::can_install() => packages::install(&["etcd-server"]),
-        None => bail!("the comparison needs etcd on the PATH; on Debian: sudo apt install etcd-server"),
-    }
+/// Returns the generated text of each document, from the latest runs.
+fn texts(root: &Path) -> Result<[(&'static str, String); 2]> {
+    let runs = tables::Runs {
+        core: Part::Core.latest_run(root)?,
+        servers: Part::Servers.latest_run(root)?,
+        simulator: Part::Simulator.latest_run(root)?,
+        page: Part::Page.latest_run(root)?,
+    };
+    Ok([(MANUAL, tables::all(&runs)?), (README, tables::headlines(&runs)?)])
 }
 
 /// Describes the processors of this machine.
@@ -98,21 +151,15 @@ fn numbers<'a>(pairs: impl Iterator<Item = (&'a str, &'a str)>) -> BTreeMap<Stri
     parsed.collect()
 }
 
-fn read(file: &Path) -> Result<String> {
-    fs::read_to_string(file).with_context(|| format!("{} cannot be read", file.display()))
-}
-
-fn rewrite(file: &Path, text: &str) -> Result<()> {
-    let new = replaced(&read(file)?, text);
-    let new = new.with_context(|| format!("{} lacks the lines {BEGIN:?} and {END:?}", file.display()))?;
-    fs::write(file, new).with_context(|| format!("{} cannot be written", file.display()))
-}
-
-/// Returns a document with `text` between its two marking lines.
-fn replaced(document: &str, text: &str) -> Option<String> {
-    let (before, rest) = document.split_once(BEGIN)?;
-    let (_, after) = rest.split_once(END)?;
-    Some(format!("{before}{BEGIN}\n{text}\n{END}{after}"))
+/// Returns the document in `file`, with `text` between its two marking lines.
+fn with_figures(file: &Path, text: &str) -> Result<String> {
+    let document = read(file)?;
+    let around = document
+        .split_once(BEGIN)
+        .and_then(|(before, rest)| Some((before, rest.split_once(END)?.1)));
+    let (before, after) =
+        around.with_context(|| format!("{} lacks the lines {BEGIN:?} and {END:?}", file.display()))?;
+    Ok(format!("{before}{BEGIN}\n{text}\n{END}{after}"))
 }
 
 #[cfg(test)]
@@ -120,13 +167,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_documents_have_a_place_for_the_figures() {
-        for file in ["README.md", "docs/reference/performance.md"] {
-            let document = read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..").join(file)).unwrap();
-            let once = replaced(&document, "one\n").expect(file);
-            let twice = replaced(&once, "two\n").unwrap();
-            assert_eq!(twice, once.replace("\n\none\n\n", "\n\ntwo\n\n"));
-            assert_ne!(twice, once);
+    fn the_documents_have_the_figures_of_the_latest_runs() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+        for (name, text) in texts(&root).unwrap() {
+            let file = root.join(name);
+            let found = read(&file).unwrap();
+            assert!(
+                found == with_figures(&file, &text).unwrap(),
+                "{name} differs from the runs in {RUNS}; `cargo xtask performance --no-run` writes this:\n{text}"
+            );
+            assert_ne!(found, with_figures(&file, "other figures").unwrap());
         }
     }
 }

@@ -5,225 +5,239 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result};
 use serde_json::Value;
 
-/// The results of one run.
-pub(super) struct Figures {
-    pub(super) machine: String,
-    /// The output of `ftq bench core --peers`.
+/// The result of the latest run of each part.
+pub(super) struct Runs {
     pub(super) core: Value,
-    /// The output of `ftq bench servers`.
     pub(super) servers: Value,
-    /// The figures of `ftq evaluate messages` for few pushes.
-    pub(super) load: BTreeMap<String, f64>,
-    /// The output of the example `scale`.
-    pub(super) scale: Value,
-    pub(super) page: BTreeMap<String, f64>,
-    /// The speed of the simulator.
-    pub(super) events_a_second: f64,
+    pub(super) simulator: Value,
+    pub(super) page: Value,
 }
 
-/// What grows tenfold: its key in the figures of the page, and the words with which the names of its figures begin.
-const CASES: [(&str, &str); 4] = [
-    ("items", "100,000 and 1,000,000 items"),
-    ("sessions", "1,000 and 10,000 sessions"),
-    ("queues", "1,000 and 10,000 queues"),
-    ("time", "360 and 3,600 seconds"),
+/// What grows tenfold: its key in the figures of the page, the words with which the example `scale` names it, and its two columns.
+const CASES: [(&str, &str, &str); 4] = [
+    ("items", "100,000 and 1,000,000 items", "100,000 items | × 10"),
+    ("sessions", "1,000 and 10,000 sessions", "1,000 sessions | × 10"),
+    ("queues", "1,000 and 10,000 queues", "1,000 queues | × 10"),
+    ("time", "360 and 3,600 seconds", "6 minutes | × 10"),
 ];
 
-/// The figures of one cluster with one number of clients.
-struct Writes {
-    per_second: f64,
-    median_ms: f64,
-    p99_ms: f64,
-}
+/// The names that `ftq bench servers` gives to the clusters that the README compares.
+const OURS: &str = "ftq, sqlite";
+const ETCD: &str = "etcd, gRPC";
 
-/// Returns the tables.
-pub(super) fn all(figures: &Figures) -> Result<String> {
-    let tables = [core(figures)?, servers(figures)?, page(figures)?, growth(figures)?];
-    Ok(format!("Measured on {}.\n\n{}", figures.machine, tables.join("\n")))
-}
+/// The figures of the page: the key, the words, and the factor for their unit.
+const PAGE: [(&str, &str, f64); 17] = [
+    ("push_ms", "a push, ms", 1.0),
+    ("push_recorded_ms", "a recorded push, ms", 1.0),
+    ("push_floor_ms", "the floor of a push, ms", 1.0),
+    (
+        "pushes_in_flight_per_s",
+        "recorded pushes a second, many in flight",
+        1.0,
+    ),
+    ("idle_cores", "the idle simple layout, % of a processor", 100.0),
+    ("idle_nodes_cores", "its Workers alone, % of a processor", 100.0),
+    ("first_download_kb", "up to the first leader, kB", 1.0),
+    ("first_leader_ms", "up to the first leader, ms", 1.0),
+    ("first_leader_far_ms", "up to the first leader on a slow line, ms", 1.0),
+    ("simple_layout_kb", "the whole first screen, kB", 1.0),
+    ("simple_layout_far_ms", "the whole first screen on a slow line, ms", 1.0),
+    ("whole_site_kb", "the whole site, kB", 1.0),
+    ("link_median", "the median link to an episode, characters", 1.0),
+    ("link_largest", "the longest link to an episode, characters", 1.0),
+    (
+        "episode_plays_far_ms",
+        "until a linked election plays on a slow line, ms",
+        1.0,
+    ),
+    (
+        "what_if_plays_far_ms",
+        "until a linked what-if plays on a slow line, ms",
+        1.0,
+    ),
+    (
+        "slow_motion_frames_per_s",
+        "an election in slow motion, frames a second",
+        1.0,
+    ),
+];
 
-/// Returns a table with a row for each figure, and a column for each thing that grows.
-fn growth(figures: &Figures) -> Result<String> {
-    let columns = CASES.map(|(_, counts)| counts);
-    let mut rows: BTreeMap<String, [String; 4]> = BTreeMap::new();
-    for (name, usual, tenfold) in sizes(figures)? {
-        let column = columns.iter().position(|counts| name.starts_with(counts));
-        let column = column.with_context(|| format!("the table has no column for {name}"))?;
-        let figure = name[columns[column].len()..].to_owned();
-        rows.entry(figure).or_default()[column] = format!("{} → {}", short(usual), short(tenfold));
-    }
-    let mut text = format!("| growth | {} |\n|---|---|---|---|---|\n", columns.join(" | "));
-    for (figure, cells) in rows {
-        text += &format!("| {} | {} |\n", figure.trim_matches([':', ' ']), cells.join(" | "));
-    }
-    Ok(text)
-}
-
-/// Returns each figure at the usual size and at ten times that size.
-fn sizes(figures: &Figures) -> Result<Vec<(String, f64, f64)>> {
-    let mut rows = Vec::new();
-    for row in list(&figures.scale)? {
-        let [name, unit] = ["name", "unit"].map(|key| row[key].as_str().unwrap_or_default());
-        rows.push((
-            format!("{name}, {unit}"),
-            number(row, "usual")?,
-            number(row, "tenfold")?,
-        ));
-    }
-    let full = &figures.servers["full"];
-    for (key, name, unit) in [
-        ("node_bytes", "memory of the largest, MB", 1e6),
-        ("start_ms", "start, election and first answer, ms", 1.0),
-    ] {
-        let name = format!("100,000 and 1,000,000 items on 3 servers: {name}");
-        rows.push((name, number(&full[0], key)? / unit, number(&full[1], key)? / unit));
-    }
-    for (case, counts) in CASES {
-        // Processor time is no measure of growth here: the page draws fewer frames when they take longer.
-        for (key, name) in [("look", "showing an earlier instant, ms"), ("memory", "memory, MB")] {
-            let of = |size| named(&figures.page, &format!("{case}_{key}_{size}"));
-            rows.push((format!("{counts} on the page: {name}"), of("usual")?, of("tenfold")?));
-        }
-    }
-    Ok(rows)
+/// Returns a section for each part.
+pub(super) fn all(runs: &Runs) -> Result<String> {
+    let section = |title: &str, run: &Value, tables: fn(&Value) -> Result<String>| {
+        let machine = run["machine"].as_str().context("a run names no machine")?;
+        anyhow::Ok(format!("### {title}\n\nMeasured on {machine}.\n\n{}", tables(run)?))
+    };
+    let sections = [
+        section("Core", &runs.core, core)?,
+        section("Servers", &runs.servers, servers)?,
+        section("Simulator", &runs.simulator, simulator)?,
+        section("Page", &runs.page, page)?,
+    ];
+    Ok(sections.join("\n"))
 }
 
 /// Returns the list for the README.
-pub(super) fn headlines(figures: &Figures) -> Result<String> {
-    let ours = writes_of(figures, "ftq, sqlite", 1)?;
-    let etcd = writes_of(figures, "etcd, gRPC", 1)?;
+pub(super) fn headlines(runs: &Runs) -> Result<String> {
+    let bench = &runs.servers["bench"];
+    let writes = |name| number(&target(bench, name)?["cells"][1], "writes_per_s");
     Ok(format!(
         "- On a host with brotli, a visitor loads {} kB until the first screen is whole, and {} kB in all. After that, the page works offline.\n\
          - Three servers answer {} writes a second from 256 clients, {:.1} times as many as etcd {} over gRPC on the same machine.\n\
          - The simulator runs and checks {} events a second, with five nodes under every fault.\n",
-        short(named(&figures.page, "simple_layout_kb")?),
-        short(named(&figures.page, "whole_site_kb")?),
-        short(ours.per_second),
-        ours.per_second / etcd.per_second,
-        etcd_version(figures),
-        short(figures.events_a_second),
+        shown(&runs.page["figures"], "simple_layout_kb")?,
+        shown(&runs.page["figures"], "whole_site_kb")?,
+        short(writes(OURS)?),
+        writes(OURS)? / writes(ETCD)?,
+        etcd_version(bench),
+        shown(&runs.simulator, "events_per_s")?,
     ))
 }
 
-fn core(figures: &Figures) -> Result<String> {
-    let cells = list(&figures.core["cells"])?;
-    let of = |wanted: (&str, u64), key: &str, shown: fn(f64) -> String| {
-        let cells = cells.iter().filter(|cell| cell[wanted.0] == wanted.1);
-        let texts: Result<Vec<String>> = cells.map(|cell| number(cell, key).map(shown)).collect();
-        texts.map(|texts| texts.join(" / "))
-    };
-    let mut rows = String::new();
-    for (mode, speed, to_omnipaxos, to_raft_rs) in [
-        ("bare", "bare_per_s", "bare_omnipaxos_ratio", "bare_ratio"),
-        ("hosted", "ours_per_s", "omnipaxos_ratio", "ratio"),
-    ] {
-        for nodes in [3, 5] {
-            let ratios = |key| of(("nodes", nodes), key, |ratio| format!("{ratio:.2}"));
-            let (omnipaxos, raft_rs) = (ratios(to_omnipaxos)?, ratios(to_raft_rs)?);
-            let speed = of(("nodes", nodes), speed, short)?;
-            rows += &format!("| {mode}, {nodes} nodes | {speed} | {omnipaxos} | {raft_rs} |\n");
+fn core(run: &Value) -> Result<String> {
+    const KEYS: [&str; 6] = [
+        "bare_per_s",
+        "bare_omnipaxos_ratio",
+        "bare_ratio",
+        "ours_per_s",
+        "omnipaxos_ratio",
+        "ratio",
+    ];
+    let mut text = head(
+        "nodes | batch | bare, commits a second | × OmniPaxos | × raft-rs | hosted, commits a second | × OmniPaxos | × raft-rs",
+    );
+    let mut messages = String::new();
+    for cell in list(&run["bench"]["cells"])? {
+        let figures: Result<Vec<String>> = KEYS.iter().map(|key| shown(cell, key)).collect();
+        text += &format!("| {} | {} | {} |\n", cell["nodes"], cell["batch"], figures?.join(" | "));
+        if cell["batch"] == 1 {
+            messages += &format!(
+                "Among {} nodes, a single operation takes {:.0} messages, and {:.0} in OmniPaxos.\n",
+                cell["nodes"],
+                number(cell, "ours_messages_per_op")?,
+                number(cell, "omnipaxos_messages_per_op")?,
+            );
         }
     }
-    let messages = |key| of(("batch", 1), key, |count| format!("{count:.0}"));
-    Ok(format!(
-        "| core, batches of 1 / 64 / 256 | commits a second | × OmniPaxos | × raft-rs |\n|---|---|---|---|\n{rows}\n\
-         A single operation takes {} messages among 3 / 5 nodes, and {} in OmniPaxos.\n\
-         The simulator runs and checks {} events a second.\n",
-        messages("ours_messages_per_op")?,
-        messages("omnipaxos_messages_per_op")?,
-        short(figures.events_a_second),
-    ))
+    Ok(format!("{text}\n{messages}"))
 }
 
-fn servers(figures: &Figures) -> Result<String> {
-    let text = |writes: &Writes| {
-        [writes.per_second, writes.median_ms, writes.p99_ms]
-            .map(short)
-            .join("; ")
-    };
-    let mut rows = String::new();
-    for (clients, name, cell, is_http) in [
-        ("1 client", "ftq, sqlite", 0, true),
-        ("256 clients", "ftq, sqlite", 1, true),
-        ("256 clients on two connections", "ftq, shared", 1, false),
-    ] {
-        let (ours, etcd) = (writes_of(figures, name, cell)?, writes_of(figures, "etcd, gRPC", cell)?);
-        let mut ratio = format!("{:.2}", ours.per_second / etcd.per_second);
-        if is_http {
-            let gateway = writes_of(figures, "etcd", cell)?;
-            ratio += &format!("; {:.2} to its JSON gateway", ours.per_second / gateway.per_second);
+fn servers(run: &Value) -> Result<String> {
+    let bench = &run["bench"];
+    let mut text = head(
+        "3 servers | clients | writes a second (slowest to fastest turn) | × etcd over gRPC | median, ms | p99, ms",
+    );
+    for clients in [0, 1] {
+        let etcd = number(&target(bench, ETCD)?["cells"][clients], "writes_per_s")?;
+        for (name, words) in [
+            (OURS, "FTQueue, HTTP"),
+            ("ftq, shared", "FTQueue, shared connections"),
+            (ETCD, "etcd, gRPC"),
+            ("etcd", "etcd, JSON gateway"),
+        ] {
+            let cell = &target(bench, name)?["cells"][clients];
+            let (writes, [slowest, _, fastest]) = (
+                number(cell, "writes_per_s")?,
+                spread(&cell["turns_writes_per_s"])?.map(short),
+            );
+            text += &format!(
+                "| {words} | {} | {} ({slowest} to {fastest}) | {:.2} | {} | {} |\n",
+                cell["clients"],
+                short(writes),
+                writes / etcd,
+                shown(cell, "median_ms")?,
+                shown(cell, "p99_ms")?,
+            );
         }
-        rows += &format!("| {clients} | {} | {} | {ratio} |\n", text(&ours), text(&etcd));
     }
-    let idle = |name| number(target(figures, name)?, "idle_bytes").map(|bytes| short(bytes / 1e6));
-    let outages = list(&figures.servers["outage_ms"])?.iter();
-    let mut outages: Vec<u64> = outages.filter_map(Value::as_u64).collect();
-    outages.sort_unstable();
-    let longest = outages.last().context("no leader was killed")?;
+    let megabytes = |object: &Value, key| number(object, key).map(|bytes| short(bytes / 1e6));
+    let [_, median, longest] = spread(&bench["outage_ms"])?;
+    text += &format!(
+        "\nAn idle server takes {} MB, and etcd {} takes {} MB.\n\
+         After a leader's SIGKILL, a write is answered in {median} ms in the median, and in at most {longest} ms in {} kills.\n\
+         Five servers write {} kB to their disks for each of 20 pushes a second.\n\n",
+        megabytes(target(bench, OURS)?, "idle_bytes")?,
+        etcd_version(bench),
+        megabytes(target(bench, "etcd")?, "idle_bytes")?,
+        list(&bench["outage_ms"])?.len(),
+        shown(&run["load"], "disk_kb_per_push")?,
+    );
+    text += &head("items on 3 servers | memory of the largest, MB | start, election and first answer, ms");
+    for full in list(&bench["full"])? {
+        let cells = [
+            shown(full, "items")?,
+            megabytes(full, "node_bytes")?,
+            shown(full, "start_ms")?,
+        ];
+        text += &format!("| {} |\n", cells.join(" | "));
+    }
+    Ok(text)
+}
+
+fn simulator(run: &Value) -> Result<String> {
+    let mut rows = Growth::new();
+    for row in list(&run["scale"])? {
+        let [name, unit] = ["name", "unit"].map(|key| row[key].as_str().unwrap_or_default());
+        let case = CASES.iter().position(|(_, counts, _)| name.starts_with(counts));
+        let case = case.with_context(|| format!("the table has no column for {name}"))?;
+        let figure = name[CASES[case].1.len()..].trim_matches([':', ' ']);
+        rows.entry(format!("{figure}, {unit}")).or_default()[case] = [shown(row, "usual")?, shown(row, "tenfold")?];
+    }
     Ok(format!(
-        "| 3 servers | writes a second; median and p99 in ms | etcd {} over gRPC | ratio |\n|---|---|---|---|\n{rows}\n\
-         An idle server takes {} MB, and etcd {} MB.\n\
-         After a leader's SIGKILL, a write is answered in {} ms in the median, and in at most {longest} ms in {} kills.\n\
-         Five servers write {} kB to their disks for each of 20 pushes a second.\n",
-        etcd_version(figures),
-        idle("ftq, sqlite")?,
-        idle("etcd")?,
-        outages[outages.len() / 2],
-        outages.len(),
-        short(named(&figures.load, "disk_kb_per_push")?),
+        "The simulator runs and checks {} events a second.\n\n{}",
+        shown(run, "events_per_s")?,
+        growth(rows)
     ))
 }
 
-fn page(figures: &Figures) -> Result<String> {
-    let of = |key| named(&figures.page, key).map(short);
-    Ok(format!(
-        "| the page, 5 nodes | figure |\n|---|---|\n\
-         | a push | {} ms, recorded {} ms; the floor is {} ms |\n\
-         | many pushes in flight, recorded | {} a second |\n\
-         | the idle simple layout | {:.0} % of a processor, its Workers alone {:.0} % |\n\
-         | up to the first leader | {} kB; {} ms locally, {} ms on a slow line |\n\
-         | until the first screen is whole | {} kB; {} ms on a slow line |\n\
-         | the whole site | {} kB |\n\
-         | links to 21 episodes with up to about 40 entries | {} characters in the median, {} at most |\n\
-         | until a link plays, on a slow line | an election {} ms, a what-if {} ms |\n\
-         | an election in slow motion | {} frames a second |\n",
-        of("push_ms")?,
-        of("push_recorded_ms")?,
-        of("push_floor_ms")?,
-        of("pushes_in_flight_per_s")?,
-        100.0 * named(&figures.page, "idle_cores")?,
-        100.0 * named(&figures.page, "idle_nodes_cores")?,
-        of("first_download_kb")?,
-        of("first_leader_ms")?,
-        of("first_leader_far_ms")?,
-        of("simple_layout_kb")?,
-        of("simple_layout_far_ms")?,
-        of("whole_site_kb")?,
-        of("link_median")?,
-        of("link_largest")?,
-        of("episode_plays_far_ms")?,
-        of("what_if_plays_far_ms")?,
-        of("slow_motion_frames_per_s")?,
-    ))
+fn page(run: &Value) -> Result<String> {
+    let figures = &run["figures"];
+    let mut text = head("5 nodes | figure");
+    for (key, words, factor) in PAGE {
+        text += &format!("| {words} | {} |\n", short(number(figures, key)? * factor));
+    }
+    let mut rows = Growth::new();
+    for (column, (case, ..)) in CASES.iter().enumerate() {
+        // Processor time is no measure of growth here: the page draws fewer frames when they take longer.
+        for (key, words) in [("look", "showing an earlier instant, ms"), ("memory", "memory, MB")] {
+            let of = |size| shown(figures, &format!("{case}_{key}_{size}"));
+            rows.entry(words.to_owned()).or_default()[column] = [of("usual")?, of("tenfold")?];
+        }
+    }
+    Ok(format!("{text}\n{}", growth(rows)))
 }
 
-fn etcd_version(figures: &Figures) -> &str {
-    figures.servers["etcd_version"].as_str().unwrap_or_default()
+/// Figures by their names: for each of the [`CASES`], at the usual size and at ten times that size.
+type Growth = BTreeMap<String, [[String; 2]; CASES.len()]>;
+
+fn growth(rows: Growth) -> String {
+    let mut text = head(&format!("growth | {}", CASES.map(|(.., columns)| columns).join(" | ")));
+    for (figure, cells) in rows {
+        text += &format!("| {figure} | {} |\n", cells.concat().join(" | "));
+    }
+    text
 }
 
-fn writes_of(figures: &Figures, name: &str, cell: usize) -> Result<Writes> {
-    let cell = &target(figures, name)?["cells"][cell];
-    Ok(Writes {
-        per_second: number(cell, "writes_per_s")?,
-        median_ms: number(cell, "median_ms")?,
-        p99_ms: number(cell, "p99_ms")?,
-    })
+/// Returns the first two lines of a table. All columns after the first have numbers.
+fn head(columns: &str) -> String {
+    format!("| {columns} |\n|---|{}\n", "--:|".repeat(columns.matches('|').count()))
 }
 
-fn target<'a>(figures: &'a Figures, name: &str) -> Result<&'a Value> {
-    let mut targets = list(&figures.servers["targets"])?.iter();
-    let found = targets.find(|target| target["target"] == name);
+fn etcd_version(bench: &Value) -> &str {
+    bench["etcd_version"].as_str().unwrap_or_default()
+}
+
+fn target<'a>(bench: &'a Value, name: &str) -> Result<&'a Value> {
+    let found = list(&bench["targets"])?.iter().find(|target| target["target"] == name);
     found.with_context(|| format!("`ftq bench servers` did not measure {name}"))
+}
+
+/// Returns the lowest number of a list, its median and its highest number.
+fn spread(numbers: &Value) -> Result<[f64; 3]> {
+    let mut numbers = Vec::from_iter(list(numbers)?.iter().filter_map(Value::as_f64));
+    numbers.sort_by(f64::total_cmp);
+    let highest = *numbers.last().context("a benchmark printed an empty list")?;
+    Ok([numbers[0], numbers[numbers.len() / 2], highest])
 }
 
 fn list(value: &Value) -> Result<&Vec<Value>> {
@@ -236,11 +250,8 @@ fn number(object: &Value, key: &str) -> Result<f64> {
         .with_context(|| format!("no benchmark printed {key}"))
 }
 
-fn named(numbers: &BTreeMap<String, f64>, key: &str) -> Result<f64> {
-    numbers
-        .get(key)
-        .copied()
-        .with_context(|| format!("no benchmark printed {key}"))
+fn shown(object: &Value, key: &str) -> Result<String> {
+    number(object, key).map(short)
 }
 
 /// Writes a number with three significant digits, and commas between thousands.
