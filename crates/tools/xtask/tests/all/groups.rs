@@ -95,19 +95,19 @@ fn each_test_is_compiled_into_a_program_that_a_group_runs() {
     assert!(forgotten.is_empty(), "no test program contains {forgotten:#?}");
 }
 
-/// Adds a source file, and the files in `folder` that it declares as native modules.
+/// Adds a source file, and the files in `folder` that it declares as modules. Only the tests in a Worker may be for WebAssembly.
 fn add_with_modules(file: &Path, folder: &Path, files: &mut BTreeSet<PathBuf>) {
     files.insert(file.to_owned());
-    let mut is_native = true;
+    let mut is_compiled = true;
     for line in read(file).lines().filter(|line| !line.trim_start().starts_with("//")) {
         let name = line.split_once("mod ").and_then(|(_, rest)| rest.strip_suffix(';'));
-        if let Some(module) = name.filter(|_| is_native).map(|name| folder.join(name)) {
+        if let Some(module) = name.filter(|_| is_compiled).map(|name| folder.join(name)) {
             let places = [module.with_extension("rs"), module.join("mod.rs")];
             if let Some(file) = places.iter().find(|file| root().join(file).is_file()) {
                 add_with_modules(file, &module, files);
             }
         }
-        is_native = !(line.starts_with("#[cfg(target_") && line.contains("wasm"));
+        is_compiled = file.starts_with(WORKER) || !(line.starts_with("#[cfg(target_") && line.contains("wasm"));
     }
 }
 
