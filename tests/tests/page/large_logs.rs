@@ -76,10 +76,11 @@ fn large_logs_open() {
                 "{}",
                 page.text(HEADLINE)
             );
-            println!(
-                "{name}, {lines} lines, {megabytes} MB: {seconds:.1} s, {:.0} MB more memory",
-                memory_mb() - before
-            );
+            let added = memory_mb() - before;
+            println!("{name}, {lines} lines, {megabytes} MB: {seconds:.1} s, {added:.0} MB more memory");
+            for (key, value) in [("s", seconds), ("file_mb", megabytes as f64), ("memory_mb", added)] {
+                tests::figure(&format!("{name}_{lines}_{key}"), value);
+            }
         });
     }
     std::fs::remove_file(path).unwrap();

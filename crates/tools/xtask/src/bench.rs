@@ -67,6 +67,13 @@ pub fn figures(workspace: &Workspace, ftq: &Path, file: &Path) -> Result<()> {
     Ok(())
 }
 
+/// Builds the site, and appends to `file` how much time and memory large logs need.
+pub fn figures_of_large_logs(workspace: &Workspace, file: &Path) -> Result<()> {
+    let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
+    let file = (FIGURES_VARIABLE, std::path::absolute(file)?.display().to_string());
+    measure(workspace, Engine::Chromium, &site, "large_logs::", &[file])
+}
+
 /// Takes pictures of the page in each mode, theme and size, into the folder `pictures` of the target folder.
 pub fn pictures(workspace: &Workspace) -> Result<()> {
     let site = site::make(workspace, Profile::Release, Audience::Visitors)?;

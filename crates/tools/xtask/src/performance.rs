@@ -35,6 +35,10 @@ pub enum Part {
     Simulator,
     /// The page in Chromium
     Page,
+    /// Large logs of other Rafts on the page
+    Logs,
+    /// Messages and bytes of a simulated cluster under load
+    Load,
 }
 
 impl Part {
@@ -50,13 +54,26 @@ impl Part {
 
     /// Runs the benchmarks of this part in an empty folder, and returns their results.
     fn measure(self, workspace: &Workspace, folder: &Path) -> Result<Value> {
-        let program = speed::compile_this_commit(workspace)?;
+        let as_for_tests = workspace.with_programs(Programs::AsForTests);
+        let program = match self {
+            // These figures do not depend on the speed of `ftq`.
+            Part::Logs | Part::Load => as_for_tests.program("ftq", "ftq")?,
+            _ => speed::compile_this_commit(workspace)?,
+        };
         let cargo = |line: &str| workspace.cargo(&Vec::from_iter(line.split(' ')));
         let ftq = |line: &str| {
             let mut command = Command::new(&program);
             command.args(line.split(' ')).current_dir(folder);
             command
         };
+        let evaluate = |what: &str, flags: &str| {
+            run(
+                &mut ftq(&format!("evaluate {what} --out {what}{flags}")),
+                "`ftq evaluate`",
+            )?;
+            scenarios(&folder.join(what).join("evaluation.json"))
+        };
+        let figures = folder.join("figures.txt");
         if matches!(self, Part::Core | Part::Servers) {
             run(
                 &mut cargo("build --quiet --release --bin ftq-peers"),
@@ -68,17 +85,24 @@ impl Part {
             Part::Servers => {
                 packages::ensure_from("etcd", "etcd-server")?;
                 let bench = json_of(&mut ftq("bench servers --json"))?;
-                run(&mut ftq("evaluate messages --out messages"), "`ftq evaluate`")?;
-                json!({ "bench": bench, "load": first_scenario(&folder.join("messages/figures.csv"))? })
+                json!({ "bench": bench, "load": evaluate("messages", "")?.first() })
             }
             Part::Simulator => json!({
                 "events_per_s": speed::events_a_second(&program)?,
                 "scale": json_of(&mut cargo("run --quiet --release --package sim --example scale -- --json"))?,
             }),
             Part::Page => {
-                let file = folder.join("page.txt");
-                bench::figures(&workspace.with_programs(Programs::AsForTests), &program, &file)?;
-                json!({ "figures": numbers(read(&file)?.lines().filter_map(|line| line.split_once(' '))) })
+                bench::figures(&as_for_tests, &program, &figures)?;
+                json!({ "figures": numbers(&read(&figures)?) })
+            }
+            Part::Logs => {
+                bench::figures_of_large_logs(&as_for_tests, &figures)?;
+                json!({ "figures": numbers(&read(&figures)?) })
+            }
+            Part::Load => {
+                let mut all = evaluate("messages", " --against simulator")?;
+                all.extend(evaluate("payloads", " --against simulator")?);
+                json!({ "scenarios": all })
             }
         })
     }
@@ -119,6 +143,8 @@ fn texts(root: &Path) -> Result<[(&'static str, String); 2]> {
         servers: Part::Servers.latest_run(root)?,
         simulator: Part::Simulator.latest_run(root)?,
         page: Part::Page.latest_run(root)?,
+        logs: Part::Logs.latest_run(root)?,
+        load: Part::Load.latest_run(root)?,
     };
     Ok([(MANUAL, tables::all(&runs)?), (README, tables::headlines(&runs)?)])
 }
@@ -138,15 +164,24 @@ fn json_of(command: &mut Command) -> Result<Value> {
     serde_json::from_slice(&output.stdout).with_context(|| format!("{command:?} printed no result"))
 }
 
-/// Returns the mean of each figure of an evaluation's first scenario.
-fn first_scenario(file: &Path) -> Result<BTreeMap<String, f64>> {
-    let text = read(file)?;
-    let rows: Vec<Vec<&str>> = text.lines().skip(1).map(|line| line.split(',').collect()).collect();
-    let first = rows.iter().filter(|row| row.len() > 4 && row.get(1) == rows[0].get(1));
-    Ok(numbers(first.map(|row| (row[2], row[4]))))
+/// Returns each scenario of an evaluation as one object, with its settings and the mean of each figure.
+fn scenarios(file: &Path) -> Result<Vec<Value>> {
+    let evaluation: Value = serde_json::from_str(&read(file)?)?;
+    let all = evaluation["results"][0]["scenarios"].as_array();
+    let all = all.with_context(|| format!("{} has no scenarios", file.display()))?;
+    let with_means = all.iter().map(|series| {
+        let mut scenario = series["scenario"].clone();
+        for (key, figure) in series["figures"].as_object().into_iter().flatten() {
+            scenario[key] = figure["mean"].clone();
+        }
+        scenario
+    });
+    Ok(with_means.collect())
 }
 
-fn numbers<'a>(pairs: impl Iterator<Item = (&'a str, &'a str)>) -> BTreeMap<String, f64> {
+/// Reads lines of a key and a number.
+fn numbers(text: &str) -> BTreeMap<String, f64> {
+    let pairs = text.lines().filter_map(|line| line.split_once(' '));
     let parsed = pairs.filter_map(|(key, number)| Some((key.to_owned(), number.trim().parse().ok()?)));
     parsed.collect()
 }

@@ -11,6 +11,8 @@ pub(super) struct Runs {
     pub(super) servers: Value,
     pub(super) simulator: Value,
     pub(super) page: Value,
+    pub(super) logs: Value,
+    pub(super) load: Value,
 }
 
 /// What grows tenfold: its key in the figures of the page, the words with which the example `scale` names it, and its two columns.
@@ -73,6 +75,8 @@ pub(super) fn all(runs: &Runs) -> Result<String> {
         section("Servers", &runs.servers, servers)?,
         section("Simulator", &runs.simulator, simulator)?,
         section("Page", &runs.page, page)?,
+        section("Large logs", &runs.logs, logs)?,
+        section("A cluster under load", &runs.load, load)?,
     ];
     Ok(sections.join("\n"))
 }
@@ -108,8 +112,8 @@ fn core(run: &Value) -> Result<String> {
     );
     let mut messages = String::new();
     for cell in list(&run["bench"]["cells"])? {
-        let figures: Result<Vec<String>> = KEYS.iter().map(|key| shown(cell, key)).collect();
-        text += &format!("| {} | {} | {} |\n", cell["nodes"], cell["batch"], figures?.join(" | "));
+        let settings = format!("{} | {}", cell["nodes"], cell["batch"]);
+        text += &row(&settings, KEYS.map(|key| shown(cell, key)))?;
         if cell["batch"] == 1 {
             messages += &format!(
                 "Among {} nodes, a single operation takes {:.0} messages, and {:.0} in OmniPaxos.\n",
@@ -205,6 +209,41 @@ fn page(run: &Value) -> Result<String> {
         }
     }
     Ok(format!("{text}\n{}", growth(rows)))
+}
+
+fn logs(run: &Value) -> Result<String> {
+    const KEYS: [&str; 4] = ["100000_s", "1000000_s", "1000000_file_mb", "1000000_memory_mb"];
+    let mut text = head("log | 100,000 lines, s | 1,000,000 lines, s | their size, MB | added memory, MB");
+    for (name, words) in [
+        ("etcd", "etcd, as JSON"),
+        ("course", "debug lines, with guessed patterns"),
+        ("raft-events", "raft-events"),
+    ] {
+        text += &row(words, KEYS.map(|key| shown(&run["figures"], &format!("{name}_{key}"))))?;
+    }
+    Ok(text)
+}
+
+fn load(run: &Value) -> Result<String> {
+    const KEYS: [&str; 5] = [
+        "p50_ms",
+        "p99_ms",
+        "rpcs_per_push",
+        "wire_kb_per_push",
+        "disk_kb_per_push",
+    ];
+    let mut text = head("pushes a second | items in each | median, ms | p99, ms | messages | sent, kB | appended, kB");
+    for scenario in list(&run["scenarios"])? {
+        let settings = format!("{} | {}", scenario["pushes_per_s"], scenario["items"]);
+        text += &row(&settings, KEYS.map(|key| shown(scenario, key)))?;
+    }
+    Ok(text)
+}
+
+/// Returns a line of a table.
+fn row(beginning: &str, cells: impl IntoIterator<Item = Result<String>>) -> Result<String> {
+    let cells: Result<Vec<String>> = cells.into_iter().collect();
+    Ok(format!("| {beginning} | {} |\n", cells?.join(" | ")))
 }
 
 /// Figures by their names: for each of the [`CASES`], at the usual size and at ten times that size.
