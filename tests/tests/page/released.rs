@@ -14,8 +14,10 @@ use crate::time::past;
 
 /// What the releases stored, and programs for them. The `README.md` in the folder of each describes its files.
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/released");
-/// The releases, oldest first.
+/// The releases with a link to a run, and with programs for the page; oldest first.
 const RELEASES: [&str; 3] = ["e68f273", "e1f0757", "fd78344a"];
+/// The release with links to episodes.
+const WITH_EPISODES: &str = "253b8432";
 
 /// The longest time until an opened page shows the effect of something, in seconds.
 const SECONDS_MAX: f64 = 20.0;
@@ -108,7 +110,11 @@ fn the_cluster_that_a_browser_stored_with_release_e68f273_continues() {
 
 #[test]
 fn the_clusters_that_a_browser_stored_with_later_releases_continue_with_their_members() {
-    RELEASES.into_iter().skip(1).for_each(continue_with_members);
+    RELEASES
+        .into_iter()
+        .skip(1)
+        .chain([WITH_EPISODES])
+        .for_each(continue_with_members);
 }
 
 fn continue_with_members(release: &str) {
@@ -159,6 +165,29 @@ fn open_link(release: &str) {
 }
 
 #[test]
+fn links_to_an_episode_and_a_what_if_have_their_winners() {
+    let [episode, what_if] = ["episode-link.txt", "what-if-link.txt"].map(|name| read(WITH_EPISODES, name));
+    let winners = read_json(WITH_EPISODES, "winners.json");
+    visit(&format!("?nodes=1{}", what_if.trim_end()), |page| {
+        let difference = format!(
+            "Node {} leads instead of Node {}.",
+            winners["what-if"], winners["episode"]
+        );
+        let ending = crate::what_if::ending(page);
+        assert!(ending.contains(&difference), "{ending}");
+        page.click("[data-do=pair-close]");
+        page.eval(&format!("location.hash = '{}'", episode.trim_end()));
+        says(
+            page,
+            ".story-log",
+            &format!("Node {} gets 3 of 5 votes and becomes leader.", winners["episode"]),
+        );
+        // A notice would say that the states differ.
+        assert_eq!(page.text(".notices"), "");
+    });
+}
+
+#[test]
 fn links_with_logs_of_release_fd78344a_open() {
     let [typed, files] = ["programs/typed-logs.txt", "programs/raft-logs.txt"].map(|name| read("fd78344a", name));
     visit(&format!("?nodes=1{}", typed.trim_end()), |page| {
@@ -184,7 +213,7 @@ fn scripts_for_each_release_run() {
             "const status = await ftqueue.status();
              const now = {{ functions: ftqueue, status, node: status.nodes[0], submit: await ftqueue.submit('get_qid 7') }};
              return Object.entries({}).flatMap(([of, names]) => names.filter(name => !(name in now[of])));",
-            read(RELEASES[RELEASES.len() - 1], "console.json")
+            read(WITH_EPISODES, "console.json")
         ));
         assert_eq!(missing, json!([]));
     });

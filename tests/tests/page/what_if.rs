@@ -23,7 +23,7 @@ pub(crate) fn link_to_last_episode(page: &Page) -> String {
     copied(page)
 }
 
-fn ending(page: &Page) -> String {
+pub(crate) fn ending(page: &Page) -> String {
     page.click("#side-by-side[open] [data-do=pair-skip]");
     says(page, ".pair-ending", "In both, 42 is kept.");
     page.text(".pair-ending")

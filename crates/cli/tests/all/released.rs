@@ -24,9 +24,11 @@ use crate::servers::Servers;
 use crate::tools::{FTQ, ftq_command};
 
 /// The releases, oldest first.
-const RELEASES: [&str; 3] = ["e68f273", "e1f0757", "fd78344a"];
+const RELEASES: [&str; 4] = ["e68f273", "e1f0757", "fd78344a", "253b8432"];
 /// The releases whose clusters have changed members, and backups.
-const WITH_MEMBERS: [&str; 2] = ["e1f0757", "fd78344a"];
+const WITH_MEMBERS: [&str; 3] = ["e1f0757", "fd78344a", "253b8432"];
+/// The releases with raft-events and patterns.
+const WITH_CHECK: [&str; 2] = ["fd78344a", "253b8432"];
 
 /// Returns the folder with what a release stored, and with programs for it. Its `README.md` describes each file.
 fn released(release: &str) -> PathBuf {
@@ -229,6 +231,10 @@ fn simulations_of_each_release_replay() {
         ("fd78344a", "failure.ftq", 1, Some("State Machine Safety")),
         ("fd78344a", "failure.original.ftq", 1, Some("State Machine Safety")),
         ("fd78344a", "search.ftq", 1, Some("One Vote a Term")),
+        ("253b8432", "sim.ftq", 0, None),
+        ("253b8432", "failure.ftq", 1, Some("State Machine Safety")),
+        ("253b8432", "failure.original.ftq", 1, Some("State Machine Safety")),
+        ("253b8432", "search.ftq", 1, Some("One Vote a Term")),
     ] {
         let (ended, run) = json_in(release, &["replay", file]);
         let found = (ended, run["violations"][0]["property"].as_str());
@@ -247,31 +253,37 @@ fn keys(value: &Value) -> BTreeSet<String> {
 }
 
 #[test]
-fn raft_events_of_release_fd78344a_are_judged_with_every_key() {
-    let then = read_json(&released("fd78344a").join("check.json"));
-    let (code, now) = json_in("fd78344a", &["check", "failure.jsonl"]);
-    assert_eq!((code, leaders(&now)), (1, leaders(&then)), "{now}");
-    assert_eq!(named(&now, "broken"), ["State Machine Safety"]);
-    // A line that cannot be read causes a notice.
-    assert_eq!(now["runs"][0]["notices"], json!([]));
-    assert_eq!(&keys(&then) - &keys(&now), BTreeSet::<String>::new());
+fn raft_events_of_each_release_are_judged_with_every_key() {
+    for release in WITH_CHECK {
+        let then = read_json(&released(release).join("check.json"));
+        let (code, now) = json_in(release, &["check", "failure.jsonl"]);
+        assert_eq!((code, leaders(&now)), (1, leaders(&then)), "{now}");
+        assert_eq!(named(&now, "broken"), ["State Machine Safety"]);
+        // A line that cannot be read causes a notice.
+        assert_eq!(now["runs"][0]["notices"], json!([]));
+        assert_eq!(&keys(&then) - &keys(&now), BTreeSet::<String>::new());
+    }
 }
 
 #[test]
-fn patterns_of_release_fd78344a_find_two_leaders_of_one_term() {
-    let (code, result) = json_in("fd78344a", &["check", "own.log", "--patterns", "own.patterns"]);
-    let terms: Vec<u64> = leaders(&result).into_iter().map(|(term, _)| term).collect();
-    assert_eq!((code, terms), (1, vec![1, 2, 2]), "{result}");
-    assert_eq!(named(&result, "broken"), ["Election Safety"]);
+fn patterns_of_each_release_find_two_leaders_of_one_term() {
+    for release in WITH_CHECK {
+        let (code, result) = json_in(release, &["check", "own.log", "--patterns", "own.patterns"]);
+        let terms: Vec<u64> = leaders(&result).into_iter().map(|(term, _)| term).collect();
+        assert_eq!((code, terms), (1, vec![1, 2, 2]), "{result}");
+        assert_eq!(named(&result, "broken"), ["Election Safety"]);
+    }
 }
 
 #[test]
-fn a_simulation_of_commit_e3649d1_has_the_same_events() {
-    let (_, run) = json_in("e3649d1", &["replay", "faults.ftq"]);
-    assert_eq!(
-        [&run["trace_hash"], &run["state_hash"]],
-        ["3160304c7669b0eb", "49ccd8e4b640e456"]
-    );
+fn simulations_with_every_fault_have_the_same_events() {
+    for (commit, hashes) in [
+        ("e3649d1", ["3160304c7669b0eb", "49ccd8e4b640e456"]),
+        ("253b8432", ["d455ed5600095e9e", "f41fcfd19541d417"]),
+    ] {
+        let (_, run) = json_in(commit, &["replay", "faults.ftq"]);
+        assert_eq!([&run["trace_hash"], &run["state_hash"]], hashes);
+    }
 }
 
 /// Runs a shell script of a release in this folder, with `ftq` on the PATH, and checks that it found nothing missing.
