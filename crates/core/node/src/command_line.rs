@@ -80,7 +80,7 @@ pub fn without_comment(line: &str) -> &str {
     line.split_once('#').map_or(line, |(before, _)| before).trim()
 }
 
-/// Parses a command. Pasted text can have signs that other programs put in place of a minus or of a space.
+/// Parses a command, such as `push 1 42` or `push(1, 42)`. Pasted text can have signs that other programs put in place of a minus or of a space.
 ///
 /// # Errors
 /// Returns what is wrong with it. A number with spaces between its thousands is refused, because it could also be
@@ -92,7 +92,17 @@ pub fn parse(line: &str) -> Result<Operation, String> {
         ));
     }
     let line = line.replace(MINUS, "-");
+    let line = words_of_call(&line).unwrap_or(line);
     line.parse().map_err(|error: ftqueue::ParseError| error.to_string())
+}
+
+/// Returns `push 1 42` for `push(1, 42)`, and `None` for a line that is no call.
+fn words_of_call(line: &str) -> Option<String> {
+    let (name, rest) = line.split_once('(')?;
+    let (arguments, _) = rest.split_once(')').filter(|(_, end)| matches!(end.trim(), "" | ";"))?;
+    // In `push(1, 1,000)`, the last comma stays, so the line is refused instead of pushing two items.
+    let comma = if arguments.contains(", ") { ", " } else { "," };
+    Some(format!("{name} {}", arguments.replace(comma, " ")))
 }
 
 /// Reports whether a word contains a number such as `1 000`, with a space that does not end the word.
@@ -224,6 +234,26 @@ mod tests {
         (Label(70), QueueId(3)),
         (Label(2), QueueId(12)),
     ];
+
+    proptest! {
+        #[test]
+        fn a_call_means_the_same_as_its_words(
+            name in prop::sample::select(&["push", "create_Queue", "Pop", "qSize"][..]),
+            numbers in prop::collection::vec("-?[1-9][0-9]{0,4}", 0..4),
+            comma in " ?, ?",
+            end in ";? ?",
+        ) {
+            let call = format!("{name}({}){end}", numbers.join(&comma));
+            prop_assert_eq!(parse(&call), parse(&format!("{name} {}", numbers.join(" "))));
+        }
+    }
+
+    #[test]
+    fn an_unclear_call_is_refused() {
+        for line in ["push(1, 1,000)", "push(1, 42", "push(1, 42) 43", "pop(1); pop(1)"] {
+            assert!(parse(line).is_err(), "{line}");
+        }
+    }
 
     fn words(line: &str) -> Vec<String> {
         completions(line, QUEUES)
