@@ -15,6 +15,8 @@ pub enum Harm {
     WrongAddress(Member),
     /// The operator has made no slip, and not all members serve.
     Stuck,
+    /// The operator has made no slip, and this node warns of another history.
+    FalseAlarm(Member),
 }
 
 /// The promises for one epoch.

@@ -37,6 +37,8 @@ pub(super) struct Site {
     pub(super) steps: Vec<String>,
     /// For each push: how many items were acknowledged before it. Its position is its item.
     pushes: Vec<usize>,
+    /// The processes that were awake at the last attempt to connect.
+    dialled: Vec<u64>,
     ticks: u64,
 }
 
@@ -61,6 +63,7 @@ impl Site {
             ledger,
             steps: Vec::new(),
             pushes: Vec::new(),
+            dialled: Vec::new(),
             ticks: 0,
         }
     }
@@ -137,7 +140,7 @@ impl Site {
         self.members.clone().into_iter().for_each(|at| self.start(at));
     }
 
-    /// Waits until a push is acknowledged, and all members vote at their addresses.
+    /// Waits until a push is acknowledged, and all members vote at their addresses. None of them may have warned.
     pub(super) fn settle(&mut self) -> Result<(), Harm> {
         let before = self.ledger.checked;
         for _ in 0..SETTLES_WITHIN {
@@ -159,7 +162,8 @@ impl Site {
                 })
             };
             if self.ledger.checked > before && self.leader().is_some() && members().all(is_settled) {
-                return Ok(());
+                let alarmed = members().find(|machine| machine.awake().is_some_and(|it| it.warns));
+                return alarmed.map_or(Ok(()), |machine| Err(Harm::FalseAlarm(machine.me.clone())));
             }
         }
         Err(Harm::Stuck)
@@ -168,6 +172,9 @@ impl Site {
     pub(super) fn pass(&mut self, ticks: u64) -> Result<(), Harm> {
         for _ in 0..ticks {
             self.ticks += 1;
+            if self.ticks.is_multiple_of(DIAL_TICKS) {
+                self.dialled = self.machines.iter().filter_map(|it| Some(it.awake()?.number)).collect();
+            }
             for at in 0..self.machines.len() {
                 if self.ticks.is_multiple_of(DIAL_TICKS) {
                     self.connect(at);
@@ -417,11 +424,17 @@ impl Site {
         };
         let epoch = process.node.view().term.epoch();
         // The command has warned only of nodes that it could not reach. One that reaches the new leader must say so itself.
+        // That takes one attempt to connect: a leader that thaws can finish a write before it hears anybody else.
+        let has_dialled = |at: usize| {
+            self.machines[at]
+                .awake()
+                .is_some_and(|it| self.dialled.contains(&it.number))
+        };
         let peers = process.addresses.members();
         let could_know = epoch != self.epoch
             && self.leader().is_some_and(|leader| {
                 let other = &self.machines[leader].me;
-                other.id != machine.me.id && peers.contains(other)
+                other.id != machine.me.id && peers.contains(other) && has_dialled(at) && has_dialled(leader)
             });
         if self.ledger.overlooked.contains(&process.number) || (could_know && !process.warns) {
             return Err(Harm::TwoSides(machine.me.clone()));
