@@ -116,8 +116,9 @@ StepDown(n) == Becomes(n, AsFollower(node[n]))
 MayStand(n) == node[n].role # "leader" /\ node[n].vote # Nobody
 HasWon(n) == AreMajority(node[n].votes \cup {n}, node[n].log)
 
+\* An empty node may ask before it may vote, but it may not campaign.
 AskFirst(n) ==
-    /\ MayStand(n)
+    /\ MayStand(n) \/ (node[n].vote = Nobody /\ node[n].log = <<>>)
     /\ Becomes(n, [AsFollower(node[n]) EXCEPT !.role = "pre-candidate"])
 
 Campaign(n) ==

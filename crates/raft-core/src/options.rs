@@ -94,7 +94,8 @@ pub struct Options {
 
 /// What a host knows about an empty disk.
 ///
-/// Choose [`New`](Self::New), [`Wiped`](Self::Wiped), [`Unknown`](Self::Unknown) or [`InMemory`](Self::InMemory). The other values exist to
+/// Choose [`New`](Self::New), [`Wiped`](Self::Wiped), [`Unknown`](Self::Unknown),
+/// [`UnknownStanding`](Self::UnknownStanding) or [`InMemory`](Self::InMemory). The other values exist to
 /// replay old runs. With them, a node *guesses*: it also votes without a leader's admission, when it believes that all members have answered
 /// it. If the members have ever changed, the belief can be wrong, and nodes with intact data can overwrite committed entries.
 ///
@@ -120,12 +121,20 @@ pub enum EmptyDisk {
     /// Like [`Wiped`](Self::Wiped), for a cluster whose logs are in memory. Nobody can recover such logs from outside. So if no leader can
     /// exist, the cluster continues from the best log that answers, in a new [epoch](crate::Term::epoch). Give this value to all nodes.
     InMemory,
+    /// Like [`Unknown`](Self::Unknown), but with [`Features::pre_vote`], the node asks for pre-votes while it waits for the other founders.
+    /// Winning them starts no term until the node counts as new.
+    UnknownStanding,
 }
 
 impl EmptyDisk {
+    /// Reports whether a node with this value finds out by itself whether it is new, without guessing.
+    pub fn is_unknown(self) -> bool {
+        matches!(self, EmptyDisk::Unknown | EmptyDisk::UnknownStanding)
+    }
+
     /// Reports whether a node that rejoins with this value guesses. It rejoins as `New` only in recorded runs of earlier releases.
     pub(crate) fn guesses(self) -> bool {
-        !matches!(self, EmptyDisk::Wiped | EmptyDisk::Unknown | EmptyDisk::InMemory)
+        !self.is_unknown() && !matches!(self, EmptyDisk::Wiped | EmptyDisk::InMemory)
     }
 
     /// Returns the value with the same meaning with which a node does not guess.

@@ -22,6 +22,11 @@ macro_rules! rules {
                 match self { $( Rule::$variant => stringify!($field), )+ }
             }
 
+            /// Returns what the rule demands.
+            pub fn meaning(self) -> &'static str {
+                match self { $( Rule::$variant => concat!($($doc),+), )+ }.trim_start()
+            }
+
             /// Returns the place in the paper or in Ongaro's dissertation that states the rule, or `not in the paper`.
             pub fn paper(self) -> &'static str {
                 match self { $( Rule::$variant => $paper, )+ }

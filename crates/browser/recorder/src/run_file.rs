@@ -79,7 +79,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 15: names of disks;
+/// - version 16: founders that stand before they know that they are new;
+/// - version 15: also names of disks;
 /// - version 14: also calls on one side of a cut;
 /// - version 13: also alterations;
 /// - version 12: also recoveries, names of histories, and branches whose nodes never guess;
@@ -94,7 +95,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 16;
+const VERSION: u8 = 17;
 const WITH_GUESSES: u8 = 12;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;

@@ -34,7 +34,7 @@ impl FirstStart {
         if self.is_new && !self.hears_leader && (self.hears_data || may_found) {
             EmptyDisk::New
         } else if may_found && !self.hears_data {
-            EmptyDisk::Unknown
+            EmptyDisk::UnknownStanding
         } else {
             EmptyDisk::Wiped
         }

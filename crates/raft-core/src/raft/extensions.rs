@@ -26,7 +26,7 @@ impl<M: Machine> Raft<M> {
         }
     }
 
-    /// Handles the election timeout of a node that may not stand.
+    /// Handles the election timeout of a node that may not start a term.
     pub(super) fn stay_out_of_election(&mut self, out: &mut Out<M>) {
         let had_leader = self.leader.take().is_some();
         if had_leader {
@@ -37,7 +37,13 @@ impl<M: Machine> Raft<M> {
             self.recover_if_due(had_leader, out);
         }
         self.ask_to_rejoin();
-        self.restart_election_timer();
+        if self.stands_before_founding() {
+            self.reporter
+                .report(out, Event::ElectionTimedOut { timeout: self.timer.timeout });
+            self.ask_for_pre_votes(out);
+        } else {
+            self.restart_election_timer();
+        }
     }
 
     /// Draws the consequences of a vote that the node has just granted.

@@ -42,6 +42,10 @@ impl<M: Machine> Raft<M> {
             if self.options.empty_disk == EmptyDisk::Wiped {
                 (rejoining.rounds, rejoining.has_waited) = (0, false);
             }
+            // Only a single founder counts its rounds.
+            if self.options.empty_disk == EmptyDisk::UnknownStanding && self.config.members.len() > 1 {
+                rejoining.rounds = 0;
+            }
         }
     }
 

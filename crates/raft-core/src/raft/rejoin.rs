@@ -80,7 +80,7 @@ impl<M: Machine> Raft<M> {
         if self.options.empty_disk.guesses() || !self.can_rejoin() {
             return;
         }
-        if self.options.empty_disk == EmptyDisk::Unknown {
+        if self.options.empty_disk.is_unknown() {
             self.options.empty_disk = EmptyDisk::Wiped;
         }
         if self.rejoining.is_none() {
@@ -117,7 +117,7 @@ impl<M: Machine> Raft<M> {
     pub(super) fn ask_to_rejoin(&mut self) {
         let Some(rejoining) = &mut self.rejoining else { return };
         rejoining.has_waited = !rejoining.answers.is_empty();
-        if self.options.empty_disk == EmptyDisk::Unknown {
+        if self.options.empty_disk.is_unknown() {
             // A founder that was empty a while ago may have data now.
             rejoining.answers.clear();
         }
@@ -137,7 +137,7 @@ impl<M: Machine> Raft<M> {
 
     /// Notes that another node has entries up to `last_index`. If it has any, the cluster is founded already.
     fn note_log_of_other(&mut self, last_index: LogIndex) {
-        if self.rejoining.is_some() && self.options.empty_disk == EmptyDisk::Unknown && last_index > LogIndex::ZERO {
+        if self.rejoining.is_some() && self.options.empty_disk.is_unknown() && last_index > LogIndex::ZERO {
             self.options.empty_disk = EmptyDisk::Wiped;
         }
     }
@@ -324,7 +324,17 @@ impl<M: Machine> Raft<M> {
                 .report(out, Event::Membership(MembershipEvent::RejoinEnded(reason)));
         } else if self.options.empty_disk.guesses() && self.starts_to_guess(out) {
             self.settle_rejoin(out);
+        } else if matches!(self.role, RoleState::PreCandidate(_)) && !self.stands_before_founding() {
+            self.become_follower(None, FollowReason::Rejoins, out);
         }
+    }
+
+    /// Reports whether the node asks for pre-votes, although it cannot know yet whether it is new. The question changes no term and no vote.
+    pub(super) fn stands_before_founding(&self) -> bool {
+        self.options.empty_disk == EmptyDisk::UnknownStanding
+            && self.options.features.pre_vote
+            && self.log.last_index() == LogIndex::ZERO
+            && self.is_voter()
     }
 
     fn rejoin_end(&self) -> Option<RejoinEnd> {
@@ -352,7 +362,7 @@ impl<M: Machine> Raft<M> {
     fn founds_cluster(&self, rejoining: &Rejoining) -> bool {
         let founders = &self.members.in_force;
         let has_answered = |id: NodeId| id == self.config.id || rejoining.answer_of(id).is_some();
-        matches!(self.options.empty_disk, EmptyDisk::Unknown | EmptyDisk::UnknownGuessing)
+        (self.options.empty_disk.is_unknown() || self.options.empty_disk == EmptyDisk::UnknownGuessing)
             && self.log.last_index() == LogIndex::ZERO
             && self.leader.is_none()
             && (founders.members.len() > 1 || rejoining.rounds > LISTENING_TIMEOUTS)

@@ -5,7 +5,9 @@
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{RngSeed, TestRunner};
-use raft_core::{Change, Configuration, Duration, EmptyDisk, Features, Input, NodeId, Options, Rules, Standing};
+use raft_core::{
+    Change, Configuration, Duration, EmptyDisk, Features, Input, NodeId, Options, Role, Rules, Standing, Term,
+};
 
 use crate::properties::check_liveness;
 use crate::support::checker::Violation;
@@ -217,13 +219,12 @@ fn a_wiped_majority_waits_whatever_the_host_says_later() {
     assert!(world.rejoins(1) && world.rejoins(2) && world.leaders().is_empty());
 }
 
-/// Returns founders that cannot tell whether they are new.
-fn founders(count: u8) -> World {
-    let mut world = cluster(count, 0, EmptyDisk::Unknown);
-    world
-        .hosts
-        .values_mut()
-        .for_each(|host| host.empty_disk = EmptyDisk::Unknown);
+/// The values for founders that cannot tell whether they are new.
+const UNKNOWN: [EmptyDisk; 2] = [EmptyDisk::Unknown, EmptyDisk::UnknownStanding];
+
+fn founders(count: u8, unknown: EmptyDisk) -> World {
+    let mut world = cluster(count, 0, unknown);
+    world.hosts.values_mut().for_each(|host| host.empty_disk = unknown);
     world
 }
 
@@ -236,43 +237,106 @@ fn a_bare_majority_of_the_founders_starts_a_cluster() {
         (4, &[2, 3, 4]),
         (5, &[1, 3, 5]),
     ] {
-        let mut world = founders(count);
-        world.up(&started[1..]).unwrap();
-        world.seconds(10).unwrap();
-        assert_eq!(world.leaders(), []);
-        world.up(&started[..1]).unwrap();
-        world.seconds(3).unwrap();
-        assert_eq!(world.leaders().len(), 1, "{count} founders");
+        for mut world in UNKNOWN.map(|unknown| founders(count, unknown)) {
+            world.up(&started[1..]).unwrap();
+            world.seconds(10).unwrap();
+            assert_eq!(world.leaders(), []);
+            world.up(&started[..1]).unwrap();
+            world.seconds(3).unwrap();
+            assert_eq!(world.leaders().len(), 1, "{count} founders");
+        }
     }
 }
 
 #[test]
 fn founders_that_have_heard_of_data_found_no_second_cluster() {
-    let mut world = founders(3);
-    world.up(&[1, 2]).unwrap();
-    world.seconds(2).unwrap();
-    world.down(&[1, 2]);
-    world.wipe(NodeId(2));
-    // Node 3 only hears that Node 1 asks for votes, and Node 2 hears nothing of it.
-    world.cuts.insert((NodeId(3), NodeId(1)));
-    world.up(&[1, 3]).unwrap();
-    world.seconds(1).unwrap();
-    world.down(&[1]);
-    world.up(&[2]).unwrap();
-    world.seconds(30).unwrap();
-    assert!(world.rejoins(2) && world.rejoins(3));
+    for mut world in UNKNOWN.map(|unknown| founders(3, unknown)) {
+        world.up(&[1, 2]).unwrap();
+        world.seconds(2).unwrap();
+        world.down(&[1, 2]);
+        world.wipe(NodeId(2));
+        // Node 3 only hears that Node 1 asks for votes, and Node 2 hears nothing of it.
+        world.cuts.insert((NodeId(3), NodeId(1)));
+        world.up(&[1, 3]).unwrap();
+        world.seconds(1).unwrap();
+        world.down(&[1]);
+        world.up(&[2]).unwrap();
+        world.seconds(30).unwrap();
+        assert!(world.rejoins(2) && world.rejoins(3));
+        assert_eq!(world.core(NodeId(3)).unwrap().view().role, Role::Follower);
+    }
 }
 
 #[test]
 fn founders_that_were_empty_at_different_times_are_no_majority() {
-    let mut world = founders(5);
-    world.up(&[1, 2]).unwrap();
-    world.seconds(1).unwrap();
-    world.down(&[2]);
-    world.seconds(1).unwrap();
-    world.up(&[3]).unwrap();
-    world.seconds(10).unwrap();
-    assert!(world.rejoins(1));
+    for mut world in UNKNOWN.map(|unknown| founders(5, unknown)) {
+        world.up(&[1, 2]).unwrap();
+        world.seconds(1).unwrap();
+        world.down(&[2]);
+        world.seconds(1).unwrap();
+        world.up(&[3]).unwrap();
+        world.seconds(10).unwrap();
+        assert!(world.rejoins(1));
+    }
+}
+
+#[test]
+fn a_minority_of_the_founders_stands_and_stays_in_term_0() {
+    for count in 2..=7 {
+        let mut world = founders(count, EmptyDisk::UnknownStanding);
+        for last in 1..=count / 2 {
+            world.up(&[last]).unwrap();
+            world.seconds(2).unwrap();
+            for view in (1..=last).map(|id| world.core(NodeId(id)).unwrap().view()) {
+                assert_eq!(
+                    (view.role, view.term),
+                    (Role::PreCandidate, Term(0)),
+                    "{last} of {count}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn the_first_leader_stays_for_late_founders_and_each_leader_has_a_successor() {
+    let mut world = founders(5, EmptyDisk::UnknownStanding);
+    let mut leaders = Vec::new();
+    for id in 1..=5 {
+        world.up(&[id]).unwrap();
+        world.seconds(2).unwrap();
+        leaders.extend(
+            world
+                .leaders()
+                .iter()
+                .map(|id| (*id, world.core(*id).unwrap().view().term)),
+        );
+    }
+    assert_eq!(leaders, [leaders[0]; 3]);
+    for _ in 0..3 {
+        world.down(&[world.leader().0]);
+        world.seconds(5).unwrap();
+    }
+    assert_eq!(world.leaders(), []);
+}
+
+#[test]
+fn won_pre_votes_start_no_term_before_the_founding() {
+    for count in 1..=7 {
+        let (mut world, first) = (founders(count, EmptyDisk::UnknownStanding), NodeId(1));
+        world.up(&[1]).unwrap();
+        world.tick(first).unwrap();
+        let reply = raft_core::PreVoteReply { term: Term(0), granted: true, asked_at: world.host(first).now };
+        for from in (2..=count).map(NodeId) {
+            let message = raft_core::Message::PreVoteReply(reply);
+            world.step(first, vec![Input::Receive { from, message }]).unwrap();
+        }
+        let view = world.core(first).unwrap().view();
+        assert_eq!(
+            (view.role, view.term, view.votes.len()),
+            (Role::PreCandidate, Term(0), usize::from(count))
+        );
+    }
 }
 
 /// Reports whether a majority has its data, in the last committed configuration and in each later one.

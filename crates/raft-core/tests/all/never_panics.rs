@@ -47,6 +47,7 @@ fn options() -> impl Strategy<Value = Options> {
         EmptyDisk::New,
         EmptyDisk::Wiped,
         EmptyDisk::Unknown,
+        EmptyDisk::UnknownStanding,
         EmptyDisk::WipedGuessing,
         EmptyDisk::UnknownGuessing,
     ]);

@@ -26,6 +26,7 @@ const CLUSTER: Cluster = Cluster {
     spares: 0,
     features: Features::NONE,
     snapshot_after: None,
+    is_unsure: false,
 };
 
 const BOUNDS: Bounds = Bounds {
@@ -125,5 +126,24 @@ pub const CASES: &[Case] = &[
             ..BOUNDS
         },
         shows: &[Milestone::Overwrite, Milestone::Rejoin],
+    },
+    Case {
+        name: "founding",
+        about: "the first start of servers, which cannot know whether they are new",
+        cluster: Cluster {
+            features: Features {
+                pre_vote: true,
+                rejoin_as_learner: true,
+                ..Features::NONE
+            },
+            is_unsure: true,
+            ..CLUSTER
+        },
+        bounds: Bounds {
+            terms: 1,
+            commands: 0,
+            ..BOUNDS
+        },
+        shows: &[Milestone::PreVote, Milestone::Election],
     },
 ];

@@ -103,8 +103,8 @@ impl Done {
 }
 
 impl Host {
-    /// Returns the host of a simulated node that has no unfinished write.
-    pub(crate) fn of(node: &Node, empty_disk: EmptyDisk) -> Host {
+    /// Returns the host of a simulated node that has no unfinished write. A node that `is_new` has lost nothing, even if it rejoins.
+    pub(crate) fn of(node: &Node, empty_disk: EmptyDisk, is_new: bool) -> Host {
         let view = node.view();
         let bytes = postcard::to_allocvec(node.core()).expect("a node can be encoded");
         let mut host = Host {
@@ -121,6 +121,7 @@ impl Host {
             past: Past::before_search(&view),
             frozen: None,
         };
+        host.past.was_wiped &= !is_new;
         host.normalize();
         host
     }
@@ -220,6 +221,16 @@ impl Host {
         // A node that guesses has no admission, so only the harm shows whether it has caught up.
         if done.milestones.contains(&Milestone::Rejoin) && self.raft.options().empty_disk == EmptyDisk::Wiped {
             self.past.was_wiped = false;
+        }
+        if self.raft.options().empty_disk.is_unknown()
+            && self.view().is_rejoining
+            && self.view().voted_for == Some(self.view().id)
+        {
+            let detail = "a node votes for itself before it knows that it is new".to_owned();
+            done.note(Err(Violation {
+                guarantee: Guarantee::OneVoteATerm,
+                detail,
+            }));
         }
         if surroundings.has_direct_checks && done.violation.is_none() {
             done.violation = done.direct_violation.take();

@@ -1,7 +1,7 @@
 //! Where a search begins: with empty disks, or at an instant of a run. The simulator provides the nodes in both cases.
 
 use raft_core::{EmptyDisk, Features, Instant, NodeId, Rule, Rules};
-use sim::{MOVES_MAX, Move, Scenario, Settings, World, run_up_to};
+use sim::{Histories, MOVES_MAX, Move, Scenario, Settings, World, run_up_to};
 
 use crate::host::{Host, OldDisk};
 
@@ -33,6 +33,8 @@ pub struct Cluster {
     pub features: Features,
     /// The number of applied entries after which a node takes a snapshot; `None`: never.
     pub snapshot_after: Option<u64>,
+    /// Whether the founders must find out that they are new, as on servers.
+    pub is_unsure: bool,
 }
 
 /// What the nodes do wrong from the start of the search on.
@@ -76,9 +78,12 @@ impl Start {
         let mut scenario = Scenario::for_moves(nodes, cluster.features, mistakes.ablate);
         scenario.settings.spares = cluster.spares;
         scenario.settings.compact_after = cluster.snapshot_after.unwrap_or(u64::MAX);
+        if cluster.is_unsure {
+            (scenario.settings.histories, scenario.settings.founders_stand) = (Histories::Unnamed, true);
+        }
         let start = Start::saved(scenario, Instant(0), mistakes)?;
-        // A leader with a stalled disk chooses among equal successors by their ids.
-        let is_symmetric = cluster.spares == 0 && !cluster.features.leave_stalled_disk;
+        // A leader with a stalled disk chooses among equal successors by their ids. Unsure founders have drawn different numbers.
+        let is_symmetric = cluster.spares == 0 && !cluster.is_unsure && !cluster.features.leave_stalled_disk;
         Ok(Start { is_symmetric, ..start })
     }
 
@@ -200,7 +205,9 @@ impl Start {
 fn hosts_of(world: &World<'_>, left_down: &[NodeId]) -> Vec<Option<Box<[u8]>>> {
     let host = |id: NodeId| {
         let node = world.nodes().find(|node| node.view().id == id)?;
-        (!left_down.contains(&id)).then(|| Host::of(node, world.next_config(id).options.empty_disk).encode())
+        let empty_disk = world.next_config(id).options.empty_disk;
+        let is_new = world.now() == Instant(0) && empty_disk.is_unknown();
+        (!left_down.contains(&id)).then(|| Host::of(node, empty_disk, is_new).encode())
     };
     (1..=world.settings().nodes).map(NodeId).map(host).collect()
 }

@@ -19,6 +19,11 @@ macro_rules! fault_kinds {
             pub fn name(self) -> &'static str {
                 match self { $( FaultKind::$kind => $name, )+ }
             }
+
+            /// Returns what happens.
+            pub fn meaning(self) -> &'static str {
+                match self { $( FaultKind::$kind => concat!($($doc),+), )+ }.trim_start()
+            }
         }
     };
 }

@@ -17,7 +17,9 @@ use crate::settings::{Histories, RATE_MAX, SECONDS_MAX, Wipes, skewed};
 /// The first bytes of every file.
 pub const MAGIC: [u8; 8] = *b"ftqrun\r\n";
 /// The latest version of the format. This build writes each run in the oldest version from 7 on that can hold it.
-pub const VERSION: u8 = 10;
+pub const VERSION: u8 = 11;
+/// The last version in which founders do not stand before they know that they are new. The next has the same fields.
+const VERSION_WITHOUT_STANDING: u8 = 10;
 /// The last version without [`Histories::NamedWithDisks`].
 const VERSION_WITHOUT_DISKS: u8 = 9;
 /// The first version with moves. It has no [`Move::DeliverPart`], and at most [`FEW_MOVES`].
@@ -81,15 +83,17 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
     let checks = (settings.histories, settings.checks_liveness, settings.revision);
     let without_moves = (scenario, extensions, hosts, checks);
     let names_disks = settings.histories == Histories::NamedWithDisks;
-    let (version, body) = if scenario.moves.is_empty() && !names_disks {
+    let (version, body) = if scenario.moves.is_empty() && !names_disks && !settings.founders_stand {
         (VERSION_WITH_HISTORIES, postcard::to_allocvec(&without_moves))
     } else {
         let has_part = scenario
             .moves
             .iter()
             .any(|(_, next)| matches!(next, Move::DeliverPart { .. }));
-        let version = if names_disks {
+        let version = if settings.founders_stand {
             VERSION
+        } else if names_disks {
+            VERSION_WITHOUT_STANDING
         } else if has_part || scenario.moves.len() > FEW_MOVES {
             VERSION_WITHOUT_DISKS
         } else {
@@ -152,6 +156,7 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
     scenario.moves = moves;
     let settings = &mut scenario.settings;
     (settings.histories, settings.checks_liveness, settings.revision) = checks;
+    settings.founders_stand = *version > VERSION_WITHOUT_STANDING;
     (settings.wipes, settings.lost_disk, settings.connections_close) = hosts;
     (settings.features, settings.priorities, settings.spares) = extensions;
     if !rest.is_empty() {
@@ -352,8 +357,11 @@ mod tests {
         };
         let mut scenario = Scenario::drawn(3, options);
         scenario.settings.histories = Histories::NamedWithDisks;
-        let bytes = write(&scenario).unwrap();
-        assert_eq!((bytes[MAGIC.len()], read(&bytes)), (10, Ok(scenario.clone())));
+        for (founders_stand, version) in [(true, 11), (false, 10)] {
+            scenario.settings.founders_stand = founders_stand;
+            let bytes = write(&scenario).unwrap();
+            assert_eq!((bytes[MAGIC.len()], read(&bytes)), (version, Ok(scenario.clone())));
+        }
         scenario.settings.histories = Histories::Named;
         assert_eq!(write(&scenario).unwrap()[MAGIC.len()], 7);
         let take_over = (Instant(5), Move::TakeOver(scenario.settings.rules, EmptyDisk::Wiped));

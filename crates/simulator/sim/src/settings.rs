@@ -103,6 +103,9 @@ pub struct Settings {
     /// Whether the nodes can come to have data of several histories.
     #[serde(skip)]
     pub histories: Histories,
+    /// Whether founders ask for pre-votes while they cannot know that they are new. With [`Histories::One`], they always know.
+    #[serde(skip)]
+    pub founders_stand: bool,
     /// Whether a [`HealthySet`](crate::HealthySet) must commit before all faults end, and a cluster that has to wait is recovered at the end.
     #[serde(skip)]
     pub checks_liveness: bool,
@@ -210,6 +213,7 @@ impl Settings {
         let priorities = priorities
             .filter(|(_, priority)| *priority != PRIORITY_DEFAULT)
             .collect();
+        let boots_like_servers = faults.has(FaultKind::Rejoin) && options.ablate.is_none() && seed % 3 == 1;
         Settings {
             seed,
             nodes,
@@ -233,12 +237,22 @@ impl Settings {
             wipes: if seed % 5 == 2 { Wipes::Any } else { Wipes::OfMinority },
             lost_disk: EmptyDisk::Wiped,
             connections_close: features.pre_vote && seed % 4 == 1,
-            histories: match faults.has(FaultKind::Rejoin) && options.ablate.is_none() && seed % 3 == 1 {
+            founders_stand: boots_like_servers,
+            histories: match boots_like_servers {
                 true => Histories::NamedWithDisks,
                 false => Histories::One,
             },
             checks_liveness: !faults.is_empty(),
             revision: Revision::default(),
+        }
+    }
+
+    /// Returns the [`EmptyDisk`] of a founder that cannot know whether it is new.
+    pub(crate) fn unknown_disk(&self) -> EmptyDisk {
+        if self.founders_stand {
+            EmptyDisk::UnknownStanding
+        } else {
+            EmptyDisk::Unknown
         }
     }
 

@@ -24,10 +24,10 @@ const HASHES: [(u64, u64); 20] = [
     (0x0dfd_a9bf_732a_2126, 0x7db6_cf78_a3b5_76c2),
     (0xd7a7_3ef9_b6ca_1d7a, 0x2bd3_7ce9_c385_0c1e),
     (0xdf58_6e21_e078_b151, 0x1e39_3738_aa11_3a20),
-    (0xd5e2_d507_0859_4b02, 0x6950_0a91_a52b_ac19),
+    (0xc6b8_f111_94db_ec2e, 0x0440_a02a_7f64_3cc7),
     (0xd8fc_f129_90d0_073e, 0x152c_6d7c_f8cc_b40d),
     (0xa0d8_bfe5_e17e_fff8, 0xfa13_3315_d5ba_e1ec),
-    (0xd41b_4f44_157a_45e0, 0x772a_22f9_b7bf_0fd7),
+    (0x3f7b_b5cc_72f3_bb12, 0x375a_312b_9566_3890),
 ];
 
 #[cfg_attr(target_arch = "wasm32", wasm_bindgen_test)]

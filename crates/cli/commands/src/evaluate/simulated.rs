@@ -78,6 +78,7 @@ pub(super) fn run_of(scenario: &Scenario, lasts: Duration, seed: u64) -> sim::Sc
             lost_disk: raft_core::EmptyDisk::Wiped,
             connections_close: false,
             histories: sim::Histories::One,
+            founders_stand: false,
             checks_liveness: false,
             revision: raft_core::Revision::default(),
             seed,

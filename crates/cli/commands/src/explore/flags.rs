@@ -173,6 +173,7 @@ impl Explore {
             spares: flags.spares.unwrap_or(case.spares),
             features: flags.features.unwrap_or(case.features),
             snapshot_after: flags.snapshot_after.map(u64::from).or(case.snapshot_after),
+            ..case
         }
     }
 

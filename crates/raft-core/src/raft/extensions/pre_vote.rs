@@ -28,7 +28,7 @@ impl<M: Machine> Raft<M> {
             .into_iter()
             .partition(|id| self.options.basic_peers.contains(id));
         insert(&mut votes, self.config.id);
-        if self.tally_votes(&votes).is_enough() {
+        if self.tally_votes(&votes).is_enough() && self.rejoining.is_none() {
             return self.campaign(Message::RequestVote, out);
         }
         let since = match &self.role {
@@ -99,7 +99,8 @@ impl<M: Machine> Raft<M> {
             out,
             Event::Leadership(LeadershipEvent::PreVoteCounted { voter, granted, votes, needed }),
         );
-        if tally.is_enough() {
+        // A founder that may have lost its disk may also have voted in the next term already.
+        if tally.is_enough() && self.rejoining.is_none() {
             self.campaign(Message::RequestVote, out);
         }
     }

@@ -68,7 +68,7 @@ impl Witness {
 /// Returns the [`EmptyDisk`] for the boot. `found` is its value before the search for a witness.
 pub(super) fn meaning_of_empty_disk(found: EmptyDisk, has_witness: bool, storage: StorageKind) -> EmptyDisk {
     let known = match found {
-        EmptyDisk::Unknown if has_witness => EmptyDisk::Wiped,
+        unknown if unknown.is_unknown() && has_witness => EmptyDisk::Wiped,
         known => known,
     };
     // Nobody can recover a cluster from logs in memory, so it must continue by itself.

@@ -23,7 +23,7 @@ fn one_term(name: &str) -> Bounds {
 #[test]
 fn a_small_form_of_each_case_is_complete_and_gets_to_its_subject() {
     use Milestone::*;
-    let forms: [(_, _, _, &[Milestone]); 7] = [
+    let forms: [(_, _, _, &[Milestone]); 8] = [
         ("basic", 1, 1, &[Election, Commit]),
         ("crash", 1, 1, &[Election, Commit, Restart]),
         ("pre-vote", 1, 1, &[Election, Commit, PreVote, StepDown]),
@@ -31,6 +31,7 @@ fn a_small_form_of_each_case_is_complete_and_gets_to_its_subject() {
         ("members", 1, 0, &[Election, Change]),
         ("snapshot", 1, 1, &[Election, Commit, Snapshot]),
         ("wipe", 1, 0, &[Election, Rejoin]),
+        ("founding", 1, 0, &[Election, PreVote]),
     ];
     assert!(CASES.iter().map(|case| case.name).eq(forms.map(|(name, ..)| name)));
     for (name, terms, commands, seen) in sweep::sample(6, forms) {

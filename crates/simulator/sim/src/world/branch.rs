@@ -200,6 +200,7 @@ fn settings(seed: u64, nodes: u8, node: Option<&Node>) -> Settings {
         lost_disk: EmptyDisk::Wiped,
         connections_close: false,
         histories: crate::Histories::One,
+        founders_stand: false,
         checks_liveness: false,
         revision: Revision::default(),
     }

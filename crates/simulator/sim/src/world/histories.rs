@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use node::NodeInput;
 use node::history::Naming;
 use node::protocol::NodeEvent;
-use raft_core::{Duration, EmptyDisk, Event as RaftEvent, Instant, LogIndex, MembershipEvent, NodeId, RejoinEnd};
+use raft_core::{Duration, Event as RaftEvent, Instant, LogIndex, MembershipEvent, NodeId, RejoinEnd};
 
 use super::{Event, World, position};
 use crate::check::{Checker, Violation};
@@ -45,7 +45,8 @@ impl World<'_> {
             return self.boot(position(id));
         }
         let slot = &mut self.slots[position(id)];
-        (slot.config.options.empty_disk, slot.lacks_until) = (EmptyDisk::Unknown, Some(LogIndex::ZERO));
+        slot.config.options.empty_disk = self.scenario.settings.unknown_disk();
+        slot.lacks_until = Some(LogIndex::ZERO);
         let late = hash::of_words(&[seed]) % u64::from(founders.div_ceil(2));
         if u64::from(founders - id.0) >= late {
             return self.boot(position(id));
@@ -102,7 +103,7 @@ impl World<'_> {
         // The world's random stream would change with every fault that the shrinker removes.
         let drawn = hash::of_words(&[settings.seed, self.now.0]);
         if id.0 <= settings.founders() && !drawn.is_multiple_of(4) {
-            self.slots[position(id)].config.options.empty_disk = EmptyDisk::Unknown;
+            self.slots[position(id)].config.options.empty_disk = settings.unknown_disk();
             watch.lost_folders.insert(id);
         }
         // A foreign folder ends most checks, so half of the seeds have none.

@@ -158,6 +158,7 @@ fn with_lost_folders(seed: u64, histories: Histories) -> RunOutcome {
     let settings = Settings {
         wipes: Wipes::Any,
         histories,
+        founders_stand: true,
         fault_interval: Duration::from_millis(200),
         ..Settings::drawn(seed, options)
     };
