@@ -11,7 +11,7 @@ use std::str::FromStr;
 use clap::{Parser, Subcommand};
 use node::protocol::WORKERS_MAX;
 use raft_core::{Duration, Rule, Timing};
-use sim::{FaultKind, FaultKinds, RATE_MAX, SECONDS_MAX, ScenarioOptions, file};
+use sim::{FaultKinds, RATE_MAX, SECONDS_MAX, ScenarioOptions, file};
 use trace::export::Format;
 
 use crate::extension_flags::ExtensionFlags;
@@ -226,7 +226,7 @@ const FUZZ_EXAMPLES: &str = "Examples:
                                 runs the first of eight parts, for `ftq merge`";
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = with_faults(SIM_EXAMPLES))]
+#[command(after_help = help::with_faults(SIM_EXAMPLES))]
 pub(crate) struct Sim {
     /// The seed of the run
     #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
@@ -323,7 +323,7 @@ impl Sim {
 }
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = with_faults(FUZZ_EXAMPLES))]
+#[command(after_help = help::with_faults(FUZZ_EXAMPLES))]
 pub(crate) struct Fuzz {
     /// The seeds to run
     ///
@@ -385,7 +385,7 @@ pub(crate) struct Merge {
 }
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = rules_help())]
+#[command(after_help = help::rules())]
 pub(crate) struct Ablations {
     /// Tests only this rule
     #[arg(long, value_name = "RULE", value_parser = rule)]
@@ -541,22 +541,6 @@ pub(crate) struct BenchServers {
     /// Prints one JSON object
     #[arg(long)]
     pub(crate) json: bool,
-}
-
-/// Returns a help text with the names of all faults after it.
-fn with_faults(help: &str) -> String {
-    let names: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
-    format!("{help}\n\nKinds of faults:\n{}", names.join(", "))
-}
-
-fn rules_help() -> String {
-    let lines = Rule::ALL
-        .iter()
-        .map(|rule| format!("  {:<36} {}", rule.name(), rule.paper()));
-    format!(
-        "Rules, with their places in the Raft paper or in Ongaro's dissertation:\n{}\n\nExample:\n  ftq ablations --rule vote_once",
-        lines.collect::<Vec<_>>().join("\n")
-    )
 }
 
 #[cfg(test)]

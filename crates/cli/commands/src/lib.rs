@@ -76,7 +76,7 @@ pub fn run(build: &Build) -> ExitCode {
 
 fn run_command(build: &Build) -> ExitCode {
     let in_json = args::wants_json(env::args_os());
-    let mut command = Args::command().version(build.version);
+    let mut command = help::with_groups(Args::command()).version(build.version);
     if os::IS_WINDOWS {
         // Otherwise, the help would say `ftq.exe`.
         command = command.bin_name("ftq");

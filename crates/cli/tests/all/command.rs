@@ -277,6 +277,13 @@ fn help_is_printed_for_every_command() {
         let output = ftq(arguments);
         assert!(output.status.success() && !output.stdout.is_empty(), "{arguments:?}");
     }
+    for (arguments, text) in [
+        (&["-h"][..], "Commands for servers:\n  cluster "),
+        (&["sim", "--help"], "  duplicate\n      Messages arrive twice."),
+        (&["ablations", "--help"], "A node votes once in each term."),
+    ] {
+        assert!(String::from_utf8_lossy(&ftq(arguments).stdout).contains(text), "{text}");
+    }
     let rules = String::from_utf8(ftq(&["ablations", "--help"]).stdout).unwrap();
     assert!(
         rules.contains("commit_own_term_only") && rules.contains("§5.4.2"),
