@@ -11,7 +11,7 @@ use sim::{RunOutcome, Scenario, file, run};
 use crate::args::Sim;
 use crate::exit::Exit;
 use crate::extension_flags::{list, names};
-use crate::memory::Memory;
+use crate::memory::{self, Memory};
 use crate::out::{counted, span};
 use crate::progress::Line;
 use crate::signals::Signals;
@@ -24,7 +24,9 @@ use crate::{files, out};
 pub(crate) fn sim(args: &Sim) -> Result<Exit, String> {
     let signals = Signals::listen()?;
     let started = Instant::now();
-    let scenario = Scenario::drawn(args.seed, args.options()?);
+    let options = args.options()?;
+    memory::check_room_for(&options)?;
+    let scenario = Scenario::drawn(args.seed, options);
     if let Some(path) = &args.trace {
         let bytes = file::write(&scenario)?;
         files::write(path, &bytes)?;

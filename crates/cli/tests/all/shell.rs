@@ -6,7 +6,7 @@ use std::path::Path;
 use tempfile::TempDir;
 use test_kit::process::{Run as _, command};
 
-use crate::tools::ftq_command;
+use crate::tools::{FTQ, ftq_command};
 
 /// Returns what the completion script offers in `folder` for the last of these words. If it offers nothing, `bash` offers names of files.
 fn offered(script: &Path, folder: &Path, words: &[&str]) -> Vec<String> {
@@ -118,4 +118,12 @@ fn help_fits_a_small_terminal() {
             }
         }
     }
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+fn a_simulation_that_cannot_fit_into_memory_is_refused() {
+    let line = "ulimit -v 4000000; exec \"$0\" sim --seconds 86400 --rate 10000";
+    let (code, printed) = command("sh").args(["-c", line, FTQ]).code_and_text();
+    assert!(code == 2 && printed.contains("lower --seconds or --rate"), "{printed}");
 }
