@@ -73,7 +73,7 @@ impl ServedCluster {
         servers.page.kill();
         servers.nodes = (1..=nodes).map(|id| servers.node(id)).collect();
         let mut page = ftq();
-        page.args(["page", "--listen", "127.0.0.1:0", "--config"])
+        page.args(["page", "--token", "--listen", "127.0.0.1:0", "--config"])
             .arg(servers.file());
         (servers.page, servers.address) = serve(&mut page);
         servers
@@ -292,5 +292,27 @@ fn the_simple_layout_replays_what_processes_did() {
         });
         wait_until(30.0, "the present", || !is_slow(page));
         assert!(page.eval("return await ftqueue.past()").is_null());
+    });
+}
+
+/// Only a browser shows that it sends and obeys the headers.
+#[test]
+fn settings_from_another_site_wait_for_a_click() {
+    let servers = ServedCluster::start("other-site", 1);
+    drive("?nodes=1&start=none", |page| {
+        page.eval(&format!(
+            "setTimeout(() => location.href = '{}?election_min=1000&election_max=2000#top')",
+            servers.address
+        ));
+        let shows = |condition: &str| {
+            wait_until(20.0, condition, || {
+                page.try_eval(&format!("return {condition}"))
+                    .is_ok_and(|holds| holds == true)
+            });
+        };
+        shows("document.querySelector('#apply') !== null && !window.ftqueue");
+        page.click("#apply");
+        shows("!!window.ftqueue && location.search.includes('election_min=1000')");
+        page.leader_within(30.0);
     });
 }

@@ -111,12 +111,10 @@ impl Contacts {
     /// # Errors
     /// As [`ClusterFile::read`], or the file is missing and no contact answers.
     pub(crate) fn config(&self, file: &ClusterFile) -> Result<Arc<ClusterConfig>, String> {
-        let fetch = |contact| join::fetch_config(contact, self.secret_file.as_deref(), &file.file);
-        let mut config = match self.contacts.split_first() {
-            Some((first, others)) if file.check_exists().is_err() => {
-                fetch(first).or_else(|why| others.iter().find_map(|other| fetch(other).ok()).ok_or(why))?
-            }
-            _ => Arc::unwrap_or_clone(file.read()?),
+        let mut config = if !self.contacts.is_empty() && file.check_exists().is_err() {
+            join::fetch_config(&self.contacts, self.secret_file.as_deref(), &file.file)?
+        } else {
+            Arc::unwrap_or_clone(file.read()?)
         };
         let stored = self
             .data

@@ -53,6 +53,9 @@ pub(crate) fn configure(args: &Configure) -> Result<Exit, String> {
         out::print(&format!("{} already lists these nodes\n", file.display()))?;
         return Ok(Exit::Clean);
     }
+    if let Some(folder) = file.parent() {
+        std::fs::create_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+    }
     servers::create_config(file, &args.addresses, args.storage.unwrap_or_default())?;
     // The new file can have an impossible value, such as a wrong host.
     let config = read().inspect_err(|_| drop(std::fs::remove_file(file)))?;

@@ -1,7 +1,9 @@
 //! The commands that run servers: `ftq node`, `cluster`, `page`, `front` and `health`.
 
-use std::io::{self, Write as _};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+mod ports;
+
+use std::io::Write as _;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -279,6 +281,11 @@ pub(crate) struct Page {
     /// The command that starts a stopped node, with {} for its number; the page shows it
     #[arg(long, value_name = "COMMAND")]
     start_with: Option<String>,
+    /// Demands a token, which the printed address has; it is new at each start
+    ///
+    /// Without it, any program that reaches the port of the page can control the nodes.
+    #[arg(long)]
+    token: bool,
     /// Opens the page in the browser
     #[arg(long)]
     open: bool,
@@ -300,9 +307,10 @@ pub(crate) fn page(args: &Page, packed: &[u8]) -> Result<Exit, String> {
         args.listen,
         &config,
         Nodes::Remote(start),
+        args.token,
     )?;
-    if !args.listen.ip().is_loopback() {
-        out::warn("the page has no password: any program that reaches this port can control the cluster");
+    if !args.listen.ip().is_loopback() && !args.token {
+        out::warn("any program that reaches this port can control the cluster. Add --token to keep them out");
     }
     if args.open {
         open_browser(&address);
@@ -369,6 +377,11 @@ pub(crate) struct ClusterArgs {
     /// 0 takes any free port.
     #[arg(long, value_name = "PORT", default_value_t = 8100)]
     port: u16,
+    /// Demands a token, which the printed address has; it is new at each start
+    ///
+    /// Without it, any program that reaches the port of the page can control the nodes.
+    #[arg(long)]
+    token: bool,
     /// Opens the page in the browser
     #[arg(long)]
     open: bool,
@@ -383,7 +396,7 @@ pub(crate) fn cluster(args: &ClusterArgs, packed: &[u8]) -> Result<Exit, String>
     let _lock = folder_lock::lock(&args.dir, "a cluster", "--dir")?;
     let file = args.dir.join(cluster_file::FILE);
     let config = Arc::new(read_or_create(&file, args.nodes, args.storage)?);
-    check_ports(&file, &config)?;
+    ports::check(&file, &config)?;
     server::store::Store::of(&config).check_members()?;
     let program = env::current_exe().map_err(|error| format!("the path of this program is unknown: {error}"))?;
     let mut supervisor = Supervisor::new(&program, &file);
@@ -404,7 +417,7 @@ pub(crate) fn cluster(args: &ClusterArgs, packed: &[u8]) -> Result<Exit, String>
     let nodes = Nodes::Local(Arc::clone(&supervisor));
     let page = page_files::find(args.site.as_deref(), packed).and_then(|site| {
         listen_from(args.port, |address| {
-            page_server::serve(&site, address, &config, nodes.clone())
+            page_server::serve(&site, address, &config, nodes.clone(), args.token)
         })
     });
     if let (Ok(address), true) = (&page, args.open) {
@@ -481,27 +494,6 @@ fn announce_members(file: &Path, config: &ClusterConfig, book: &AddressBook, kno
         out::announce(&format!("{id} was removed from the cluster\n"));
     }
     *known = members;
-}
-
-/// Checks that a majority of the nodes can listen. A cluster that was created while this one was stopped has the same ports.
-///
-/// # Errors
-/// Other programs have too many of the ports.
-fn check_ports(file: &Path, config: &ClusterConfig) -> Result<(), String> {
-    let taken = config.nodes.iter().filter(|node| {
-        let listener = TcpListener::bind((node.loopback(), node.port));
-        listener.is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse) && !join::runs(config, node.id)
-    });
-    let taken: Vec<String> = taken.map(|node| node.port.to_string()).collect();
-    if 2 * taken.len() < config.nodes.len() {
-        return Ok(());
-    }
-    Err(format!(
-        "no node was started, because another program or cluster uses {} of this one: {}. Stop it, or enter free ports in {}; the data remains",
-        out::counted(taken.len() as u64, "port"),
-        taken.join(", "),
-        file.display()
-    ))
 }
 
 /// Writes `cluster.toml` for a new cluster with nodes at these hosts and ports.

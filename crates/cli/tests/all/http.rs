@@ -287,7 +287,7 @@ fn a_server_without_a_leader_is_not_ready() {
             let (status, why) = ready(server);
             status == 503 && why.contains(reason)
         });
-        assert_eq!(health(server), "ok\n");
+        assert!(health(server).starts_with("ok"));
     }
 }
 

@@ -107,7 +107,7 @@ impl Machine {
         serde_json::from_str(&self.get("/health/state")?).ok()
     }
 
-    fn get(&self, path: &str) -> Option<String> {
+    pub(crate) fn get(&self, path: &str) -> Option<String> {
         agent()
             .get(format!("http://{}{path}", self.address()))
             .call()

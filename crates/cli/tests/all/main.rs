@@ -1,11 +1,14 @@
 //! Tests `ftq` from outside. They are one program, because each further program would need a long time to link.
 
+mod advice;
+mod clients;
 mod cluster_run;
 mod command;
 mod containers;
 mod deadlines;
 mod endurance;
 mod evaluate;
+mod exercise;
 mod explain;
 mod explore;
 mod hints;
@@ -23,6 +26,7 @@ mod members;
 mod moving;
 mod namespaces;
 mod own_raft;
+mod page_access;
 mod perfetto;
 mod proxies;
 mod ready;

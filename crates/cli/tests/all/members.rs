@@ -564,7 +564,7 @@ fn a_founder_without_data_asks_a_silent_member() {
     servers.kill_all();
     fs::remove_dir_all(servers.config.folder_of(NodeId(1))).unwrap();
     let first = Node::start(&servers.file(), &["--id", "1"]);
-    first.says("Start the other nodes");
+    first.says("Too few voters have all their data");
     assert_eq!(servers.state(1).unwrap().leader, None);
 }
 

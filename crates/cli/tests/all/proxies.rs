@@ -12,14 +12,17 @@ use crate::machines::{Machine, serve};
 use crate::members::Node;
 use crate::servers::Servers;
 
-/// Passes each connection on to the address that `backend` returns for its number. Returns the connections that
+/// Passes each connection on to the address that `backend` returns for its number and caller. Returns the connections that
 /// have carried more than a handshake and some pings.
-fn proxy(at: &str, backend: impl Fn(usize) -> Option<String> + Send + 'static) -> Arc<Mutex<Vec<TcpStream>>> {
+pub(crate) fn proxy(
+    at: &str,
+    backend: impl Fn(usize, &TcpStream) -> Option<String> + Send + 'static,
+) -> Arc<Mutex<Vec<TcpStream>>> {
     let (port, open) = (TcpListener::bind(at).unwrap(), Arc::<Mutex<Vec<TcpStream>>>::default());
     let shared = Arc::clone(&open);
     thread::spawn(move || {
         for (number, caller) in port.incoming().flatten().enumerate() {
-            let Some(Ok(node)) = backend(number).map(TcpStream::connect) else {
+            let Some(Ok(node)) = backend(number, &caller).map(TcpStream::connect) else {
                 continue;
             };
             for (from, to, is_caller) in [(&caller, &node, true), (&node, &caller, false)] {
@@ -65,7 +68,7 @@ fn reset_connections_depose_no_leader() {
     let inside = Servers::new(1).config.nodes[0].host.clone();
     let proxies = Vec::from_iter(servers.config.nodes.iter().map(|node| {
         let backend = format!("{inside}:{}", node.port);
-        proxy(&node.address(), move |_| Some(backend.clone()))
+        proxy(&node.address(), move |_, _| Some(backend.clone()))
     }));
     let _nodes = ["1", "2", "3"].map(|id| Node::start(&servers.file(), &["--id", id, "--new", "--listen", &inside]));
     servers.ask("create_queue 7");
@@ -90,7 +93,7 @@ fn reset_connections_depose_no_leader() {
 fn a_join_through_a_load_balancer_passes_over_bad_backends() {
     let [a, balancer, b] = Machine::several(1);
     let (_first, good) = (serve([&a]), a.address());
-    proxy(&balancer.address(), move |number| {
+    proxy(&balancer.address(), move |number, _| {
         (number % 3 == 2).then(|| good.clone())
     });
     fs::remove_file(b.file()).unwrap();

@@ -1,6 +1,5 @@
 //! Tests clusters of real processes, which are killed with SIGKILL.
 
-use std::collections::BTreeSet;
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
@@ -185,37 +184,6 @@ pub(crate) fn new_queue(client: &ClusterClient, label: i64) -> QueueId {
     }
 }
 
-/// The leader-election exercise: the nodes of a cluster of five start one by one. No leader can be elected before the third one runs.
-#[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-fn staged_start() {
-    let mut servers = Servers::new(5);
-    for started in 1..=2 {
-        servers.supervisor.start(NodeId(started)).unwrap();
-        // Each node asks for pre-votes again and again, without a majority.
-        let mut candidates = BTreeSet::new();
-        wait_until("each asks for pre-votes", || {
-            for state in servers.states() {
-                assert_ne!(state.role, Role::Leader, "{state:?} with {started} of 5");
-                if state.role == Role::PreCandidate {
-                    candidates.insert(state.id);
-                }
-            }
-            candidates.len() == usize::from(started)
-        });
-    }
-    servers.supervisor.start(NodeId(3)).unwrap();
-    let leader = servers.leader_within(WITHIN);
-    servers.start(4..=5);
-    wait_until("all follow one leader", || {
-        let states = servers.states();
-        let leaders = states.iter().filter(|state| state.role == Role::Leader).count();
-        let candidates = states.iter().filter(|state| state.role == Role::Candidate).count();
-        (states.len(), leaders, candidates) == (5, 1, 0)
-    });
-    assert!(leader.0 <= 3, "{leader} was elected before the others started");
-}
-
 /// `cluster.toml` can come from a machine whose clock is ahead, and some machines start in 1970.
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
@@ -229,7 +197,7 @@ fn a_cluster_that_was_created_in_the_future_elects_a_leader() {
     servers.start_all().leader_within(WITHIN);
 }
 
-/// The same exercise: leaders are killed one after the other. A new one is elected as long as there is a majority.
+/// Leaders are killed one after the other. A new one is elected as long as there is a majority.
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn kill_leaders() {

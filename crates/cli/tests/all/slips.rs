@@ -194,7 +194,7 @@ fn a_node_that_is_restored_twice_into_one_epoch_does_not_vote() {
     fs::remove_dir_all(c.path("node-3")).unwrap();
     restore(&c, 3);
     let _nodes = [b.start("--id 2"), c.start("--id 3")];
-    c.shows("/health/ready", "does not vote yet");
+    c.shows("/health/ready", "missed the first election after its restore");
     let _first = a.start("--id 1");
     assert_eq!(a.ask("qsize 1"), "2");
 }

@@ -1,6 +1,7 @@
 //! Finds `ftq`, and the tools that some tests need. Tests install nothing: `cargo xtask test --only tools` does.
 
 use std::env;
+use std::path::Path;
 use std::process::Command;
 
 use test_kit::process::command;
@@ -25,4 +26,14 @@ pub(crate) fn python() -> Command {
     let mut python = command("python3");
     python.env("PYTHONPATH", python_packages());
     python
+}
+
+/// Returns a line that begins with `ftq`, as a person types it into a shell in this folder.
+pub(crate) fn typed(line: &str, folder: &Path) -> Command {
+    let arguments = line.trim().strip_prefix("ftq ").expect(line);
+    let mut shell = command("sh");
+    shell
+        .args(["-c", &format!("exec \"$0\" {arguments}"), FTQ])
+        .current_dir(folder);
+    shell
 }

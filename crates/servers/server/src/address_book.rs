@@ -27,6 +27,8 @@ pub(crate) const FILE: &str = "members.json";
 pub struct AddressBook {
     pub(crate) config: Arc<ClusterConfig>,
     pub(crate) histories: Histories,
+    /// Whether the process is a node that joins. It must reach the leader without a relay, and checks its own address.
+    pub(crate) is_joining: bool,
     learned: watch::Sender<Learned>,
     hints: Arc<Mutex<Hints>>,
 }
@@ -36,6 +38,8 @@ pub struct AddressBook {
 struct Hints {
     /// The members that each node has last named.
     named: BTreeMap<NodeId, Vec<Member>>,
+    /// The leader that each follower has last named.
+    leaders: BTreeMap<NodeId, NodeId>,
     /// By the address of each contact: the node that has answered there, or why none has.
     contacts: BTreeMap<String, Result<Member, String>>,
 }
@@ -79,6 +83,7 @@ impl AddressBook {
         AddressBook {
             config: Arc::clone(config),
             histories: Histories::new(choice, config.storage),
+            is_joining: false,
             learned: watch::Sender::new(learned),
             hints: Arc::default(),
         }
@@ -148,6 +153,22 @@ impl AddressBook {
             }
             is_news
         });
+    }
+
+    /// Records the leader that a node names. `None`: it knows none, or no longer answers.
+    pub(crate) fn note_leader(&self, node: NodeId, leader: Option<u8>) {
+        let leaders = &mut self.hints().leaders;
+        leaders.remove(&node);
+        leaders.extend(
+            leader
+                .filter(|leader| *leader != node.0)
+                .map(|leader| (node, NodeId(leader))),
+        );
+    }
+
+    /// Returns the leader that each follower has last named.
+    pub(crate) fn leaders_of_followers(&self) -> BTreeMap<NodeId, NodeId> {
+        self.hints().leaders.clone()
     }
 
     /// Returns the contacts of the configuration. Their numbers are unknown.

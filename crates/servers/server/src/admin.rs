@@ -2,6 +2,7 @@
 //!
 //! [`submit`] returns when the plan of a change is committed. From then on any leader finishes the change, and [`follow`] only watches it.
 
+mod aliases;
 mod discovery;
 mod request;
 
@@ -75,6 +76,9 @@ pub async fn submit(
             let request = earlier
                 .clone()
                 .map_or_else(|| wanted.request(&book.config, &roster), Ok)?;
+            if let (MemberRequest::Add(newcomers, _), None, false) = (wanted, &earlier, book.is_joining) {
+                aliases::check(&book.config, newcomers, &roster.nodes()).await?;
+            }
             open = Some(request.clone());
             match (leader.request(Request::Admin(Box::new(request.clone()))).await, request) {
                 (Ok(Reply::Admin(Ok(()))), AdminRequest::ChangeMembers(change)) => return Ok(change.goals),
@@ -152,11 +156,17 @@ fn has_reached(roster: &Roster, goals: &Goals) -> Result<bool, MemberRequestErro
 
 /// Searches until it finds the leader.
 async fn leader(book: &AddressBook, search: &mut Search) -> (Probe, Roster) {
-    loop {
-        match search.find_leader(book).await {
-            Some(found) => return found,
-            None => sleep(2 * PAUSE).await,
+    let direct = async {
+        loop {
+            match search.find_leader(book).await {
+                Some(found) => return found,
+                None => sleep(2 * PAUSE).await,
+            }
         }
+    };
+    tokio::select! {
+        found = direct => found,
+        found = discovery::leader_behind_follower(book), if !book.is_joining => found,
     }
 }
 

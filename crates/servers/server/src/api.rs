@@ -27,7 +27,6 @@ use ftqueue::{Answer, ITEMS_AT_ONCE_MAX, LABEL_MAX, LABEL_MIN, Label, Operation,
 use node::client::Failure;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use tokio::sync::oneshot;
 use tokio::time::timeout;
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 use utoipa::{Modify, OpenApi, ToSchema};
@@ -256,8 +255,11 @@ async fn pop(
     Path(qid): Path<String>,
     RawQuery(query): RawQuery,
     headers: HeaderMap,
+    request: Request,
 ) -> Result<Response, Problem> {
     let (qid, is_text) = (queue(&qid)?, wants_text(query.as_deref())?);
+    // The body means nothing. But hyper notices that a client hangs up only after the end of its request.
+    read_bytes(&api, request).await?;
     item(
         api.submit(Operation::Write(Write::Pop { qid }), &headers).await?,
         is_text,
@@ -348,12 +350,15 @@ async fn read_body<T: DeserializeOwned>(api: &Api, request: Request) -> Result<T
     {
         return Err(Problem::not_json());
     }
+    body::parse(&read_bytes(api, request).await?).map_err(|why| Problem::bad_request(&why))
+}
+
+async fn read_bytes(api: &Api, request: Request) -> Result<Bytes, Problem> {
     let bytes = timeout(BODY_MAX, Bytes::from_request(request, &()));
     let bytes = api.shutdown.until_closing(bytes).await;
     let bytes = bytes.ok_or_else(|| Problem::unavailable(STOPS))?;
     let bytes = bytes.map_err(|_| Problem::bad_request("the body did not arrive in time"))?;
-    let bytes = bytes.map_err(|rejection| Problem::body(rejection.status(), &rejection.body_text()))?;
-    body::parse(&bytes).map_err(|why| Problem::bad_request(&why))
+    bytes.map_err(|rejection| Problem::body(rejection.status(), &rejection.body_text()))
 }
 
 impl Api {
@@ -382,10 +387,8 @@ impl Api {
         let client = self.client().map_err(Problem::unavailable)?;
         let is_reachable = client.unreachable().len() < self.book.members().len();
         let patience = if is_reachable { PATIENCE } else { UNREACHABLE_MAX };
-        let (sender, mut result) = oneshot::channel();
-        client.start(operation, key, patience, move |done| {
-            drop(sender.send(done));
-        });
+        // When the HTTP client hangs up, hyper drops this future, and with it the receiver.
+        let mut result = client.request(operation, key, patience);
         let (done, is_given_up) = match self.shutdown.until_closing(&mut result).await {
             Some(done) => (done, false),
             None => {

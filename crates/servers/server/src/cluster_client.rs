@@ -16,6 +16,7 @@ use node::client::{self, Client, Failure, OperationResult, WriteKey};
 use node::protocol::{Request, RequestId};
 use raft_core::{Instant, NodeId, Term};
 use tokio::sync::mpsc::{self as queue, UnboundedReceiver, UnboundedSender};
+use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use self::network::{Cause, NetworkEvent, Outage};
@@ -24,7 +25,7 @@ use crate::config::ClusterConfig;
 use crate::handshake::{ConnectionRole, Refusal};
 use crate::to_client::ToClient;
 use crate::unavailable::{self, UnavailableNodes};
-use crate::{dial, system};
+use crate::{admin, dial, system};
 
 /// The number of operations in progress at once. Others wait.
 const CLIENTS_MAX: usize = 1_024;
@@ -59,7 +60,25 @@ pub struct ClusterClient {
 struct EventSender(UnboundedSender<Event>);
 
 /// Receives the result of an operation.
-type Callback = Box<dyn FnOnce(OperationResult) + Send>;
+enum Caller {
+    /// It stays until the result.
+    Callback(Box<dyn FnOnce(OperationResult) + Send>),
+    /// It can leave earlier.
+    Task(oneshot::Sender<OperationResult>),
+}
+
+impl Caller {
+    fn has_left(&self) -> bool {
+        matches!(self, Caller::Task(sender) if sender.is_closed())
+    }
+
+    fn answer(self, done: OperationResult) {
+        match self {
+            Caller::Callback(callback) => callback(done),
+            Caller::Task(sender) => drop(sender.send(done)),
+        }
+    }
+}
 
 /// An operation that waits for a client.
 struct Submission {
@@ -67,7 +86,7 @@ struct Submission {
     /// The name of a write. The cluster applies writes with the same name once, whichever process sends them.
     name: Option<WriteKey>,
     patience: Duration,
-    callback: Callback,
+    caller: Caller,
 }
 
 enum Event {
@@ -174,16 +193,39 @@ impl ClusterClient {
         patience: Duration,
         callback: impl FnOnce(OperationResult) + Send + 'static,
     ) {
-        let submission = Submission {
+        let caller = Caller::Callback(Box::new(callback));
+        self.enqueue(Submission {
             operation,
             name,
             patience,
-            callback: Box::new(callback),
-        };
+            caller,
+        });
+    }
+
+    /// Submits an operation like [`ClusterClient::start`], and returns the receiver of its result. Once that is dropped, the operation is
+    /// neither sent nor retried. A request that was already sent can still commit.
+    pub(crate) fn request(
+        &self,
+        operation: Operation,
+        name: Option<WriteKey>,
+        patience: Duration,
+    ) -> oneshot::Receiver<OperationResult> {
+        let (sender, result) = oneshot::channel();
+        let caller = Caller::Task(sender);
+        self.enqueue(Submission {
+            operation,
+            name,
+            patience,
+            caller,
+        });
+        result
+    }
+
+    fn enqueue(&self, submission: Submission) {
         if let Err(queue::error::SendError(Event::Submitted(submission))) =
             self.events.0.send(Event::Submitted(submission))
         {
-            (submission.callback)(cancelled(submission.operation));
+            submission.caller.answer(cancelled(submission.operation));
         }
     }
 
@@ -244,6 +286,13 @@ pub fn check_node(config: &ClusterConfig, id: NodeId) -> Result<(), String> {
     connected.map_err(|refusal| refusal.0)
 }
 
+/// Reports whether a founder of this cluster answers soon.
+pub fn any_founder_answers(config: &Arc<ClusterConfig>) -> bool {
+    const ANSWER_MAX: Duration = Duration::from_secs(2);
+    system::block_on(admin::running(&AddressBook::open(config), &config.nodes, ANSWER_MAX))
+        .is_ok_and(|running| !running.is_empty())
+}
+
 /// Returns the result of an operation that no client could start, because their task has ended.
 fn cancelled(operation: Operation) -> OperationResult {
     OperationResult {
@@ -282,7 +331,7 @@ struct ClientSlot {
     /// Whether the client serves one named write. It is replaced after it.
     is_single: bool,
     /// When the operation in progress is cancelled, and who receives its result.
-    work: Option<(Instant, Callback)>,
+    work: Option<(Instant, Caller)>,
 }
 
 impl Clients {
@@ -318,7 +367,7 @@ impl Clients {
             Event::Submitted(submission) => self.start(submission),
             Event::Cancelled => {
                 for submission in self.waiting.drain(..) {
-                    (submission.callback)(cancelled(submission.operation));
+                    submission.caller.answer(cancelled(submission.operation));
                 }
                 self.clients().for_each(|client| client.cancel(now));
             }
@@ -401,7 +450,7 @@ impl Clients {
         // It cannot be busy.
         let _ = slot.client.submit(now, submission.operation);
         let patience = u64::try_from(submission.patience.as_micros()).unwrap_or(u64::MAX);
-        slot.work = Some((Instant(now.0.saturating_add(patience)), submission.callback));
+        slot.work = Some((Instant(now.0.saturating_add(patience)), submission.caller));
     }
 
     /// Returns a new client that knows the leader and the nodes that are down.
@@ -438,7 +487,13 @@ impl Clients {
 
     /// Sends the requests of all clients, reports finished operations, and starts waiting ones.
     fn send_and_report(&mut self) {
+        let now = self.now();
         for slot in &mut self.slots {
+            if slot.work.as_ref().is_some_and(|(_, caller)| caller.has_left()) {
+                // If a request can still commit, this also gives up the session, so no other write gets the same number.
+                slot.client.cancel(now);
+                drop(slot.client.take_requests());
+            }
             for (node, request, body) in slot.client.take_requests() {
                 if let Some(queue) = self.nodes.get(&node) {
                     // If the queue is full, the client sends the request again later.
@@ -446,13 +501,13 @@ impl Clients {
                 }
             }
             if let Some(done) = slot.client.take_result()
-                && let Some((_, callback)) = slot.work.take()
+                && let Some((_, caller)) = slot.work.take()
             {
-                callback(done);
+                caller.answer(done);
             }
         }
         while !self.waiting.is_empty() && self.slots.iter().any(|slot| slot.work.is_none()) {
-            if let Some(submission) = self.waiting.pop_front() {
+            if let Some(submission) = self.waiting.pop_front().filter(|it| !it.caller.has_left()) {
                 self.start(submission);
             }
         }

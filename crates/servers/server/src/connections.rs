@@ -33,9 +33,11 @@ use crate::lag::Lag;
 use crate::metrics::{self, Metrics};
 use crate::observers::Observers;
 use crate::platform::Arrival;
+use crate::relay::{self, ASK_RELAY};
 use crate::roster::{ASK_ROSTER, ASK_SETTINGS, WAITS};
 use crate::shutdown::{GRACE, Shutdown};
 use crate::sockets::{READ_BYTES, SEND_MAX, left, receive, send, send_all};
+use crate::stalls::StallWatch;
 use crate::system;
 use crate::tls::Identity;
 use crate::to_client::ToClient;
@@ -55,6 +57,7 @@ pub(crate) struct ConnectionContext {
     pub(crate) clients: ClientConnections,
     pub(crate) keys: KeyedRequests,
     pub(crate) lag: Lag,
+    pub(crate) stalls: StallWatch,
     pub(crate) shutdown: Shutdown,
     pub(crate) metrics: Metrics,
     pub(crate) observers: Observers,
@@ -63,8 +66,6 @@ pub(crate) struct ConnectionContext {
     pub(crate) directory: Arc<Directory>,
     /// Why the last connection of each peer was refused.
     pub(crate) refused: UnavailableNodes,
-    /// Why the node founds no cluster, if it has no data and a person may expect that.
-    pub(crate) why_not_founding: Option<String>,
     /// Whether the node has read its data.
     pub(crate) has_booted: AtomicBool,
     /// While the node cannot write to its disk, the reason.
@@ -232,6 +233,15 @@ async fn serve_client(
     if out_of_space.borrow().is_some() {
         out_of_space.mark_changed();
     }
+    let mut explanation = context.directory.explanation.subscribe();
+    if explanation.borrow().is_some() {
+        explanation.mark_changed();
+    }
+    // A text message has the obstacle of the node, or is empty when that is gone. Clients may ignore it.
+    let obstacle = || {
+        let full = context.out_of_space.borrow().as_deref().map(cannot_write);
+        Message::text(full.or_else(|| context.directory.why_no_leader()).unwrap_or_default())
+    };
     let mut news = context.directory.news.subscribe();
     news.mark_changed();
     let mut waits = context.directory.waits.subscribe();
@@ -252,11 +262,8 @@ async fn serve_client(
                     send(&mut socket, Message::text(serde_json::to_string(&roster).unwrap_or_default())).await?;
                 }
             }
-            Ok(()) = out_of_space.changed() => {
-                // A text message has the obstacle of the node, or is empty when that is gone. Clients may ignore it.
-                let obstacle = out_of_space.borrow_and_update().as_deref().map(cannot_write);
-                send(&mut socket, Message::text(obstacle.unwrap_or_default())).await?;
-            }
+            Ok(()) = out_of_space.changed() => send(&mut socket, obstacle()).await?,
+            Ok(()) = explanation.changed() => send(&mut socket, obstacle()).await?,
             count = client.messages.recv_many(&mut replies, UNANSWERED_MAX) => {
                 if count == 0 {
                     return Err(Refusal("a client does not read its replies".to_owned()));
@@ -290,6 +297,14 @@ async fn serve_client(
                 }
                 Some(Ok(Message::Text(text))) if text.starts_with(ASK_CALL) => {
                     send(&mut socket, Message::text(call_back::answer(&context.config, &text).await)).await?;
+                }
+                Some(Ok(Message::Text(text))) if text.starts_with(ASK_RELAY) => {
+                    drop(client);
+                    let leader = NodeId(text[ASK_RELAY.len()..].parse().unwrap_or_default());
+                    let addresses = context.directory.addresses(leader);
+                    // The client tries again by itself, so a failure needs no line in the log.
+                    let _ = context.shutdown.until_closing(relay::serve(&context.config, &addresses, socket)).await;
+                    return Ok(());
                 }
                 Some(Ok(Message::Text(text))) if text.as_str() == ASK_ROSTER => news.mark_changed(),
                 Some(Ok(Message::Text(text))) if text.as_str() == ASK_SETTINGS => {

@@ -3,12 +3,14 @@
 //! The end that opened a connection sends a ping every second, because a broken network does not report itself: without it, a node that was
 //! cut off for long would stay unreachable for as long again after the repair.
 
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use node::codec::{FRAME_BYTES_MAX, MESSAGE_BYTES_MAX};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, lookup_host};
 use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
 use tokio_tungstenite::tungstenite::{self, Bytes, Message, protocol::WebSocketConfig};
 use tokio_tungstenite::{WebSocketStream, client_async_with_config};
@@ -27,6 +29,9 @@ const NEXT_ADDRESS_AFTER: Duration = Duration::from_millis(250);
 const PING_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of successive pings without any message from the other end, after which the connection counts as dead.
 const UNANSWERED_MAX: u8 = 5;
+
+/// The start of the error for an address at which another HTTP server answers, such as a front end.
+pub(crate) const NO_NODE: &str = "the server at this address is no node";
 
 /// A connection that this process opened.
 pub(crate) type Socket = WebSocketStream<Box<dyn Stream>>;
@@ -67,6 +72,14 @@ pub(crate) async fn open_stream(config: &ClusterConfig, to: &Member) -> Result<B
     }
 }
 
+/// Returns the addresses of a host, as far as this machine knows them.
+pub(crate) async fn ips_of(node: &Member) -> BTreeSet<IpAddr> {
+    match timeout(CONNECT_MAX, lookup_host((node.name(), node.port))).await {
+        Ok(Ok(found)) => found.map(|address| address.ip().to_canonical()).collect(),
+        _ => BTreeSet::new(),
+    }
+}
+
 async fn try_to_connect(
     config: &ClusterConfig,
     to: &Member,
@@ -82,9 +95,16 @@ async fn try_to_connect(
     };
     let mut limits = WebSocketConfig::default().read_buffer_size(READ_BYTES);
     (limits.max_message_size, limits.max_frame_size) = (Some(bytes_max), Some(bytes_max));
-    let (mut socket, _) = client_async_with_config(address, stream, Some(limits))
-        .await
-        .map_err(|error| broken(&error))?;
+    let (mut socket, _) =
+        client_async_with_config(address, stream, Some(limits))
+            .await
+            .map_err(|error| match error {
+                // A proxy answers with 502 and the like for a node that hangs.
+                tungstenite::Error::Http(answer) if answer.status().is_client_error() => {
+                    Refusal(format!("{NO_NODE}: {}", answer.status()))
+                }
+                error => broken(&error),
+            })?;
     let (handshake, hello) = ClientHandshake::begin(&config.secret, &config.name, role, to.id, random);
     send(&mut socket, Message::text(hello)).await?;
     let answer = receive_text(&mut socket).await?;

@@ -20,6 +20,7 @@ use crate::handshake::{self, Greeting, Introduction, Objection};
 use crate::histories::OwnHistory;
 use crate::roster::{Roster, RosterMember};
 use crate::unavailable::UnavailableNodes;
+use crate::waiting::Reason;
 
 /// The nodes that one node knows.
 pub(crate) struct Directory {
@@ -31,6 +32,8 @@ pub(crate) struct Directory {
     pub(crate) news: watch::Sender<()>,
     /// While the node must not boot or must not serve, the reason.
     pub(crate) waits: watch::Sender<Option<String>>,
+    /// While the node needs help to get a leader, the reason and the advice.
+    pub(crate) explanation: watch::Sender<Option<String>>,
     inner: Mutex<Inner>,
 }
 
@@ -42,6 +45,8 @@ struct Inner {
     /// Why this process does not count as the member.
     displaced: Option<String>,
     is_outdated: bool,
+    /// Why the node waits whenever it has no leader.
+    reason: Reason,
     /// Whether each peer could read the entry for a new disk when it was last connected.
     knows_disks: BTreeMap<NodeId, bool>,
     /// The peers that knew no extension when they were last connected.
@@ -63,6 +68,7 @@ impl Directory {
             gate,
             displaced: None,
             is_outdated: false,
+            reason: Reason::NoMajority,
             knows_disks: BTreeMap::new(),
             basic: BTreeSet::new(),
             with_first_limit: BTreeSet::new(),
@@ -76,6 +82,7 @@ impl Directory {
             unreachable: UnavailableNodes::default(),
             news: watch::Sender::new(()),
             waits: watch::Sender::new(None),
+            explanation: watch::Sender::new(None),
             inner: Mutex::new(inner),
         }
     }
@@ -97,7 +104,10 @@ impl Directory {
         } else {
             OwnHistory::Any
         });
-        inner.displaced.take_if(|_| status.leader.is_some());
+        if status.leader.is_some() {
+            inner.displaced = None;
+            self.explanation.send_if_modified(|text| text.take().is_some());
+        }
         let before = inner.status.take();
         let has_other_members = before
             .as_ref()
@@ -116,6 +126,31 @@ impl Directory {
     /// Returns why the node must not boot yet.
     pub(crate) fn why_waiting(&self) -> Option<String> {
         self.waits.borrow().clone()
+    }
+
+    /// Records why the node waits whenever it has no leader.
+    pub(crate) fn set_reason(&self, reason: Reason) {
+        self.inner().reason = reason;
+    }
+
+    /// Returns why the node waits whenever it has no leader.
+    pub(crate) fn reason(&self) -> Reason {
+        self.inner().reason.clone()
+    }
+
+    /// Publishes why the node has no leader, unless it has found one meanwhile. Reports whether the text is new.
+    pub(crate) fn explain(&self, text: Option<String>) -> bool {
+        let inner = self.inner();
+        let has_leader = inner.status.as_ref().is_some_and(|status| status.leader.is_some());
+        !has_leader
+            && self
+                .explanation
+                .send_if_modified(|known| std::mem::replace(known, text) != *known)
+    }
+
+    /// Returns the last text of [`Directory::explain`].
+    pub(crate) fn why_no_leader(&self) -> Option<String> {
+        self.explanation.borrow().clone()
     }
 
     /// Returns the last status of the node, if it has booted.
@@ -155,10 +190,10 @@ impl Directory {
         inner.gate.follow(node, &inner.addresses).map(<[String]>::to_vec)
     }
 
-    /// Waits until the node has read its data, if it has any.
+    /// Waits until the node has read or refused its data, if it has any.
     pub(crate) async fn wait_until_read(&self) {
         let mut news = self.news.subscribe();
-        while self.book.histories.is_unread() && news.changed().await.is_ok() {}
+        while self.book.histories.is_unread() && self.why_waiting().is_none() && news.changed().await.is_ok() {}
     }
 
     /// Returns what the node says about itself to a peer.
@@ -376,6 +411,8 @@ impl Directory {
             configuration_index: status.configuration_index.0,
             is_changing: configuration.is_changing() || status.commit_index < status.configuration_index,
             is_uncommitted: status.commit_index < status.configuration_index,
+            may_found: inner.reason == Reason::New,
+            withholds_vote: status.is_rejoining || inner.displaced.is_some(),
             founders: self.book.config.members(),
             highest_id: inner.addresses.highest().0,
             members: members.collect(),

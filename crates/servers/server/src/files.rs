@@ -26,8 +26,8 @@ pub(crate) const RESTORING: &str = "restoring";
 /// The name of a folder beside those of the nodes while `ftq store recover` replaces their data. It has the log that the command chose.
 pub(crate) const RECOVERING: &str = "recovering";
 
-/// The name of a file in the folder of a node that has once set damaged data aside. Such a node is never new.
-const HAD_DATA: &str = "had-data";
+/// The name of a file in the folder of a node that has once lost its data, or set it aside. Such a node is never new.
+pub(crate) const HAD_DATA: &str = "had-data";
 
 /// The name of the folder to which a node moves its damaged data, until all of it is there.
 const SETTING_ASIDE: &str = "setting-aside";
@@ -53,7 +53,7 @@ pub struct NodeFolder {
     pub disk: Box<dyn Storage>,
     /// The lock. The system releases it when the process ends, also after a crash.
     pub lock: Lock,
-    /// Whether the node has once set damaged data aside.
+    /// Whether the node has once lost its data, or set it aside.
     pub had_data: bool,
     /// Whether the folder has no data.
     pub is_empty: bool,
@@ -321,7 +321,15 @@ fn in_files<F: RawFile>(files: [F; 2]) -> Result<Disk<F>, String> {
 }
 
 fn failed(path: &Path) -> impl Fn(io::Error) -> String {
-    move |error| format!("{}: {error}", path.display())
+    move |error| {
+        let advice = match error.kind() {
+            ErrorKind::PermissionDenied => {
+                ". If another user has written this folder, as in a restore with sudo, give it back with `chown -R`"
+            }
+            _ => "",
+        };
+        format!("{}: {error}{advice}", path.display())
+    }
 }
 
 #[cfg(test)]

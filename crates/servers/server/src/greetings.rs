@@ -12,6 +12,7 @@ use crate::config::Member;
 use crate::dial::{Socket, connect_and_greet};
 use crate::directory::Directory;
 use crate::handshake::{ConnectionRole, Greeting, Objection, Refusal};
+use crate::waiting::OTHER_FOUNDERS;
 
 /// The time in which a process must answer at the address from which a member moves. The handshake of that member waits longer.
 pub(crate) const OCCUPANT_MAX: Duration = Duration::from_secs(2);
@@ -43,6 +44,9 @@ pub(crate) async fn dial(directory: &Directory, at: &Member) -> Result<(Socket, 
 /// It belongs to another cluster or history, or another process counts as this member.
 pub(crate) async fn accept(directory: &Directory, peer: NodeId, greeting: &Greeting) -> Result<(), Objection> {
     directory.wait_until_read().await;
+    if let Some(why) = directory.why_waiting().filter(|why| why == OTHER_FOUNDERS) {
+        return Err(Objection::Stranger(why));
+    }
     directory.check_history(peer, greeting)?;
     let (me, founders) = (directory.me.id, directory.book.config.members());
     match &greeting.peer {

@@ -26,7 +26,8 @@ pub const HANDSHAKE_BYTES_MAX: usize = 4 * 1024;
 /// added the extension `quiet_commit`, whose switch only a page receives. Revision 3 has added the entry that raises the limit of queues.
 /// Revision 4 has added a revision of the core, which only a page receives, in the state of the node. Revision 5 has added the name of the history.
 /// Revision 6 has added the identity of disks, and the [`Credentials`] of both ends.
-const REVISION: u8 = 6;
+/// Revision 7 has added the [relay](crate::relay), and an option of the core that only a page receives.
+const REVISION: u8 = 7;
 
 /// Why a page cannot observe a node. Their messages differ between revisions.
 pub(crate) const OTHER_REVISION: &str = "page and node have different versions: install the same ftq";
@@ -34,8 +35,11 @@ pub(crate) const OTHER_REVISION: &str = "page and node have different versions: 
 /// Why a client refuses a node whose proof is wrong.
 pub(crate) const OTHER_SECRET: &str = "the node does not know the cluster's secret";
 
+/// Why a node refuses a client whose `cluster.toml` has another name.
+pub(crate) const OTHER_CLUSTER: &str = "the client belongs to another cluster";
+
 /// What the other end has said about itself with its proof.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Greeting {
     /// Whether it can read requests and entries that open sessions with keys.
     pub(crate) knows_keys: bool,
@@ -118,6 +122,11 @@ impl Greeting {
     /// Reports whether the other end can read [`ftqueue::Command::AdmitDisk`], and frames that name a disk.
     pub(crate) fn knows_disks(&self) -> bool {
         self.revision >= 6
+    }
+
+    /// Reports whether the other end passes a client on to the leader.
+    pub(crate) fn can_relay(&self) -> bool {
+        self.revision >= 7
     }
 
     /// Reports whether the other end knows the extensions of Raft.
@@ -322,7 +331,7 @@ impl<'a> ServerHandshake<'a> {
         // A node that joins knows only an address, and perhaps not the name of the cluster.
         let wants_any = hello.to == NodeId::NOBODY && hello.caller == ConnectionRole::Client;
         if hello.cluster != cluster && !(wants_any && hello.cluster.is_empty()) {
-            return Err(Refusal("the client belongs to another cluster".to_owned()));
+            return Err(Refusal(OTHER_CLUSTER.to_owned()));
         }
         if hello.to != me && !wants_any {
             return Err(Refusal(format!(

@@ -32,6 +32,7 @@ use crate::roster::{Roster, RosterMember};
 use crate::store::Store;
 use crate::system;
 use crate::tls::Identity;
+use crate::waiting::SEPARATE_COPY;
 
 /// The time for which a node that moves waits for its contact. That node may be moving, too.
 const MOVE_CONTACT_MAX: Duration = Duration::from_secs(2);
@@ -81,7 +82,8 @@ impl Join {
         id: Option<NodeId>,
         listen: Option<IpAddr>,
     ) -> Result<(Member, TcpListener), String> {
-        let book = AddressBook::open(config);
+        let mut book = AddressBook::open(config);
+        book.is_joining = true;
         let (node, listener) = system::block_on(async {
             let own = self.own_host().await?;
             let until = Instant::now() + PATIENCE;
@@ -99,6 +101,9 @@ impl Join {
                 Place::Former(node) => (node.clone(), vec![node.port]),
                 Place::New(id) => {
                     Store::of(config).check_replaced_members()?;
+                    if wish.id.is_none() {
+                        check_no_stopped_member(config, &roster, id).map_err(|why| self.failed(&why))?;
+                    }
                     let node = Member::at(id, wish.host, 0);
                     let free = || self.free_ports(config, &roster, &node, &found);
                     let ports = wish.port.map_or_else(free, |port| vec![port]);
@@ -141,11 +146,13 @@ impl Join {
             return Ok((node, None));
         }
         let refused = |why: &dyn std::fmt::Display| format!("{} cannot move: {why}", node.id);
-        placement::check_move(&moved, &AddressBook::open(config).members()).map_err(|why| refused(&why))?;
+        let (book, contact) = (AddressBook::open(config), self.contact());
+        // The book learns from the answers. Others may have moved while this node was down.
+        system::block_on(async { drop(timeout(MOVE_CONTACT_MAX, Search::default().find_leader(&book)).await) })?;
+        placement::check_move(&moved, &book.members()).map_err(|why| refused(&why))?;
         if runs(config, node.id) {
             return Err(refused(&"it runs. Stop it first"));
         }
-        let (book, contact) = (AddressBook::open(config), self.contact());
         check_left(config, &node)?;
         let listener = open_port(config, &mut moved, &[port], listen)?;
         certificate(config, &moved).map_err(|why| refused(&why))?;
@@ -172,10 +179,9 @@ impl Join {
                 return Ok(roster);
             }
         }
-        let why = search.upgrade_advice().unwrap_or_else(|| {
-            "no leader answers. If the voters with data are no majority, stop all nodes and run `ftq store recover`"
-                .to_owned()
-        });
+        let why = search
+            .upgrade_advice()
+            .unwrap_or_else(|| "no leader answers. The log and /health of each member say why".to_owned());
         tracing::warn!("this node waits to join: {why}");
         let roster = admin::list(book, PATIENCE).await;
         roster.map_err(|why| self.failed(&why.to_string()))
@@ -295,6 +301,25 @@ impl Join {
     }
 }
 
+/// Checks that a further member is not meant to be a stopped one of this folder, whose machine has a new address. A stopped founder
+/// beside running nodes does not count, because they usually share the folder of `ftq cluster`.
+fn check_no_stopped_member(config: &ClusterConfig, roster: &Roster, free: NodeId) -> Result<(), String> {
+    let mut here = Store::of(config).nodes();
+    if here.iter().any(|id| runs(config, *id)) {
+        here.clear();
+    }
+    let mut stopped = config.joined().into_iter().chain(here).filter(|id| !runs(config, *id));
+    match stopped.find_map(|id| roster.member(id)) {
+        Some(stopped) => Err(format!(
+            "this folder has Node {id}, a member at {}. To move it to the address of --advertise, add --id {id}. For a further member, add --id {}",
+            stopped.node().address(),
+            free.0,
+            id = stopped.id
+        )),
+        _ => Ok(()),
+    }
+}
+
 /// Checks that no process answers at the address from which a node moves.
 ///
 /// # Errors
@@ -311,7 +336,7 @@ pub(crate) fn check_left(config: &Arc<ClusterConfig>, before: &Member) -> Result
     write_durably(&config.folder_of(id).join(OUTDATED), "")?;
     Err(format!(
         "{id} cannot move: another process of {id} answers at {}. Stop that one first. This copy of its folder is outdated now, and votes \
-         only after a leader has admitted it. To avoid that, delete the copy, and move the folder again",
+         only after a leader has admitted it. To avoid that, delete the copy, and move the folder again. {SEPARATE_COPY}",
         before.address()
     ))
 }

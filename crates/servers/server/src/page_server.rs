@@ -1,10 +1,11 @@
 //! Serves the page for a cluster of server processes. A click on a node kills its process.
 //!
 //! It is the page that runs Web Workers, with one more script: `processes.js` replaces each Worker by a connection to a process, with the same
-//! messages in both directions. The page has no password. So the server accepts only requests to `127.0.0.1` or `localhost` with its own port,
-//! and none from other sites.
+//! messages in both directions. The server accepts only requests to `127.0.0.1` or `localhost` with its own port,
+//! and none from other sites. `operator` has the further guards for real nodes.
 
 mod local;
+mod operator;
 mod remote;
 mod static_site;
 
@@ -59,7 +60,8 @@ struct Context {
     index: String,
 }
 
-/// Serves the page for the nodes of a cluster, on a thread of its own. Returns the address of the page. Port 0 takes any free port.
+/// Serves the page for the nodes of a cluster, on a thread of its own. Returns the address of the page, with its token if it
+/// demands one. Port 0 takes any free port.
 ///
 /// # Errors
 /// The page cannot be read or cannot show this cluster, or the port is in use.
@@ -68,6 +70,7 @@ pub fn serve(
     listen: SocketAddr,
     config: &Arc<ClusterConfig>,
     nodes: Nodes,
+    demands_token: bool,
 ) -> Result<String, String> {
     let index = site.index()?;
     if !config.nodes.iter().zip(1..).all(|(node, number)| node.id.0 == number) {
@@ -83,8 +86,11 @@ pub fn serve(
         // It must run before the first script of the page, which starts the nodes.
         index: without_offline(&index).replacen("<script", "<script src=\"/processes.js\"></script>\n  <script", 1),
     });
-    answer(listener, port, router(context, site))?;
-    Ok(format!("http://127.0.0.1:{port}/"))
+    let token = demands_token.then(|| operator::Token::draw(port)).transpose()?;
+    let query = token.as_ref().map(|token| format!("?token={}", token.text));
+    let guard = middleware::from_fn_with_state(token, operator::guard);
+    answer(listener, port, router(context, site).layer(guard))?;
+    Ok(format!("http://127.0.0.1:{port}/{}", query.unwrap_or_default()))
 }
 
 /// Listens on an address. Returns the listener and its port. Port 0 takes any free port.
@@ -184,13 +190,19 @@ async fn only_this_page(State(port): State<u16>, request: Request, next: Next) -
 
 /// Returns the page. Redirects first to an address with the settings of the cluster.
 async fn index(State(context): State<Arc<Context>>, request: Request) -> Response {
-    if request
-        .uri()
-        .query()
-        .is_some_and(|query| query.contains("election_min="))
-    {
-        return ([(header::CACHE_CONTROL, "no-store")], Html(context.index.clone())).into_response();
+    let query = request.uri().query().unwrap_or_default();
+    let own = own_settings(&context, query);
+    if !query.contains("election_min=") {
+        return Redirect::temporary(&format!("/?{own}")).into_response();
     }
+    if query != own && operator::is_from_other_site(request.headers()) {
+        return operator::question(request.headers(), query);
+    }
+    ([(header::CACHE_CONTROL, "no-store")], Html(context.index.clone())).into_response()
+}
+
+/// Returns the query with the settings of the cluster, and with those of `query` that do not reach the nodes.
+fn own_settings(context: &Context, query: &str) -> String {
     let timing = context.config.timing;
     let ms = |duration: raft_core::Duration| duration.0 / 1_000;
     let is_off = |feature: &&Feature| !context.config.features.has(**feature);
@@ -210,17 +222,16 @@ async fn index(State(context): State<Arc<Context>>, request: Request) -> Respons
         let name = field.split('=').next().unwrap_or_default();
         ["view", "theme", "lang", "learn", "embed", "hall"].contains(&name)
     };
-    for field in request.uri().query().unwrap_or_default().split('&').filter(is_visitors) {
+    for field in query.split('&').filter(is_visitors) {
         options += &format!("&{field}");
     }
-    Redirect::temporary(&format!(
-        "/?election_min={}&election_max={}&heartbeat={}&snapshot={}&delay=0&jitter=0{options}",
+    format!(
+        "election_min={}&election_max={}&heartbeat={}&snapshot={}&delay=0&jitter=0{options}",
         ms(timing.election_min),
         ms(timing.election_max),
         ms(timing.heartbeat),
         context.config.compact_after,
-    ))
-    .into_response()
+    )
 }
 
 /// Attaches the page to a node.

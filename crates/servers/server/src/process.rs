@@ -16,6 +16,7 @@ mod repair;
 mod standing;
 mod stop;
 mod superseded;
+mod votes;
 
 use std::cell::RefCell;
 use std::io::stdin;
@@ -28,12 +29,10 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
 use std::time::Duration;
 
 use node::Epoch;
-use node::NodeInput;
 use node::batch::Batch;
 use node::clock::ClockSetting;
 use node::codec::{self, FRAME_BYTES_MAX};
 use node::disk::DiskError;
-use node::guards;
 use node::history::epochs::EpochGuard;
 use node::protocol::{AdminRequest, Boot, FromNode, Remedy, Reply, Request, ToNode};
 use node::record::Durability;
@@ -45,6 +44,7 @@ use self::admission::Witness;
 use self::prepare::Prepared;
 use self::refusal::refusal;
 pub use self::stop::PlannedStop;
+use self::votes::VoteWatch;
 use crate::activity::Activity;
 use crate::api::{self, Access};
 use crate::client_connections::ClientConnections;
@@ -52,7 +52,7 @@ use crate::config::{ClusterConfig, StorageKind};
 use crate::connections::{self, ConnectionContext};
 use crate::directory::Directory;
 use crate::file_system::Lock;
-use crate::files::{Files, NodeFolder, OUTDATED, SYSTEM};
+use crate::files::{NodeFolder, SYSTEM};
 use crate::join::Join;
 use crate::keyed_requests::KeyedRequests;
 use crate::lag::Lag;
@@ -65,6 +65,7 @@ use crate::supervision::{self, Kind, NodeStreamWriter, StreamLevel};
 use crate::system;
 use crate::throttle::Throttle;
 use crate::tls::Identity;
+use crate::waiting::Trace;
 
 /// The number of messages that wait for the next turn. Further frames are dropped. Each place takes memory from the start.
 const ARRIVALS_MAX: usize = 16_384;
@@ -125,12 +126,12 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
     let Prepared {
         book,
         me,
-        folder,
+        mut folder,
         address,
         listener,
         empty_disk,
         other_members,
-        why_not_founding,
+        trace,
     } = repair::prepare_and_repair(options)?;
     let config = Arc::clone(&book.config);
     let gate = moves::open_gate(&config, me.id, folder.is_empty)?;
@@ -147,16 +148,17 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         clients: ClientConnections::default(),
         keys: KeyedRequests::default(),
         lag: Lag::default(),
+        stalls: Default::default(),
         shutdown: Shutdown::default(),
         metrics: Metrics::default(),
         observers: Observers::new(options.supervised.is_some(), &config),
         tls: tls.transpose()?,
         directory: Arc::new(Directory::new(me.clone(), book, gate)),
         refused: Default::default(),
-        why_not_founding,
         has_booted: AtomicBool::new(false),
         out_of_space: tokio::sync::watch::Sender::new(None),
     });
+    folder.disk = context.stalls.around(folder.disk);
     stop.0.get_or_init(|| Arc::clone(&context));
     standing::watch(Arc::clone(&context.directory))?;
     moves::watch(Arc::clone(&context))?;
@@ -193,7 +195,11 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         ..raft_core::Options::of(config.features)
     });
     platform.stream.borrow_mut().set_level(level);
-    let (mut run_loop, _lock) = start_node(&config, &boot, folder, platform)?;
+    let (mut run_loop, _lock) =
+        start_node(&config, &boot, folder, platform).map_err(|why| match options.supervised {
+            None => refusal::warn_new_founders(&context.directory, why),
+            Some(_) => why,
+        })?;
     if empty_disk == EmptyDisk::New {
         members::end_wait_of_new_node(&mut run_loop);
     }
@@ -208,7 +214,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         stream: Rc::clone(&run_loop.platform.stream),
         detached_level,
     }
-    .run(run_loop, &arrivals, witness)
+    .run(run_loop, &arrivals, witness, trace)
 }
 
 /// Starts to read the messages of the supervisor. Returns the stream to it.
@@ -367,6 +373,7 @@ impl Process<'_> {
         mut run_loop: RunLoop<ProcessPlatform>,
         arrivals: &Receiver<Arrival>,
         mut witness: Option<Witness>,
+        trace: Option<Trace>,
     ) -> Result<(), String> {
         let post = |batch: Batch<FromNode>| self.post(batch);
         let (mut waiting, mut applied, mut pace) = (Vec::new(), LogIndex::ZERO, Throttle::default());
@@ -377,21 +384,9 @@ impl Process<'_> {
         directory.set_status(run_loop.node.status());
         superseded::watch(directory)?;
         run_loop.carry_out(&post).map_err(|error| self.disk_failed(&error))?;
-        let mut outdated = Some(self.config.folder_of(self.context.me).join(OUTDATED)).filter(|file| file.exists());
-        if outdated.is_some()
-            || guards::is_late_after_restore(run_loop.node.view().term, prepare::served_terms(self.config))
-        {
-            members::give(&mut run_loop, NodeInput::Rejoin);
-        }
+        let mut votes = VoteWatch::start(directory, trace, &mut run_loop);
         loop {
-            if let Some(file) =
-                outdated.take_if(|_| run_loop.node.view().durable_hard_state.voted_for == Some(NodeId::NOBODY))
-            {
-                Files::REAL.remove(&file)?;
-            }
-            if directory.take_outdated() {
-                members::give(&mut run_loop, NodeInput::Rejoin);
-            }
+            votes.follow(directory, &mut run_loop)?;
             if news.has_changed().unwrap_or(false) {
                 news.mark_unchanged();
                 members::follow_directory(self.context, &mut run_loop);

@@ -37,6 +37,12 @@ pub struct Roster {
     /// Whether the node does not know yet that the entry with these members is committed.
     #[serde(default)]
     pub is_uncommitted: bool,
+    /// Whether the node must not vote yet, for example because it started without data.
+    #[serde(default)]
+    pub withholds_vote: bool,
+    /// Whether it is an empty founder that waits to start a new cluster.
+    #[serde(default)]
+    pub may_found: bool,
     /// The nodes of `cluster.toml`.
     #[schema(value_type = Vec<u32>)]
     pub founders: Vec<NodeId>,
@@ -116,6 +122,12 @@ impl Roster {
     /// Returns the number and address of each member.
     pub(crate) fn nodes(&self) -> Vec<Member> {
         self.members.iter().map(RosterMember::node).collect()
+    }
+
+    /// Returns the members that vote now.
+    pub(crate) fn voters(&self) -> Vec<NodeId> {
+        let voters = self.members.iter().filter(|member| member.standing == Part::Voter);
+        voters.map(|member| NodeId(member.id)).collect()
     }
 
     /// Returns what decides the place of a node that joins. `founders` are the nodes of `cluster.toml`.

@@ -95,8 +95,8 @@ pub(super) fn next_steps(restored: &Restored) -> String {
         text += &format!("{} at {} is no longer a member\n", node.id, node.address());
     }
     if !(restored.left_out.is_empty() && restored.dropped.is_empty()) {
-        text += "With their data, these nodes can continue the old cluster. Stop each, move its node-N, joined and members.json away, and run \
-                 `ftq node --join` again. Delete the members.json of clients and front ends, too\n";
+        text += "With their data, these nodes can continue the old cluster. If the new one replaces it, stop each, move its node-N, \
+                 joined and members.json away, and run `ftq node --join` again. Delete the members.json of clients and front ends, too\n";
     }
     text
 }

@@ -18,6 +18,7 @@ use crate::call_back::{ASK_CALL, Call};
 use crate::config::{ClusterConfig, Member};
 use crate::dial::{self, Socket};
 use crate::handshake::{ConnectionRole, Greeting, Refusal};
+use crate::relay;
 use crate::roster::{ASK_ROSTER, ASK_SETTINGS, Roster, WAITS};
 use crate::to_client::{PROBE, ToClient};
 
@@ -131,7 +132,7 @@ impl Probe {
 #[derive(Default)]
 pub(crate) struct Search {
     pub(crate) rosters: BTreeMap<NodeId, Roster>,
-    pub(super) obstacles: BTreeMap<NodeId, String>,
+    pub(crate) obstacles: BTreeMap<NodeId, String>,
 }
 
 impl Search {
@@ -179,6 +180,20 @@ impl Search {
                 }
                 (id, Err(why)) => self.obstacles.extend(book.is_member(id).then_some((id, why.0))),
             }
+        }
+    }
+}
+
+/// Waits until a follower that a [`Search`] has found passes this process on to the leader. Returns the connection with its members.
+pub(super) async fn leader_behind_follower(book: &AddressBook) -> (Probe, Roster) {
+    loop {
+        let (socket, greeting) = relay::to_leader(book, None).await;
+        if let Ok((mut probe, _)) = Probe::over(&book.config, socket, &greeting).await
+            && let Some(roster) = probe.confirmed_roster().await
+            && book.check(&roster).is_ok()
+        {
+            book.learn(&roster);
+            return (probe, roster);
         }
     }
 }
@@ -234,6 +249,7 @@ pub(crate) async fn follow_contacts(book: &AddressBook) {
 async fn ask(book: &AddressBook, node: &Member) -> Result<(Option<Probe>, Roster), Refusal> {
     let (mut probe, roster) = Probe::open(&book.config, node).await?;
     book.check(&roster).map_err(Refusal)?;
+    book.note_leader(node.id, roster.leader);
     if roster.is_from_leader()
         && let Some(confirmed) = probe.confirmed_roster().await
     {

@@ -9,7 +9,6 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use ftqueue::Operation;
 use node::client::Failure;
-use tokio::sync::oneshot;
 
 use super::Api;
 use crate::shutdown::STOPS;
@@ -49,10 +48,7 @@ impl Api {
     /// Checks that a leader answers, on the path that each request takes.
     pub(crate) async fn check_served(&self) -> Result<(), String> {
         let client = self.client()?;
-        let (sender, result) = oneshot::channel();
-        client.start(Operation::Read(PROBE), None, READY_MAX, move |done| {
-            drop(sender.send(done));
-        });
+        let result = client.request(Operation::Read(PROBE), None, READY_MAX);
         match result.await.map(|done| done.result) {
             Ok(Ok(_) | Err(Failure::Queue(_))) => Ok(()),
             _ => Err(unavailable::explained("no leader answers", client.obstacles())),

@@ -12,12 +12,12 @@ use tokio::time::{sleep, timeout};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::address_book::AddressBook;
-use crate::admin;
 use crate::config::Member;
 use crate::dial::{self, KeepAlive, Socket};
 use crate::handshake::{self, Greeting, Refusal};
 use crate::roster::{Roster, WAITS};
 use crate::to_client::ToClient;
+use crate::{admin, relay};
 
 /// The number of requests that wait for a connection. Further ones are dropped, and the clients send them again.
 const REQUESTS_MAX: usize = 4_096;
@@ -102,36 +102,76 @@ async fn keep_connected(
     mut requests: Receiver<(RequestId, Request)>,
     handle: impl Fn(NetworkEvent) -> bool,
 ) {
-    let mut changes = book.changes();
+    let is_still_needed = |why| {
+        book.note_leader(node, None);
+        handle(NetworkEvent::Disconnected(node, why))
+    };
+    loop {
+        let ((socket, greeting), reached) = tokio::select! {
+            direct = connect_directly(&book, node, |why| is_still_needed(why.into())) => match direct {
+                Some((connection, at)) => (connection, Some(at)),
+                None => return,
+            },
+            relayed = relay::to_leader(&book, Some(node)) => (relayed, None),
+        };
+        let Some(likeliest) = book.addresses(node).into_iter().next().or(reached.clone()) else {
+            continue;
+        };
+        // Requests from before are too old: the clients send them again.
+        while requests.try_recv().is_ok() {}
+        let ended = tokio::select! {
+            ended = exchange_messages(socket, &book, &likeliest, &greeting, &mut requests, &handle) => match ended {
+                Some(why) => why,
+                None => return,
+            },
+            () = wait_for_other_process(&book, &likeliest, &greeting), if reached.as_ref().is_some_and(|at| *at != likeliest) => {
+                Cause::NoConnection.with("another process of it answers now")
+            }
+            _ = connect_directly(&book, node, |_| true), if reached.is_none() => {
+                Cause::NoConnection.with("it answers without a relay now")
+            }
+        };
+        if !is_still_needed(ended) {
+            return;
+        }
+        pause(&book, node).await;
+    }
+}
+
+/// Tries to connect to a node, for as long as `continues` returns true for each failure. Also returns the address that has answered.
+async fn connect_directly(
+    book: &AddressBook,
+    node: NodeId,
+    continues: impl Fn(Refusal) -> bool,
+) -> Option<((Socket, Greeting), Member)> {
     loop {
         let addresses = book.addresses(node);
         let connect = |at| dial::connect_and_greet(&book.config, at, handshake::ConnectionRole::Client, None);
-        let ended = match dial::connect_to_any(&addresses, connect).await {
-            Ok(((socket, greeting), at)) => {
-                // Requests from before are too old: the clients send them again.
-                while requests.try_recv().is_ok() {}
-                let likeliest = &addresses[0];
-                tokio::select! {
-                    ended = exchange_messages(socket, &book, likeliest, &greeting, &mut requests, &handle) => match ended {
-                        Some(why) => why,
-                        None => return,
-                    },
-                    () = wait_for_other_process(&book, likeliest, &greeting), if at != *likeliest => {
-                        Cause::NoConnection.with("another process of it answers now")
-                    }
-                }
+        // Behind a firewall, an attempt ends only with its timeout. Meanwhile, a contact can turn out to be this node.
+        let has_further_address = async {
+            while book.addresses(node).iter().all(|at| addresses.contains(at)) {
+                sleep(PAUSE).await;
             }
-            Err(why) => why.into(),
         };
-        if requests.is_closed() || !handle(NetworkEvent::Disconnected(node, ended)) {
-            return;
+        tokio::select! {
+            connected = dial::connect_to_any(&addresses, connect) => match connected {
+                Ok(connection) => return Some(connection),
+                Err(why) => continues(why).then_some(())?,
+            },
+            () = has_further_address => continue,
         }
-        let _ = timeout(
-            if book.is_member(node) { PAUSE } else { FORMER_PAUSE },
-            changes.changed(),
-        )
-        .await;
+        pause(book, node).await;
     }
+}
+
+/// Waits before the next attempt to reach a node, unless the members change.
+async fn pause(book: &AddressBook, node: NodeId) {
+    let mut changes = book.changes();
+    let _ = timeout(
+        if book.is_member(node) { PAUSE } else { FORMER_PAUSE },
+        changes.changed(),
+    )
+    .await;
 }
 
 /// Returns when another process than the connected one answers at an address. A replaced process may still run at a former address.
@@ -204,6 +244,7 @@ async fn exchange_messages(
                 Some(Ok(Message::Text(text))) if text.starts_with('{') => {
                     if let Ok(latest) = serde_json::from_str(&text) {
                         book.learn(&latest);
+                        book.note_leader(node, latest.leader);
                         roster = Some(latest);
                     }
                 }

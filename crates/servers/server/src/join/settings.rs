@@ -6,20 +6,30 @@ use raft_core::NodeId;
 
 use crate::admin::Probe;
 use crate::config::{ClusterConfig, Member, quoted};
-use crate::handshake::OTHER_SECRET;
-use crate::system;
+use crate::handshake::{OTHER_SECRET, Refusal};
+use crate::{dial, system};
 
 /// The environment variable with the cluster's secret, for a node or a client without a `cluster.toml`.
 pub const SECRET_VARIABLE: &str = "FTQUEUE_SECRET";
 
-/// Returns the configuration of the cluster of a node, in place of the missing `file`. Writes nothing.
+/// Returns the configuration that the first of these nodes to answer has, in place of the missing `file`. Writes nothing.
 ///
 /// # Errors
-/// The node does not answer, or the secret is not that of its cluster.
-pub fn fetch_config(contact: &(String, u16), secret_file: Option<&Path>, file: &Path) -> Result<ClusterConfig, String> {
-    let contact = Member::at(NodeId::NOBODY, contact.0.clone(), contact.1);
-    let fetched = system::block_on(fetch(&contact, secret_file, file))?;
-    let (_, config) = fetched.map_err(|why| format!("the node at {} cannot be asked: {why}", contact.address()))?;
+/// No node answers, or the secret is not that of their cluster.
+pub fn fetch_config(
+    contacts: &[(String, u16)],
+    secret_file: Option<&Path>,
+    file: &Path,
+) -> Result<ClusterConfig, String> {
+    let contacts = contacts
+        .iter()
+        .map(|(host, port)| Member::at(NodeId::NOBODY, host.clone(), *port));
+    let contacts: Vec<Member> = contacts.collect();
+    let ask = async |contact: &Member| {
+        let fetched = fetch(contact, secret_file, file).await;
+        fetched.map_err(|why| Refusal(format!("the node at {} cannot be asked: {why}", contact.address())))
+    };
+    let ((_, config), _) = system::block_on(dial::connect_to_any(&contacts, &ask))?.map_err(|why| why.0)?;
     Ok(config)
 }
 

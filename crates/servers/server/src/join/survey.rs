@@ -1,21 +1,21 @@
 //! Collects the facts from which [`node::joining::placement`] decides: which members share the host, which of them listen, and what the folder has.
 
-use std::collections::BTreeSet;
-use std::net::{IpAddr, UdpSocket};
+use std::net::UdpSocket;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use node::joining::placement::{Findings, Wish};
 use raft_core::{MEMBERS_MAX, NodeId};
-use tokio::net::{TcpStream, lookup_host};
+use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::config::{ClusterConfig, Member};
+use crate::dial::ips_of;
 use crate::files::{COPY, Files, RESTORING};
 use crate::roster::Roster;
 use crate::system;
 
-/// The time for the lookup of a name, and for a connection.
+/// The time for a connection.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 
 pub(super) async fn survey(config: &ClusterConfig, wish: &Wish, roster: &Roster) -> Findings {
@@ -48,14 +48,6 @@ pub(super) async fn survey(config: &ClusterConfig, wish: &Wish, roster: &Roster)
     }));
     let listening = listening.await.into_iter().flatten().collect();
     Findings { listening, ..found }
-}
-
-/// Returns the addresses of a host, as far as this machine knows them.
-async fn ips_of(node: &Member) -> BTreeSet<IpAddr> {
-    match timeout(ANSWER_MAX, lookup_host((node.name(), node.port))).await {
-        Ok(Ok(found)) => found.map(|address| address.ip().to_canonical()).collect(),
-        _ => BTreeSet::new(),
-    }
 }
 
 /// Reports whether anything keeps a node with this number from starting with an empty folder.

@@ -18,6 +18,7 @@ use crate::directory::Directory;
 use crate::platform::Arrival;
 use crate::roster::Roster;
 use crate::system;
+use crate::waiting::START_EMPTY;
 
 /// The pause between two searches for a witness.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -136,8 +137,7 @@ fn explanation(directory: &Directory, members: &[NodeId]) -> String {
         )
     };
     format!(
-        "this node has no data and waits, because the members of its cluster have changed to {}. {advice}. To start an empty cluster \
-         instead, stop all nodes, and delete node-*, state, joined and members.json on every machine",
+        "this node has no data and waits, because the members of its cluster have changed to {}. {advice}. {START_EMPTY}",
         node_numbers(members.iter().copied())
     )
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
 use axum::Router;
 use axum::extract::State;
@@ -53,6 +54,8 @@ fn ok_with_warning(context: &ConnectionContext) -> String {
     };
     let strangers = unavailable::summary(directory.book.histories.others());
     let warning = directory.why_apart().or(strangers.map(|why| why + remedy));
+    let warning = context.stalls.warning(Instant::now()).or(warning);
+    let warning = warning.or_else(|| directory.why_no_leader());
     let warning = warning.or_else(|| context.tls.as_ref()?.expired_authority());
     warning.map_or_else(|| "ok\n".to_owned(), |why| format!("ok, but {why}\n"))
 }
@@ -86,6 +89,7 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
         return Err(STOPS.to_owned());
     }
     context.tls.as_deref().map_or(Ok(()), Identity::check_valid)?;
+    context.stalls.warning(Instant::now()).map_or(Ok(()), Err)?;
     context.directory.why_apart().map_or(Ok(()), Err)?;
     if let Some(why) = context.out_of_space.borrow().as_deref() {
         return Err(cannot_write(why));
@@ -97,16 +101,11 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
     let status = context.directory.status();
     let is_rejoining = status.as_ref().is_some_and(|status| status.is_rejoining);
     let is_outside = status.is_some_and(|status| status.configuration.standing(context.me) == Standing::Outside);
+    let no_leader = context.directory.why_no_leader();
+    let no_leader = no_leader.unwrap_or_else(|| context.directory.reason().to_string());
     let why = match reply.ok().flatten() {
-        Some(Reply::NotLeader { leader: None }) if is_rejoining && context.config.storage != StorageKind::Memory => {
-            "this node knows no leader, and does not vote yet because it started without data, or late after a restore. If the nodes \
-             that vote are no majority, stop all nodes and run `ftq store recover`"
-        }
-        Some(Reply::NotLeader { leader: None }) if is_rejoining => {
-            "this node knows no leader, and does not vote yet because it started without data"
-        }
-        Some(Reply::NotLeader { leader: None } | Reply::Lost { leader: None }) => "this node knows no leader",
-        Some(_) if is_rejoining => "this node started without data, and still catches up",
+        Some(Reply::NotLeader { leader: None } | Reply::Lost { leader: None }) => no_leader.as_str(),
+        Some(_) if is_rejoining => "this node still catches up, and does not vote yet",
         Some(_) if is_outside => "this node is not a member as far as its log says",
         Some(Reply::NotLeader { .. } | Reply::Lost { .. }) => return context.lag.check(),
         Some(_) => return Ok(()),
@@ -116,7 +115,5 @@ async fn check_ready(context: &ConnectionContext) -> Result<(), String> {
     };
     let mut peers = context.directory.book.histories.others();
     peers.extend(context.directory.unreachable.all());
-    let cause = context.why_not_founding.clone().filter(|_| is_rejoining);
-    let why = cause.map_or_else(|| why.to_owned(), |cause| format!("{cause}. Meanwhile, {why}"));
-    Err(unavailable::explained(&why, unavailable::summary(peers)))
+    Err(unavailable::explained(why, unavailable::summary(peers)))
 }

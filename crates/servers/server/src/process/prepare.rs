@@ -12,11 +12,12 @@ use tokio::time::timeout;
 use super::Options;
 use crate::activity::{State, state_file};
 use crate::address_book::AddressBook;
-use crate::admin::Search;
+use crate::admin::{self, Search};
 use crate::config::{ClusterConfig, Member, StorageKind};
-use crate::files::{ADDRESSES, Files, NodeFolder, OUTDATED};
+use crate::files::{ADDRESSES, Files, HAD_DATA, NodeFolder, OUTDATED};
 use crate::histories::OwnHistory;
 use crate::store::Store;
+use crate::waiting::{OTHER_FOUNDERS, SEPARATE_COPY, Trace, founds_no_cluster};
 use crate::{join, system};
 
 /// The time for which a founder without data asks the others before it starts.
@@ -32,8 +33,8 @@ pub(super) struct Prepared {
     pub(super) empty_disk: EmptyDisk,
     /// The last known members, if the node is a founder without data, and they are not the founders.
     pub(super) other_members: Option<Vec<NodeId>>,
-    /// Why the node founds no cluster, if it has no data and a person may expect that.
-    pub(super) why_not_founding: Option<String>,
+    /// What keeps the node from founding a cluster, if it has no data.
+    pub(super) trace: Option<Trace>,
 }
 
 /// Reads `cluster.toml`, joins the cluster if the options ask for it, and opens the folder and the port.
@@ -77,7 +78,7 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
         }
     }
     let before = other_members(&book, state.as_ref());
-    let (empty_disk, why_not_founding) = empty_disk(&book, me.id, options, state.as_ref(), is_empty)?;
+    let (empty_disk, trace) = empty_disk(&book, me.id, options, state.as_ref(), is_empty)?;
     // The book now has the answers of the other nodes, too.
     let other_members = before
         .or_else(|| other_members(&book, None))
@@ -86,7 +87,15 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     let listener = listener
         .map_or_else(|| TcpListener::bind(address), Ok)
         .and_then(|listener| listener.set_nonblocking(true).map(|()| listener))
-        .map_err(|error| format!("{} cannot listen on {address}: {error}", me.id))?;
+        .map_err(|error| {
+            let why = format!("{} cannot listen on {address}: {error}", me.id);
+            match system::block_on(admin::running(&book, std::slice::from_ref(&me), ASK_MAX)) {
+                Ok(running) if !running.is_empty() && !is_empty => {
+                    format!("{why}. It runs there from another folder, so this one is a copy. {SEPARATE_COPY}")
+                }
+                _ => why,
+            }
+        })?;
     Ok(Prepared {
         book,
         me,
@@ -95,7 +104,7 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
         listener,
         empty_disk,
         other_members,
-        why_not_founding,
+        trace,
     })
 }
 
@@ -201,7 +210,7 @@ fn identify(config: &Arc<ClusterConfig>, options: &Options) -> Result<(Member, O
     }
 }
 
-/// Returns what it means if the node finds no data, and why it founds no cluster if a person may expect that.
+/// Returns what it means if the node finds no data, and the trace of an earlier cluster that has decided this.
 ///
 /// # Errors
 /// The node has no data, and the cluster runs with other founders than `cluster.toml` lists.
@@ -211,14 +220,15 @@ fn empty_disk(
     options: &Options,
     state: Option<&State>,
     is_empty: bool,
-) -> Result<(EmptyDisk, Option<String>), String> {
+) -> Result<(EmptyDisk, Option<Trace>), String> {
     let config = &book.config;
     let is_new = options.is_new && (options.supervised.is_none() || other_members(book, state).is_none());
     // A supervisor says this only while it founds the cluster, so there is nobody to ask.
     if is_new && options.supervised.is_some() {
         return Ok((EmptyDisk::New, None));
     }
-    let had_entries = state.is_some_and(|state| state.last_index > LogIndex::ZERO);
+    let mark = config.folder_of(id).join(HAD_DATA);
+    let had_entries = mark.exists() || state.is_some_and(|state| state.last_index > LogIndex::ZERO);
     if is_new && had_entries {
         tracing::warn!("--new has no effect, because {id} has run before. Leave it out");
     }
@@ -237,6 +247,10 @@ fn empty_disk(
                 .map(|(_, roster)| roster)
         })?;
     }
+    let refusing = search.obstacles.iter().find(|(_, why)| *why == OTHER_FOUNDERS);
+    if let Some((other, _)) = refusing.filter(|_| leader.is_none() && !had_entries) {
+        return Err(founds_no_cluster(id, *other));
+    }
     let founded: Vec<_> = leader
         .iter()
         .chain(search.rosters.values())
@@ -247,6 +261,10 @@ fn empty_disk(
         .try_for_each(|roster| join::check_founders(config, roster))?;
     let is_new = is_new && !had_entries;
     let has_run = !is_new && (had_entries || book.members() != config.nodes) && config.storage != StorageKind::Memory;
+    if has_run && had_entries && is_empty {
+        // The node is about to overwrite its state file, and the next start must still find the trace.
+        join::write_durably(&mark, "")?;
+    }
     let neighbour = is_empty.then(|| neighbour_with_entries(config, id)).flatten();
     let start = FirstStart {
         is_new,
@@ -255,24 +273,16 @@ fn empty_disk(
         hears_data: !founded.is_empty(),
         hears_leader: leader.is_some(),
     };
-    let why = match neighbour {
-        _ if start.hears_data || has_run || !is_empty => None,
-        Some(other) => Some(format!(
-            "{id} founds no cluster, because {} has the data of {other}. If each node has a folder of its own, check --id and --data",
-            config.folder_of(other).display()
-        )),
-        None => options.never_founds.then(|| {
-            format!(
-                "{id} founds no cluster, because of --never-found. Start the nodes that have data, or restore a backup"
-            )
-        }),
+    let trace = match neighbour {
+        _ if options.never_founds && neighbour.is_none() && !start.hears_data => Some(Trace::Flag),
+        _ if has_run => Some(Trace::Files),
+        Some(other) if !start.hears_data => Some(Trace::Neighbour(other, config.folder_of(other))),
+        _ => None,
     };
-    if let Some(why) = &why {
-        tracing::warn!("{why}");
-    } else if is_empty && start.meaning() == EmptyDisk::New {
+    if is_empty && start.meaning() == EmptyDisk::New {
         tracing::warn!(
             "{id} votes at once, because of --new. If it has run before, acknowledged operations can be lost"
         );
     }
-    Ok((start.meaning(), why))
+    Ok((start.meaning(), trace.filter(|_| is_empty)))
 }

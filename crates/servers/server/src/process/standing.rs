@@ -7,38 +7,25 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use node::protocol::{DropReason, NodeEvent, Report};
-use raft_core::{Event, FollowReason, LeadershipEvent, MembershipEvent, RejoinEnd, Standing};
+use raft_core::{Configuration, Event, FollowReason, LeadershipEvent, MembershipEvent, NodeId, RejoinEnd, Standing};
 use tokio::time::{Instant, timeout};
 
 use crate::admin::Search;
 use crate::config::StorageKind;
 use crate::directory::Directory;
 use crate::system;
+use crate::waiting::{Answer, Reason, Wait};
 
 /// The interval between two checks while nothing changes.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// The time without a leader after which a voter asks whether it still is a member.
-const ALONE_MAX: Duration = Duration::from_secs(5);
-
-/// Why a node without data waits, and what helps.
-const WAITS_TO_REJOIN: &str = "this node started without data, or after the first election that followed its restore, so it does not \
-    vote until a leader has sent it the log. Start the other nodes. If those that vote are no majority, stop all nodes and run \
-    `ftq store recover`. Only if this node has never run and was not restored, you can start it with --new instead";
-/// The same for logs in memory, which nobody can recover.
-const WAITS_IN_MEMORY: &str = "this node started without data, so it does not vote until a leader has sent it the log, or the cluster has \
-    recovered by itself. That needs a majority of the voters to run. Start the other nodes. If they run, restart each \
-    node of another history; this discards its log. Only if this node has never run before, you can start it with --new instead";
-/// What helps a node with data that has no leader for long.
-const HAS_NO_LEADER: &str = "no leader answers. Start the other nodes. Only if a majority of the voters has lost its data or its machine \
-    for good, stop all nodes and run `ftq store recover`";
+/// The shortest pause between two questions whether the node still is a member.
+const PAUSE_MIN: Duration = Duration::from_secs(5);
+/// In a cluster of up to this size, a node without a leader asks the others after each [`INTERVAL`].
+const SMALL_CLUSTER: usize = 9;
 
 /// What a node says that enters a cluster in memory during or after a recovery.
 const RECOVERED_IN_MEMORY: &str = "This cluster has recovered by itself, because a majority had lost its logs in memory. Operations that \
     only these logs had are lost";
-
-/// What a node says whose former folder was put back.
-const REPLACED: &str = "the data of this node was replaced by another disk, so it does not vote. Start the node from that disk. Or \
-    start the other nodes: it rejoins when they have a leader";
 
 /// Starts the thread that stores the addresses of the members, and notices when the node was removed.
 pub(super) fn watch(directory: Arc<Directory>) -> Result<(), String> {
@@ -48,7 +35,7 @@ pub(super) fn watch(directory: Arc<Directory>) -> Result<(), String> {
 
 async fn check_for_ever(directory: &Directory) {
     let (me, mut news) = (&directory.me, directory.news.subscribe());
-    let (mut asked, mut has_explained) = (Instant::now(), false);
+    let mut asked = Instant::now();
     loop {
         let _ = timeout(INTERVAL, news.changed()).await;
         let (Some(status), Some(roster)) = (directory.status(), directory.roster()) else {
@@ -59,27 +46,24 @@ async fn check_for_ever(directory: &Directory) {
         let is_led_voter = standing == Standing::Voter && status.leader.is_some();
         let is_in_doubt = (standing == Standing::Outside) != directory.is_removed();
         // In a large cluster, the questions of all nodes would disturb the election.
-        let pause = ALONE_MAX.max(INTERVAL * roster.members.len() as u32);
+        let is_urgent = status.leader.is_none() && !directory.is_removed() && roster.members.len() <= SMALL_CLUSTER;
+        let pause = if is_urgent {
+            INTERVAL
+        } else {
+            PAUSE_MIN.max(INTERVAL * roster.members.len() as u32)
+        };
         if !is_led_voter && !is_in_doubt && asked.elapsed() < pause {
             continue;
         }
         asked = Instant::now();
+        let mut search = Search::default();
         let is_removed = if is_led_voter {
             false
-        } else if let Some((_, roster)) = Search::default().find_leader(&directory.book).await {
+        } else if let Some((_, roster)) = search.find_leader(&directory.book).await {
+            directory.explain(directory.why_apart());
             roster.member(me.id).is_none()
         } else {
-            if !is_in_doubt && directory.why_apart().is_none() && !std::mem::replace(&mut has_explained, true) {
-                match (
-                    status.is_rejoining,
-                    directory.book.config.storage == StorageKind::Memory,
-                ) {
-                    (true, true) => tracing::warn!("{WAITS_IN_MEMORY}"),
-                    (true, false) => tracing::warn!("{WAITS_TO_REJOIN}"),
-                    (false, true) => has_explained = false,
-                    (false, false) => tracing::warn!("{HAS_NO_LEADER}"),
-                }
-            }
+            explain(directory, search);
             continue;
         };
         match (directory.set_removed(is_removed), is_removed) {
@@ -92,6 +76,42 @@ async fn check_for_ever(directory: &Directory) {
             (true, false) => tracing::info!("{} is a member again", me.id),
             (false, _) => {}
         }
+    }
+}
+
+/// Publishes why a search has found no leader, and logs each new explanation.
+fn explain(directory: &Directory, mut search: Search) {
+    let Some(status) = directory.status() else { return };
+    if directory.why_apart().is_some() || status.configuration.standing(directory.me.id) == Standing::Outside {
+        // The log has that already.
+        directory.explain(directory.why_apart());
+        return;
+    }
+    search
+        .rosters
+        .extend(directory.roster().map(|own| (directory.me.id, own)));
+    let answers = Vec::from_iter(search.rosters.values().map(|roster| Answer {
+        id: NodeId(roster.answered_by),
+        can_vote: !roster.withholds_vote,
+        may_found: roster.may_found,
+        has_entries: roster.has_entries(),
+    }));
+    // A node without data knows only the founders.
+    let latest = search.rosters.values().max_by_key(|roster| roster.configuration_index);
+    let later = latest.filter(|roster| roster.configuration_index > status.configuration_index.0);
+    let wait = Wait {
+        reason: directory.reason(),
+        members: &later.map_or(status.configuration, |roster| {
+            Configuration::of_voters(&roster.voters())
+        }),
+        answers: &answers,
+        is_in_memory: directory.book.config.storage == StorageKind::Memory,
+    };
+    let text = wait.explanation();
+    match (directory.explain(text.clone()), text) {
+        (true, Some(text)) if wait.reason == Reason::New => tracing::info!("{text}"),
+        (true, Some(text)) => tracing::warn!("{text}"),
+        _ => {}
     }
 }
 
@@ -109,7 +129,7 @@ pub(super) fn log_events(directory: &Directory, report: &Report) {
             NodeEvent::Dropped {
                 why: DropReason::OtherDisk,
                 ..
-            } if !report.status.is_rejoining => directory.set_displaced(REPLACED, false),
+            } if !report.status.is_rejoining => directory.set_displaced(&Reason::Replaced.to_string(), false),
             _ => {}
         }
         let NodeEvent::Raft(event) = reported else { continue };

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use raft_core::{MEMBERS_MAX, NodeId};
 
-use super::{Owner, Store};
+use super::{History, Owner, Store};
 
 const ADVICE: &str = "cluster.toml must list the founders: put that list back. To change the members, use `ftq node --join` and `ftq client members`";
 
@@ -56,6 +56,17 @@ impl Store<'_> {
             )),
             _ => Ok(()),
         }
+    }
+
+    /// Reports whether the data of a stopped node is intact, but has other founders than `cluster.toml`.
+    pub(crate) fn has_other_founders(self, node: NodeId) -> bool {
+        let listed = History {
+            identity: Some(self.identity(node)),
+            epoch: None,
+            name: None,
+        };
+        let stored = self.read_folder(&self.config.folder_of(node), node, Owner::AnyMembers);
+        stored.is_ok_and(|stored| !stored.history().matches(listed))
     }
 
     /// Returns the founders that have a folder here, and all other nodes that have data here.

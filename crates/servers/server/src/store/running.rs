@@ -13,15 +13,18 @@ use tokio::time::timeout;
 use super::{Store, StoredState};
 use crate::address_book::{self, AddressBook};
 use crate::admin::{self, Search};
-use crate::config::Member;
+use crate::config::{ClusterConfig, Member};
 use crate::files::{ADDRESSES, FOUNDERS};
+use crate::handshake::{ConnectionRole, OTHER_CLUSTER, Refusal};
 use crate::roster::{Part, Roster};
-use crate::system;
+use crate::{dial, system};
 
 /// The time in which the nodes must answer.
 const ASK_MAX: Duration = Duration::from_secs(5);
 /// The time in which a machine accepts a connection, however busy its process is.
 const ACCEPT_MAX: Duration = Duration::from_millis(500);
+/// The time in which another program must say that it is not the node.
+const STRANGER_MAX: Duration = Duration::from_secs(2);
 
 /// What the running cluster says before a backup.
 #[derive(Debug, Default)]
@@ -81,7 +84,7 @@ impl Store<'_> {
             |id: &NodeId| running.iter().any(|it| it.node.id == *id) && !self.files.exists(&self.config.folder_of(*id));
         let warning = guards::check_stopped(&running, epoch, nodes.iter().all(runs_elsewhere))?;
         known.retain(|node| running.iter().all(|it| it.node != *node));
-        let silent = system::block_on(join_all(known.iter().map(warn_if_open)))?;
+        let silent = system::block_on(join_all(known.iter().map(|node| warn_if_open(self.config, node))))?;
         Ok([warning, self.warn_of_other_machine(nodes)]
             .into_iter()
             .chain(silent)
@@ -107,12 +110,17 @@ impl Store<'_> {
     }
 }
 
-/// Returns a warning if the port of a node that has not answered is open.
-async fn warn_if_open(node: &Member) -> Option<String> {
+/// Returns a warning if the port of a node that has not answered is open, unless another program says that it has this port.
+async fn warn_if_open(config: &ClusterConfig, node: &Member) -> Option<String> {
     timeout(ACCEPT_MAX, TcpStream::connect((node.name(), node.port)))
         .await
         .ok()?
         .ok()?;
+    if let Ok(Err(Refusal(why))) = timeout(STRANGER_MAX, dial::connect(config, node, ConnectionRole::Client)).await
+        && (why.ends_with(OTHER_CLUSTER) || why.starts_with(dial::NO_NODE))
+    {
+        return None;
+    }
     Some(format!(
         "{} accepts connections, but does not answer as {}. That node may be frozen, or its certificate may be invalid. It can then have \
          later operations, and continue the old cluster. Look at it before you start the new one",

@@ -1,0 +1,216 @@
+//! Says why a node has no leader, and what helps. The log, `/health` and the clients all get this text.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use raft_core::{Configuration, NodeId};
+
+/// How the data of a cluster is discarded.
+pub(crate) const START_EMPTY: &str = "To start an empty cluster instead, stop all nodes, and delete node-*, state, joined and members.json on every machine";
+/// How a copy becomes a cluster of its own.
+pub(crate) const SEPARATE_COPY: &str = "For a separate cluster with the data of the copy, run `ftq configure` with other addresses in a new \
+    folder, and there `ftq store restore --from` with the folder that contains the copied node-N";
+/// What a node answers whose `cluster.toml` was given other founders. Nodes recognize this text, so it must not change.
+pub(crate) const OTHER_FOUNDERS: &str = "cluster.toml lists other nodes than those that have founded the cluster. Put that list back on \
+    every machine, and add further nodes with `ftq node --join`";
+
+/// Returns the refusal of an empty founder to which another node has answered [`OTHER_FOUNDERS`].
+pub(crate) fn founds_no_cluster(id: NodeId, other: NodeId) -> String {
+    format!("{id} founds no cluster, because {other} has data, and says: {OTHER_FOUNDERS}")
+}
+
+/// Why a node waits.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Reason {
+    /// It is an empty founder, and knows of no data.
+    New,
+    /// It started without data, and the cluster has some.
+    Empty,
+    /// It has no data, and its machine shows that a cluster has run.
+    Traces(Trace),
+    /// Its folder was copied while the original went on.
+    Copied,
+    /// It started from a restore after the others had elected a leader.
+    LateAfterRestore,
+    /// A leader has admitted another disk for this member.
+    Replaced,
+    /// The node itself can vote.
+    NoMajority,
+}
+
+/// What shows that a cluster has run before.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Trace {
+    /// A file in `state/`, `members.json`, or the mark that the node has made of the first.
+    Files,
+    /// The data of another node, with its folder.
+    Neighbour(NodeId, PathBuf),
+    /// The flag `--never-found`.
+    Flag,
+}
+
+/// What a node that answers says about itself.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Answer {
+    pub(crate) id: NodeId,
+    pub(crate) can_vote: bool,
+    pub(crate) may_found: bool,
+    pub(crate) has_entries: bool,
+}
+
+/// What a node without a leader has found out.
+pub(crate) struct Wait<'a> {
+    pub(crate) reason: Reason,
+    pub(crate) members: &'a Configuration,
+    /// They include that of the node itself.
+    pub(crate) answers: &'a [Answer],
+    pub(crate) is_in_memory: bool,
+}
+
+impl Wait<'_> {
+    /// Returns the text for a person. Returns `None` if the nodes that answer can elect a leader, so nobody has to do anything.
+    pub(crate) fn explanation(&self) -> Option<String> {
+        if self.members.is_majority(|id| self.counts(id)) {
+            return None;
+        }
+        let voters = self.members.voters().count();
+        let (count, needed) = (
+            self.members.voters().filter(|id| self.counts(*id)).count(),
+            voters / 2 + 1,
+        );
+        let tally = match self.reason {
+            Reason::New => format!("Founders that answer: {count} of {voters}; a new cluster needs {needed}"),
+            _ if count >= needed => "An election needs a majority of both the old and the new voters".to_owned(),
+            _ => format!("Voters that answer and can vote: {count} of {voters}; an election needs {needed}"),
+        };
+        let absent = Vec::from_iter(self.absent().map(|id| id.to_string()));
+        let start = (!absent.is_empty()).then(|| format!("Start {}", absent.join(", ")));
+        let other_ways = [self.last_resort(), self.alternative()]
+            .into_iter()
+            .flatten()
+            .map(str::to_owned);
+        let sentences = [self.reason.to_string(), tally]
+            .into_iter()
+            .chain(start)
+            .chain(other_ways);
+        Some(Vec::from_iter(sentences).join(". "))
+    }
+
+    fn counts(&self, id: NodeId) -> bool {
+        self.answers
+            .iter()
+            .any(|answer| answer.id == id && (answer.can_vote || (answer.may_found && self.reason == Reason::New)))
+    }
+
+    fn absent(&self) -> impl Iterator<Item = NodeId> {
+        self.members
+            .voters()
+            .filter(|id| self.answers.iter().all(|answer| answer.id != *id))
+    }
+
+    fn hears_data(&self) -> bool {
+        self.answers.iter().any(|answer| answer.has_entries)
+    }
+
+    /// Returns what helps if starting the other nodes does not. A recovery needs data, and cannot read logs in memory.
+    fn last_resort(&self) -> Option<&'static str> {
+        let can_elect = self
+            .members
+            .is_majority(|id| self.counts(id) || self.absent().any(|other| other == id));
+        match self.reason {
+            Reason::New if can_elect => None,
+            Reason::New => {
+                Some("The other founders that run know of an earlier cluster; their /health says what helps")
+            }
+            _ if self.is_in_memory => Some(
+                "The cluster continues by itself when a majority runs. If it does not, restart each node of another history, which discards its log",
+            ),
+            Reason::NoMajority if !self.hears_data() => None,
+            _ if !self.hears_data() => Some("If no node has data any more, stop all nodes and restore a backup"),
+            _ if can_elect => Some("Only if their data is lost for good, stop all nodes and run `ftq store recover`"),
+            // Its original has the later data.
+            Reason::Copied => None,
+            _ => Some("Too few voters have all their data, so stop all nodes and run `ftq store recover`"),
+        }
+    }
+
+    /// Returns what helps if the person has meant something else.
+    fn alternative(&self) -> Option<&'static str> {
+        match self.reason {
+            Reason::Empty if self.hears_data() => {
+                Some("Only if this founder has never run, you can start it with --new instead")
+            }
+            Reason::Traces(Trace::Files) if !self.hears_data() => Some(START_EMPTY),
+            Reason::Copied => Some(SEPARATE_COPY),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const NO_VOTE: &str = "does not vote until a leader has sent it the log";
+        match self {
+            Reason::New => f.write_str("this node has no data, and waits for the other founders"),
+            Reason::Empty => write!(f, "this node started without data, so it {NO_VOTE}"),
+            Reason::Traces(Trace::Files) => write!(
+                f,
+                "this node has no data, but other files, such as those in state/, are from an earlier cluster. So it founds no cluster, and {NO_VOTE}"
+            ),
+            Reason::Traces(Trace::Neighbour(other, folder)) => write!(
+                f,
+                "this node founds no cluster, because {} has the data of {other}. If each node has a folder of its own, check --id and --data",
+                folder.display()
+            ),
+            Reason::Traces(Trace::Flag) => f.write_str("this node has no data, and founds no cluster because of --never-found"),
+            Reason::Copied => write!(f, "the folder of this node is a copy whose original has run since, so it {NO_VOTE}"),
+            Reason::LateAfterRestore => write!(f, "this node has missed the first election after its restore, so it {NO_VOTE}"),
+            Reason::Replaced => f.write_str(
+                "the data of this node was replaced by another disk, so it does not vote. Start the node from that disk. Or start the other \
+                 nodes: it rejoins when they have a leader",
+            ),
+            Reason::NoMajority => f.write_str("this node knows no leader"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    const REASONS: &[Reason] = &[
+        Reason::Empty,
+        Reason::Traces(Trace::Files),
+        Reason::Traces(Trace::Flag),
+        Reason::Copied,
+        Reason::LateAfterRestore,
+        Reason::NoMajority,
+    ];
+
+    proptest! {
+        #[test]
+        fn the_advice_fits_the_answers(
+            reason in prop::sample::select(REASONS),
+            nodes in prop::collection::vec(any::<Option<(bool, bool)>>(), 1..8),
+            is_in_memory: bool,
+        ) {
+            let ids = Vec::from_iter((1..=nodes.len() as u8).map(NodeId));
+            let answer = |(id, node): (&NodeId, &Option<_>)| node.map(|(can_vote, has_entries)| Answer { id: *id, can_vote, may_found: false, has_entries });
+            let answers = Vec::from_iter(ids.iter().zip(&nodes).filter_map(answer));
+            let text = Wait { reason, members: &Configuration::of_voters(&ids), answers: &answers, is_in_memory }.explanation();
+            let votes = answers.iter().filter(|answer| answer.can_vote).count();
+            prop_assert_eq!(text.is_none(), 2 * votes > ids.len());
+            if let Some(text) = text {
+                for (id, node) in ids.iter().zip(&nodes) {
+                    prop_assert_eq!(text.contains(&id.to_string()), node.is_none());
+                }
+                let has_data = answers.iter().any(|answer| answer.has_entries);
+                prop_assert!(!text.contains("recover") || (has_data && !is_in_memory));
+                prop_assert!(!text.contains("delete") || !has_data);
+                prop_assert!(!text.contains("Too few") || 2 * (answers.len() - votes) >= ids.len());
+            }
+        }
+    }
+}
