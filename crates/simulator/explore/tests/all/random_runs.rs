@@ -16,7 +16,16 @@ fn compare(start: &Start, bounds: Bounds, seed: u64) -> BTreeSet<Milestone> {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let steps = random.random_range(20..200);
     let start = start.clone().with_direct_checks();
-    let walked = walk(&start, &bounds, steps, |choices| random.random_range(0..choices));
+    // Each timeout makes a founder forget its answers, so walks with equal chances found no cluster. Those that prefer the first steps do.
+    let is_biased = start.settings().founders_stand && seed % 2 == 1;
+    let walked = walk(&start, &bounds, steps, |choices| {
+        let among = if is_biased && random.random_ratio(15, 16) {
+            choices.min(8)
+        } else {
+            choices
+        };
+        random.random_range(0..among)
+    });
     assert_eq!(walked.violation, None, "seed {seed}");
     let (world, outcome) = run_up_to(&walked.scenario, Instant::NEVER, |_| true);
     assert_eq!(outcome.violation, None, "seed {seed}");
