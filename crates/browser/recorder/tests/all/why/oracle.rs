@@ -79,7 +79,12 @@ impl Oracle {
         let instants: BTreeSet<Instant> = instants.flat_map(|at| [before(at), at]).collect();
         let (mut truth, mut events) = (Truth::default(), Vec::new());
         for at in instants {
-            world.run_until(at, |_| false).unwrap();
+            if at.0 < scenario.settings.duration.0 {
+                world.run_until(at, |_| false).unwrap();
+            } else {
+                // A call can be answered after the time of faults. Only a whole run repairs the cluster then.
+                world = sim::run_up_to(scenario, at, |_| true).0;
+            }
             truth.ids().for_each(|id| truth.record(at, id, None));
             for node in world.nodes() {
                 truth.record(at, node.view().id, Some(Node::load(&node.save()).unwrap()));
