@@ -244,3 +244,17 @@ fn each_action_has_its_story() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/all/story/stories.txt");
     goldenscript::run(&mut Script::default(), path).unwrap();
 }
+
+/// Most stories of the file have five nodes, and a sentence can be wrong for one other size alone.
+#[test]
+fn the_sentences_about_a_majority_fit_each_size_of_the_cluster() {
+    for nodes in 2..=9 {
+        // The first two suggestions are a push, and the crash of the leader.
+        let script = format!("cluster nodes={nodes}\n---\n\naccept\n---\n\naccept\n---\n");
+        let story = goldenscript::generate(&mut Script::default(), &script).unwrap();
+        let majority = format!("{} of {nodes}", nodes / 2 + 1);
+        assert!(story.contains(&format!("A majority, {majority}, has it.")), "{story}");
+        let has_successor = story.contains(&format!("gets {majority} votes and becomes leader"));
+        assert_eq!(has_successor, nodes > 2, "{story}");
+    }
+}
