@@ -445,3 +445,27 @@ fn a_recovery_in_memory_warns_of_its_loss() {
         kept.printed()
     );
 }
+
+#[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
+fn a_folder_that_a_move_has_left_behind_proves_nothing_although_the_file_has_the_new_address() {
+    let [a, b, c, new] = Machine::several(3);
+    let [first, second, third] = serve([&a, &b, &c]);
+    drop(third);
+    copy(&c.path("node-3"), &new.path("node-3"));
+    let third = new.take_over(3, &a);
+    wait_until("the log has the address", || {
+        a.state().is_some_and(|state| state.configuration_index.0 > 0)
+    });
+    a.catch_up();
+    drop(first);
+    b.ask("push 1 2");
+    drop((second, third));
+    a.list_founders(&[&a, &b, &new]);
+    copy(&c.path("node-3"), &a.path("node-3"));
+    let plan = a.ftq(0, "store recover --dry-run");
+    assert!(
+        plan.contains("left behind by a move") && plan.contains("may be lost"),
+        "{plan}"
+    );
+}

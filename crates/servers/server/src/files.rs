@@ -9,7 +9,7 @@ use node::disk::{Disk, MemoryLog, RawFile};
 use node::storage::{Storage, StorageReadError};
 use raft_core::NodeId;
 
-use crate::config::StorageKind;
+use crate::config::{Member, StorageKind};
 use crate::file_system::{FileSystem, Lock, System};
 use crate::log_files::{FLUSHED_FILE, Flushed, LogFiles};
 use crate::sqlite::{self, DatabaseLocation, SqliteStorage};
@@ -275,6 +275,13 @@ impl Files<'_> {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
             read => read.map_err(failed(path)),
         }
+    }
+
+    /// Returns the node at the address at which the data in its folder has last served.
+    pub(crate) fn last_address(self, folder: &Path, id: NodeId) -> Option<Member> {
+        let served_at = String::from_utf8(self.0.read(&folder.join(ADDRESSES)).ok()?).ok()?;
+        let (host, port) = served_at.lines().next()?.rsplit_once(':')?;
+        Some(Member::at(id, host.to_owned(), port.parse().ok()?))
     }
 
     pub(crate) fn exists(self, path: &Path) -> bool {

@@ -22,7 +22,7 @@ use node::storage::StorageReadError;
 use node::wal::{self, Identity, MemberSet, Writer};
 use raft_core::{Configuration, Entry, HardState, LogIndex, NodeId, Snapshot, Term};
 
-use crate::config::{ClusterConfig, StorageKind};
+use crate::config::{ClusterConfig, Member, StorageKind};
 use crate::files::{COPY, Files, LOCK, SYSTEM};
 use crate::log_files::owner_of;
 use crate::sqlite;
@@ -50,6 +50,8 @@ pub struct StoredState {
     pub identity: Identity,
     /// The kind of storage in which it was found.
     pub storage: StorageKind,
+    /// The address at which its folder has last served, if that is known.
+    pub served_at: Option<Member>,
     /// The term and vote.
     pub hard_state: HardState,
     /// The snapshot that replaces the start of the log, if there is one.
@@ -216,7 +218,15 @@ impl<'a> Store<'a> {
 
     /// Returns why a copy may lack what its member has acknowledged. `latest` has the latest log.
     fn doubt(self, copy: &StoredState, latest: &StoredState) -> Option<Doubt> {
-        copy.as_copy().doubt(latest.as_copy(), &self.config.nodes)
+        copy.as_copy().doubt(latest.as_copy(), self.first_addresses(copy))
+    }
+
+    /// Returns where to look for the address of a copy whose log has none. After a move, `cluster.toml` has the new address, also for the
+    /// folder that was left behind.
+    fn first_addresses<'b>(&'b self, copy: &'b StoredState) -> &'b [Member] {
+        copy.served_at
+            .as_ref()
+            .map_or(self.config.nodes.as_slice(), std::slice::from_ref)
     }
 
     fn identity(self, node: NodeId) -> Identity {
@@ -248,7 +258,8 @@ impl<'a> Store<'a> {
             _ => self.files.storage_in(folder, storage).map_err(unavailable)?.read(),
         };
         let files = read.map_err(|error| ReadError::of(node, error))?;
-        let state = self.state_in(&files, storage, node, owner)?;
+        let mut state = self.state_in(&files, storage, node, owner)?;
+        state.served_at = self.files.last_address(folder, node);
         // The log files of a copy may lack the file with their length. But a copy was flushed completely, and a marker at its end says so.
         if is_copy && !state.is_confirmed {
             return Err(ReadError::Damaged(
@@ -284,6 +295,7 @@ impl<'a> Store<'a> {
             )));
         }
         Ok(StoredState {
+            served_at: None,
             node,
             identity,
             storage,

@@ -72,7 +72,9 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
         check_not_outdated(&config, me.id)?;
         book.histories.set_own(OwnHistory::Unread);
         // A person has edited the address in a file. A move by command has made this check, and has its port already.
-        let before = last_address(&config, me.id).filter(|before| before.address() != me.address());
+        let before = Files::REAL
+            .last_address(&config.folder_of(me.id), me.id)
+            .filter(|before| before.address() != me.address());
         if let Some(before) = before.filter(|_| listener.is_none() && !join::runs(&config, me.id)) {
             join::check_left(&config, &before)?;
         }
@@ -126,13 +128,6 @@ fn reachable(address: SocketAddr) -> SocketAddr {
         IpAddr::V6(ip) if ip.is_unspecified() => (Ipv6Addr::LOCALHOST, address.port()).into(),
         _ => address,
     }
-}
-
-/// Returns the node at the address at which its data has last served.
-fn last_address(config: &ClusterConfig, id: NodeId) -> Option<Member> {
-    let served_at = system::read_short(&config.folder_of(id).join(ADDRESSES)).ok()?;
-    let (host, port) = served_at.lines().next()?.rsplit_once(':')?;
-    Some(Member::at(id, host.to_owned(), port.parse().ok()?))
 }
 
 fn state_of(config: &ClusterConfig, id: NodeId) -> Option<State> {

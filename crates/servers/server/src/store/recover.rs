@@ -240,7 +240,7 @@ impl Store<'_> {
                         log: &log.entries,
                         ..state.as_copy()
                     };
-                    match state.as_copy().doubt(latest, &self.config.nodes) {
+                    match state.as_copy().doubt(latest, self.first_addresses(state)) {
                         Some(doubt) => Condition::InDoubt(self.summary(state), doubt),
                         None => Condition::Intact(self.summary(state)),
                     }
@@ -276,6 +276,7 @@ impl Store<'_> {
         let identities = all.iter().filter_map(|(_, data)| data.history()?.identity);
         let identity = identities.max_by_key(|identity| identity.member_set.0);
         let state = StoredState {
+            served_at: None,
             node,
             identity: identity.unwrap_or(self.identity(node)),
             storage: self.config.storage,

@@ -44,6 +44,8 @@ pub(super) struct Folder {
 pub(super) struct Data {
     pub(super) node: NodeId,
     pub(super) founders: Vec<NodeId>,
+    /// The address at which the folder has last served.
+    pub(super) served_at: Option<Member>,
     pub(super) found: wal::Recovered,
 }
 
@@ -78,7 +80,12 @@ impl Folder {
             .map(NodeId)
             .collect();
         let found = wal::recover(identity, [&self.files[0], &self.files[1]]).ok()?;
+        let served_at = self.served_at.first().and_then(|address| {
+            let (host, port) = address.rsplit_once(':')?;
+            Some(Member::at(identity.node, host.to_owned(), port.parse().ok()?))
+        });
         Some(Data {
+            served_at,
             node: identity.node,
             founders,
             found,

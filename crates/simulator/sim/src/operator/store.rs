@@ -105,7 +105,10 @@ impl Site {
         let overlooked = Vec::from_iter(overlooked);
         self.ledger.overlooked.extend(overlooked);
         let counts = |doubt: &Doubt| *doubt == Doubt::CatchingUp || self.has(Safeguard::DoubtedCopies);
-        let is_complete = |it: &Data| it.copy().doubt(latest.copy(), &founders).filter(counts).is_none();
+        let is_complete = |it: &Data| {
+            let first_addresses = it.served_at.as_ref().map_or(founders.as_slice(), std::slice::from_ref);
+            it.copy().doubt(latest.copy(), first_addresses).filter(counts).is_none()
+        };
         let risk = Risk::of(&members, |node| {
             copies.iter().any(|it| it.node == node && is_complete(it))
         });
