@@ -287,8 +287,10 @@ fn a_server_without_a_leader_is_not_ready() {
             let (status, why) = ready(server);
             status == 503 && why.contains(reason)
         });
-        assert!(health(server).starts_with("ok"));
     }
+    assert_eq!(health(&front), "ok\n");
+    let why = "ok, but this node knows no leader. Voters that answer and can vote: 1 of 3; an election needs 2.";
+    wait_until(why, || health(alone).starts_with(why));
 }
 
 pub(crate) fn health(node: &str) -> String {
