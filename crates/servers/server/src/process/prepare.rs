@@ -270,8 +270,9 @@ fn empty_disk(
     };
     let trace = match neighbour {
         _ if options.never_founds && neighbour.is_none() && !start.hears_data => Some(Trace::Flag),
-        _ if has_run => Some(Trace::Files),
+        // This comes first, because the advice for other traces offers to delete all folders.
         Some(other) if !start.hears_data => Some(Trace::Neighbour(other, config.folder_of(other))),
+        _ if has_run => Some(Trace::Files),
         _ => None,
     };
     if is_empty && start.meaning() == EmptyDisk::New {
