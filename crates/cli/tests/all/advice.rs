@@ -1,8 +1,8 @@
-//! Follows the advice that `ftq` prints to an operator who has done nothing wrong.
+//! Tests that the printed advice of `ftq` works.
 
 use std::fs;
 
-use test_kit::process::{Run as _, own_host};
+use test_kit::process::{Run as _, own_host, send};
 use test_kit::waiting::{WITHIN, eventually, wait_until};
 
 use crate::machines::{Machine, copy, serve, start};
@@ -36,7 +36,11 @@ fn nodes_without_a_majority_name_those_that_are_missing() {
     let [a, b, c] = Machine::several(3);
     let [first, second, third] = serve([&a, &b, &c]);
     drop((second, third));
-    explanation(&a, &first, "1 of 3; an election needs 2. Start Node 2, Node 3. Only if");
+    explanation(
+        &a,
+        &first,
+        "1 of 3; an election needs 2. Start Node 2, Node 3, or check why they do not answer. Only if",
+    );
     let _second = b.start("--id 2");
     a.shows("/health", "ok\n");
     assert_eq!(a.ask("qsize 1"), "1");
@@ -118,10 +122,15 @@ fn a_copy_becomes_a_separate_cluster_whether_it_is_marked_or_not() {
     let [a, other, elsewhere] = Machine::several(1);
     drop(serve([&a]));
     copy(&a.path("."), &other.path("a copy"));
-    let _original = start([&a], "");
+    let original = start([&a], "");
     a.ask("push 1 2");
     let run = |line: &str| typed(line, &other.path(""));
-    for _ in 0..2 {
+    for has_other_port in [false, false, true, true] {
+        let file = other.path("a copy/cluster.toml");
+        if has_other_port {
+            elsewhere.list_founders(&[&elsewhere]);
+            fs::copy(elsewhere.file(), &file).unwrap();
+        }
         let (code, advice) = run("ftq cluster --port 0 --dir 'a copy'").code_and_text();
         let advice = advice.replace("127.0.0.1", &own_host());
         let (2, [_, configure, restore, cluster]) = (code, &Vec::from_iter(advice.lines())[..]) else {
@@ -142,6 +151,7 @@ fn a_copy_becomes_a_separate_cluster_whether_it_is_marked_or_not() {
             ("2".into(), "ok\n".into())
         );
 
+        fs::copy(a.file(), &file).unwrap();
         let same_port = run("ftq node --config 'a copy/cluster.toml' --id 1").code_and_text().1;
         assert!(same_port.contains("For a separate cluster"), "{same_port}");
         let moved = format!(
@@ -152,6 +162,10 @@ fn a_copy_becomes_a_separate_cluster_whether_it_is_marked_or_not() {
         assert!(run(&moved).code_and_text().1.contains("For a separate cluster"));
         assert!(other.path("a copy/node-1/outdated").exists());
     }
+    drop(original);
+    run("ftq cluster --port 0 --dir 'a copy'")
+        .start()
+        .line("ftq store restore --config");
 }
 
 #[test]
@@ -208,4 +222,43 @@ fn a_restore_takes_neither_its_source_nor_a_front_end_for_a_frozen_node() {
     front.line("Queues over HTTP:");
     let printed = separate.ftq(0, &format!("store restore --from {}", a.path("monday").display()));
     assert!(!printed.contains("frozen"), "{printed}");
+}
+
+#[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
+fn a_frozen_peer_is_named() {
+    let [a, b] = Machine::several(2);
+    let [first, second] = serve([&a, &b]);
+    send("STOP", second.pid());
+    explanation(&a, &first, "Node 2, or check why it does not answer");
+    send("CONT", second.pid());
+    a.shows("/health", "ok\n");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
+fn a_stalled_disk_is_named_until_it_continues() {
+    /// Makes each flush wait while the file `stall` exists.
+    const SOURCE: &str = r#"
+        #include <sys/syscall.h>
+        #include <unistd.h>
+        int fsync(int file) { while (!access("stall", F_OK)) usleep(1000); return syscall(SYS_fsync, file); }
+        int fdatasync(int file) { return fsync(file); }"#;
+    let [a] = Machine::several(1);
+    fs::write(a.path("stall.c"), SOURCE).unwrap();
+    test_kit::process::command("cc")
+        .args(["-shared", "-fPIC", "-o", "stall.so", "stall.c"])
+        .current_dir(a.path(""))
+        .succeed();
+    let _node = a.command("node --id 1").env("LD_PRELOAD", a.path("stall.so")).start();
+    a.ask("create_queue 7");
+    fs::write(a.path("stall"), "").unwrap();
+    let push = a.command("client --patience 60 push 1 42").start();
+    for route in ["/health", "/health/ready"] {
+        a.shows(route, "the disk of this node has not finished a write");
+    }
+    fs::remove_file(a.path("stall")).unwrap();
+    push.line("ok");
+    a.shows("/health", "ok\n");
 }

@@ -79,7 +79,7 @@ fn a_pod_is_ready_when_its_node_has_a_leader_with_and_without_tls() {
         let code = eventually(WITHIN, "the probe gives the reason", || {
             let output = probe.run();
             let why = "Node 1 is not ready: this node knows no leader. Voters that answer and can vote: 1 of 3; an election \
-                       needs 2. Start Node 2, Node 3. Node 2, Node 3: Connection refused";
+                       needs 2. Start Node 2, Node 3, or check why they do not answer. Node 2, Node 3: Connection refused";
             String::from_utf8_lossy(&output.stderr)
                 .contains(why)
                 .then_some(output.status.code())

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use server::activity::State;
 use test_kit::process::{Run as _, command, send};
 use test_kit::waiting::{WITHIN, eventually, wait_until};
 
@@ -463,9 +464,59 @@ fn a_folder_that_a_move_has_left_behind_proves_nothing_although_the_file_has_the
     drop((second, third));
     a.list_founders(&[&a, &b, &new]);
     copy(&c.path("node-3"), &a.path("node-3"));
-    let plan = a.ftq(0, "store recover --dry-run");
-    assert!(
-        plan.contains("left behind by a move") && plan.contains("may be lost"),
-        "{plan}"
-    );
+    a.ftq(0, "store backup --to monday");
+    for from in ["", "--from monday"] {
+        let plan = a.ftq(0, &format!("store recover --dry-run {from}"));
+        assert!(
+            plan.contains("left behind by a move") && plan.contains("may be lost"),
+            "{plan}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
+fn an_earlier_folder_that_is_put_back_loses_no_entry_without_a_warning() {
+    for holder_restarts in [true, false] {
+        let [a, b, c] = Machine::several(3);
+        let [first, second, third] = serve([&a, &b, &c]);
+        drop((second, third));
+        copy(&b.path("node-2"), &b.path("earlier"));
+        let second = b.start("--id 2");
+        for _ in 0..10 {
+            a.ask("push 1 2");
+        }
+        let last = a.roster().last_index;
+        for file in [a.path("state/node-1.json"), b.path("state/node-2.json")] {
+            eventually(WITHIN, "the state file has the commit", || {
+                let state: State = serde_json::from_slice(&fs::read(&file).ok()?).ok()?;
+                (state.committed_on_disk.0 >= last).then_some(())
+            });
+        }
+        let term = a.state().unwrap().term;
+        send("STOP", first.pid());
+        drop(second);
+        fs::remove_dir_all(b.path("node-2")).unwrap();
+        fs::rename(b.path("earlier"), b.path("node-2")).unwrap();
+        let [second, _third] = [b.start("--id 2"), c.start("--id 3")];
+        second.says("but it had committed entry");
+        // With the same term and index, Raft would take two different entries for the same one.
+        for id in [2, 3]
+            .into_iter()
+            .cycle()
+            .take_while(|_| b.state().is_none_or(|state| state.term <= term))
+        {
+            b.make_leader(id);
+        }
+        b.ask("push 1 3");
+        let first = if holder_restarts {
+            drop(first);
+            a.start("--id 1")
+        } else {
+            send("CONT", first.pid());
+            first
+        };
+        first.says("Acknowledged operations can be lost");
+        a.shows("/health", "Acknowledged operations can be lost");
+    }
 }

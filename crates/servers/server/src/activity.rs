@@ -41,6 +41,9 @@ pub struct State {
     pub last_index: LogIndex,
     /// The last entry that it knows to be committed.
     pub commit_index: LogIndex,
+    /// The last entry that is both committed and flushed. No restart may lose it.
+    #[serde(default)]
+    pub committed_on_disk: LogIndex,
     /// The last entry that it has applied.
     pub last_applied: LogIndex,
     /// Its part in the configuration of its log.
@@ -76,6 +79,7 @@ impl State {
             leader: status.leader,
             last_index: status.last_index,
             commit_index: status.commit_index,
+            committed_on_disk: status.commit_index.min(status.durable_index),
             last_applied: status.last_applied,
             standing: status.configuration.standing(id).into(),
             is_rejoining: status.is_rejoining,
@@ -93,6 +97,7 @@ impl State {
         let advanced = State {
             last_index: self.last_index,
             commit_index: self.commit_index,
+            committed_on_disk: self.committed_on_disk,
             last_applied: self.last_applied,
             ..earlier.clone()
         };
@@ -122,13 +127,14 @@ impl Activity {
     ///
     /// # Errors
     /// The folders or the log cannot be created.
-    pub(crate) fn start(folder: &Path, id: NodeId) -> io::Result<Activity> {
+    pub(crate) fn start(folder: &Path, id: NodeId, committed_before: LogIndex) -> io::Result<Activity> {
         let (state, log) = (state_file(folder, id), activity_file(folder, id));
         for file in [&state, &log] {
             fs::create_dir_all(file.parent().unwrap_or(folder))?;
         }
         let mut writer = Writer {
             id,
+            committed_before,
             state_file: state,
             state: None,
             written: None,
@@ -172,6 +178,8 @@ impl Drop for Activity {
 
 struct Writer {
     id: NodeId,
+    /// What the file said before the start. The node knows no commit until it has a leader.
+    committed_before: LogIndex,
     state_file: PathBuf,
     /// The latest state, and the one in the file.
     state: Option<State>,
@@ -209,7 +217,14 @@ impl Writer {
     /// Takes the state of the last report. Returns whether it is time to write it.
     fn update_state(&mut self, reports: &[Report]) -> bool {
         let now = Instant::now();
-        let state = reports.last().map(|report| State::of(self.id, &report.status));
+        let mut state = reports.last().map(|report| State::of(self.id, &report.status));
+        match &mut state {
+            Some(state) if state.leader.is_none() => {
+                state.committed_on_disk = state.committed_on_disk.max(self.committed_before)
+            }
+            Some(_) => self.committed_before = LogIndex::ZERO,
+            None => {}
+        }
         // After a failed write, each report is a reason to try again.
         if state.is_some() && (state != self.state || (self.throttle.due().is_none() && state != self.written)) {
             self.state = state;

@@ -58,6 +58,8 @@ pub(crate) struct ConnectionContext {
     pub(crate) keys: KeyedRequests,
     pub(crate) lag: Lag,
     pub(crate) stalls: StallWatch,
+    /// The first warning that committed entries are gone.
+    pub(crate) lost_commits: std::sync::OnceLock<String>,
     pub(crate) shutdown: Shutdown,
     pub(crate) metrics: Metrics,
     pub(crate) observers: Observers,

@@ -344,6 +344,12 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_a_missing_permission_gets_the_advice_to_change_the_owner() {
+        let advises = |kind: ErrorKind| failed(Path::new("node-1/promised"))(kind.into()).contains("chown -R");
+        assert!(advises(ErrorKind::PermissionDenied) && !advises(ErrorKind::StorageFull));
+    }
+
+    #[test]
     fn every_folder_that_receives_a_new_one_is_flushed() {
         let cluster = tempfile::tempdir().unwrap();
         let path = cluster.path();

@@ -324,7 +324,7 @@ fn check_no_stopped_member(config: &ClusterConfig, roster: &Roster, free: NodeId
 ///
 /// # Errors
 /// One answers. The folder is then marked as an outdated copy.
-pub(crate) fn check_left(config: &Arc<ClusterConfig>, before: &Member) -> Result<(), String> {
+fn check_left(config: &Arc<ClusterConfig>, before: &Member) -> Result<(), String> {
     let (book, id) = (AddressBook::open(config), before.id);
     if system::block_on(admin::running(&book, std::slice::from_ref(before), OCCUPANT_MAX))?.is_empty() {
         tracing::warn!(
@@ -339,6 +339,22 @@ pub(crate) fn check_left(config: &Arc<ClusterConfig>, before: &Member) -> Result
          only after a leader has admitted it. To avoid that, delete the copy, and move the folder again. {SEPARATE_COPY}",
         before.address()
     ))
+}
+
+/// Checks that a stopped node has left its former address, if a person has entered another one in a file.
+///
+/// # Errors
+/// A process of the node answers there. The folder is then marked as an outdated copy.
+pub fn check_edited_address(config: &Arc<ClusterConfig>, node: &Member) -> Result<(), String> {
+    match Files::REAL.last_address(&config.folder_of(node.id), node.id) {
+        Some(before) if before.address() != node.address() && !runs(config, node.id) => check_left(config, &before),
+        _ => Ok(()),
+    }
+}
+
+/// Reports whether the folder of a node is marked as a copy whose original has run since.
+pub fn is_outdated_copy(config: &ClusterConfig, id: NodeId) -> bool {
+    config.folder_of(id).join(OUTDATED).exists()
 }
 
 /// Repeats a question to the contact until it succeeds. Returns the last error otherwise.

@@ -6,6 +6,7 @@
 
 mod admission;
 mod health;
+mod lost_commits;
 mod members;
 mod moves;
 mod page;
@@ -149,6 +150,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         keys: KeyedRequests::default(),
         lag: Lag::default(),
         stalls: Default::default(),
+        lost_commits: Default::default(),
         shutdown: Shutdown::default(),
         metrics: Metrics::default(),
         observers: Observers::new(options.supervised.is_some(), &config),
@@ -205,7 +207,8 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
     }
     context.has_booted.store(true, Ordering::Relaxed);
     tracing::info!(%address, "{} runs", me.id);
-    let activity = Activity::start(&config.folder, me.id)
+    let committed_before = lost_commits::committed_before(&context.directory, &run_loop.node);
+    let activity = Activity::start(&config.folder, me.id, committed_before)
         .map_err(|error| format!("the activity log cannot be written: {error}"))?;
     Process {
         config: &config,
@@ -213,6 +216,7 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         activity: RefCell::new(activity),
         stream: Rc::clone(&run_loop.platform.stream),
         detached_level,
+        committed_before,
     }
     .run(run_loop, &arrivals, witness, trace)
 }
@@ -364,6 +368,8 @@ struct Process<'a> {
     stream: Rc<RefCell<NodeStreamWriter>>,
     /// What the node sends to its supervisor while no page is attached.
     detached_level: StreamLevel,
+    /// The last entry that the node knew to be committed before it started.
+    committed_before: LogIndex,
 }
 
 impl Process<'_> {
@@ -515,6 +521,11 @@ impl Process<'_> {
                     self.context.metrics.record(self.context.me, &report);
                     self.context.directory.set_status(report.status.clone());
                     standing::log_events(&self.context.directory, &report);
+                    if let Some(why) = lost_commits::warning(&report, self.committed_before)
+                        && self.context.lost_commits.set(why.clone()).is_ok()
+                    {
+                        tracing::error!("{why}");
+                    }
                     self.activity.borrow_mut().record(*report);
                 }
                 FromNode::Room { lacking } => {

@@ -84,7 +84,13 @@ impl Wait<'_> {
             _ => format!("Voters that answer and can vote: {count} of {voters}; an election needs {needed}"),
         };
         let absent = Vec::from_iter(self.absent().map(|id| id.to_string()));
-        let start = (!absent.is_empty()).then(|| format!("Start {}", absent.join(", ")));
+        let start = (!absent.is_empty()).then(|| {
+            format!(
+                "Start {}, or check why {} not answer",
+                absent.join(", "),
+                if absent.len() == 1 { "it does" } else { "they do" }
+            )
+        });
         let other_ways = [self.last_resort(), self.alternative()]
             .into_iter()
             .flatten()

@@ -3,6 +3,7 @@
 use std::io::{IsTerminal, Write, stderr, stdin};
 use std::path::{Path, PathBuf};
 
+use node::guards::Doubt;
 use node::node_names;
 use raft_core::{LogIndex, MEMBERS_MAX, NodeId};
 use server::store::{Condition, Finding, RecoveryPlan, Source, Store, Summary, Survey};
@@ -192,6 +193,13 @@ fn plan_text(store: Store<'_>, survey: &Survey, plan: &RecoveryPlan) -> String {
         format!("the copy of {}", plan.state.node)
     };
     let mut text = format!("\nThe new history starts from {origin}: {log}\n{replaced}");
+    let is_unused = |copy: &Finding| matches!(copy.condition, Condition::InDoubt(_, Doubt::NeverRan));
+    if survey.source == Source::Nodes && survey.copies.len() >= plan.unread.len() && survey.copies.iter().all(is_unused)
+    {
+        return text
+            + "No node has run from these folders since their restore or recovery, so you need no further one: start the nodes. \
+            If they have run from other folders, only those have the later operations\n";
+    }
     if !plan.unread.is_empty() {
         text += &format!("Voters without a complete copy: {}\n", node_names(&plan.unread));
     }

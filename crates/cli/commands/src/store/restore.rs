@@ -77,7 +77,10 @@ pub(super) fn whereabouts(config: &ClusterConfig, nodes: &[NodeId], restored: &R
     for folder in &restored.replaced {
         text += &format!("The replaced data is in {}\n", folder.display());
     }
-    if nodes.len() > 1 && (config.has_several_hosts() || config.nodes.iter().any(|node| !node.is_local())) {
+    if !config.has_several_hosts() && config.nodes.iter().all(|node| node.is_local()) {
+        return text;
+    }
+    if nodes.len() > 1 {
         text += "The folders of all nodes are on this machine. If a node runs elsewhere, move its node-N there, in the place of its old one, \
                  and leave no copy here\n";
     }

@@ -33,6 +33,6 @@ pub fn begin(epoch: u64, snapshot: Option<&mut Snapshot>, log: &mut [Entry<Comma
 }
 
 /// Reports whether entries of this term come from [`begin`]. No node leads the first term of an epoch.
-pub(crate) fn is_restored(term: Term) -> bool {
+pub fn is_restored(term: Term) -> bool {
     term == Term::first_of_epoch(term.epoch())
 }

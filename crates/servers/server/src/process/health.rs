@@ -56,6 +56,7 @@ fn ok_with_warning(context: &ConnectionContext) -> String {
     let warning = directory.why_apart().or(strangers.map(|why| why + remedy));
     let warning = context.stalls.warning(Instant::now()).or(warning);
     let warning = warning.or_else(|| directory.why_no_leader());
+    let warning = warning.or_else(|| context.lost_commits.get().cloned());
     let warning = warning.or_else(|| context.tls.as_ref()?.expired_authority());
     warning.map_or_else(|| "ok\n".to_owned(), |why| format!("ok, but {why}\n"))
 }

@@ -14,7 +14,7 @@ use crate::activity::{State, state_file};
 use crate::address_book::AddressBook;
 use crate::admin::{self, Search};
 use crate::config::{ClusterConfig, Member, StorageKind};
-use crate::files::{ADDRESSES, Files, HAD_DATA, NodeFolder, OUTDATED};
+use crate::files::{ADDRESSES, Files, HAD_DATA, NodeFolder};
 use crate::histories::OwnHistory;
 use crate::store::Store;
 use crate::waiting::{OTHER_FOUNDERS, SEPARATE_COPY, Trace, founds_no_cluster};
@@ -71,12 +71,9 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     if !is_empty {
         check_not_outdated(&config, me.id)?;
         book.histories.set_own(OwnHistory::Unread);
-        // A person has edited the address in a file. A move by command has made this check, and has its port already.
-        let before = Files::REAL
-            .last_address(&config.folder_of(me.id), me.id)
-            .filter(|before| before.address() != me.address());
-        if let Some(before) = before.filter(|_| listener.is_none() && !join::runs(&config, me.id)) {
-            join::check_left(&config, &before)?;
+        // A move by command has made this check, and has its port already.
+        if listener.is_none() {
+            join::check_edited_address(&config, &me)?;
         }
     }
     let before = other_members(&book, state.as_ref());
@@ -112,7 +109,7 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
 
 /// Refuses an outdated copy of a folder if nothing would keep it from voting.
 fn check_not_outdated(config: &ClusterConfig, id: NodeId) -> Result<(), String> {
-    if config.features.rejoin_as_learner || !config.folder_of(id).join(OUTDATED).exists() {
+    if config.features.rejoin_as_learner || !join::is_outdated_copy(config, id) {
         return Ok(());
     }
     Err(format!(
@@ -130,7 +127,8 @@ fn reachable(address: SocketAddr) -> SocketAddr {
     }
 }
 
-fn state_of(config: &ClusterConfig, id: NodeId) -> Option<State> {
+/// Returns the state of a node when it last ran here.
+pub(super) fn state_of(config: &ClusterConfig, id: NodeId) -> Option<State> {
     serde_json::from_str(&system::read_short(&state_file(&config.folder, id)).ok()?).ok()
 }
 
@@ -141,9 +139,9 @@ pub(super) fn served_terms(config: &ClusterConfig) -> impl Iterator<Item = Term>
     served.filter_map(|id| Some(state_of(config, id)?.term))
 }
 
-/// Returns another node whose entries are in this folder. It reads no data, because that would lock a node out that starts now.
-fn neighbour_with_entries(config: &ClusterConfig, id: NodeId) -> Option<NodeId> {
-    Store::of(config).nodes().into_iter().find(|other| {
+/// Returns the other nodes whose entries are in this folder. It reads no data, because that would lock a node out that starts now.
+fn neighbours_with_entries(config: &ClusterConfig, id: NodeId) -> impl Iterator<Item = NodeId> {
+    Store::of(config).nodes().into_iter().filter(move |other| {
         let folder = config.folder_of(*other);
         let has_served = folder.join(ADDRESSES).exists()
             || state_of(config, *other).is_some_and(|it| it.last_index > LogIndex::ZERO);
@@ -260,7 +258,12 @@ fn empty_disk(
         // The node is about to overwrite its state file, and the next start must still find the trace.
         join::write_durably(&mark, "")?;
     }
-    let neighbour = is_empty.then(|| neighbour_with_entries(config, id)).flatten();
+    // A neighbour that has just started with the same traces has an empty storage, and still its old state file.
+    let has_same_traces = |other: NodeId| {
+        let has = |name| config.folder_of(other).join(name).exists();
+        has_run && has(HAD_DATA) && !has(ADDRESSES)
+    };
+    let neighbour = neighbours_with_entries(config, id).find(|other| is_empty && !has_same_traces(*other));
     let start = FirstStart {
         is_new,
         never_founds: options.never_founds,

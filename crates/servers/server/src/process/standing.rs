@@ -20,6 +20,8 @@ use crate::waiting::{Answer, Reason, Wait};
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The shortest pause between two questions whether the node still is a member.
 const PAUSE_MIN: Duration = Duration::from_secs(5);
+/// The time after which a node without a leader first names the peers that have not answered.
+const ANSWER_MAX: Duration = Duration::from_secs(2);
 /// In a cluster of up to this size, a node without a leader asks the others after each [`INTERVAL`].
 const SMALL_CLUSTER: usize = 9;
 
@@ -56,10 +58,17 @@ async fn check_for_ever(directory: &Directory) {
             continue;
         }
         asked = Instant::now();
+        // A frozen peer must not hold up the explanation. Later searches wait for it, because it may be a slow leader.
+        let election_max = Duration::from_micros(directory.book.config.timing.election_max.0);
+        let patience = if is_urgent && directory.why_no_leader().is_none() {
+            ANSWER_MAX.max(2 * election_max)
+        } else {
+            Duration::MAX
+        };
         let mut search = Search::default();
         let is_removed = if is_led_voter {
             false
-        } else if let Some((_, roster)) = search.find_leader(&directory.book).await {
+        } else if let Ok(Some((_, roster))) = timeout(patience, search.find_leader(&directory.book)).await {
             directory.explain(directory.why_apart());
             roster.member(me.id).is_none()
         } else {

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use node::history::restored::is_restored;
 use node::run_loop::RunLoop;
 use node::{NodeInput, guards};
 use raft_core::{NodeId, Term};
@@ -41,9 +42,7 @@ impl VoteWatch {
         let cause = match trace {
             _ if mark.is_some() => Reason::Copied,
             Some(trace) => Reason::Traces(trace),
-            None if term.epoch() > 0 && (term == Term::first_of_epoch(term.epoch()) || has_never_served) => {
-                Reason::LateAfterRestore
-            }
+            None if term.epoch() > 0 && (is_restored(term) || has_never_served) => Reason::LateAfterRestore,
             None if run_loop.node.view().is_rejoining => Reason::Empty,
             None => Reason::Replaced,
         };

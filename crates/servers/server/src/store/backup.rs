@@ -8,7 +8,7 @@ use raft_core::NodeId;
 
 use super::{Owner, Present, ReadError, Store, StoredState};
 use crate::config::StorageKind;
-use crate::files::{COPY, LOG_FILES};
+use crate::files::{ADDRESSES, COPY, LOG_FILES};
 use crate::sqlite;
 
 /// How often the log files of a running node are read before the copy fails.
@@ -31,9 +31,12 @@ impl Store<'_> {
             return Err(format!("{} already exists: choose another folder", copy.display()));
         }
         let storage = self.only_kind(&folder, node)?;
-        self.fill_new(&new, || match storage {
-            StorageKind::Sqlite => self.copy_database(&folder, &new, node),
-            _ => self.copy_log(&folder, &new, node),
+        self.fill_new(&new, || {
+            match storage {
+                StorageKind::Sqlite => self.copy_database(&folder, &new, node),
+                _ => self.copy_log(&folder, &new, node),
+            }?;
+            self.copy_addresses(&folder, &new)
         })
         .map_err(|why| format!("{node} was not copied: {why}"))?;
         self.files.flush(&new)?;
@@ -104,6 +107,18 @@ impl Store<'_> {
         let file = |name| self.config.folder_of(node).join(name);
         let is_database = self.files.has_bytes(&file(sqlite::FILE)) && !self.files.exists(&file(COPY));
         is_database && !self.files.has_bytes(&file(sqlite::PROMISED_FILE))
+    }
+
+    /// Copies where the data has served. Without that, a folder that a move has left behind would count as complete.
+    fn copy_addresses(self, from: &Path, to: &Path) -> Result<(), String> {
+        let (addresses, copy) = (self.files.read_or_empty(&from.join(ADDRESSES))?, to.join(ADDRESSES));
+        if addresses.is_empty() {
+            return Ok(());
+        }
+        match self.files.create(&copy)?.write_at(0, &addresses) {
+            Ok(bytes) if bytes as usize == addresses.len() => self.files.flush(&copy),
+            _ => Err(format!("{} cannot be written", copy.display())),
+        }
     }
 
     fn copy_database(self, from: &Path, to: &Path, node: NodeId) -> Result<(), String> {
