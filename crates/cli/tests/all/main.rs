@@ -28,6 +28,7 @@ mod namespaces;
 mod own_raft;
 mod page_access;
 mod perfetto;
+mod procedures;
 mod proxies;
 mod ready;
 mod recover;
