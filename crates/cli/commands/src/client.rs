@@ -246,7 +246,7 @@ fn how_to_find(client: &ClusterClient) -> String {
     if book.has_heard_a_node() || client.unreachable().len() < book.members().len() {
         return String::new();
     }
-    let advice = "If the members have changed or moved, name any one with --node HOST[:PORT]";
+    let advice = "If the members have changed or moved, name any one with --node HOST[:PORT]. For another cluster, name its file with --config";
     let sentences = book.failed_contacts().into_iter().chain([advice.to_owned()]);
     sentences.fold(String::new(), |text, sentence| format!("{text}. {sentence}"))
 }

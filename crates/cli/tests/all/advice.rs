@@ -262,3 +262,38 @@ fn a_stalled_disk_is_named_until_it_continues() {
     push.line("ok");
     a.shows("/health", "ok\n");
 }
+
+#[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
+fn of_two_folders_with_one_port_only_the_outdated_one_is_marked() {
+    let [a, other] = Machine::several(1);
+    drop(serve([&a]));
+    copy(&a.path("."), &other.path("early"));
+    copy(&a.path("."), &other.path("late"));
+    let node_in = |folder: &std::path::Path| typed("ftq node --id 1", folder);
+    let original = start([&a], "");
+    for item in 0..20 {
+        a.ask(&format!("push 1 {item}"));
+    }
+    assert!(
+        node_in(&other.path("late"))
+            .code_and_text()
+            .1
+            .contains("has later entries")
+    );
+    assert!(other.path("late/node-1/outdated").exists());
+    wait_until("the state file has the entries", || {
+        a.state().is_some_and(|state| state.last_index.0 > 20)
+    });
+    drop(original);
+
+    let _copy = node_in(&other.path("early")).start();
+    assert_eq!(a.ask("qsize 1"), "1");
+    assert!(
+        node_in(&a.path("."))
+            .code_and_text()
+            .1
+            .contains("If that one is a copy")
+    );
+    assert!(!a.path("node-1/outdated").exists());
+}

@@ -327,13 +327,16 @@ fn check_no_stopped_member(config: &ClusterConfig, roster: &Roster, free: NodeId
 fn check_left(config: &Arc<ClusterConfig>, before: &Member) -> Result<(), String> {
     let (book, id) = (AddressBook::open(config), before.id);
     if system::block_on(admin::running(&book, std::slice::from_ref(before), OCCUPANT_MAX))?.is_empty() {
-        tracing::warn!(
-            "{id} moves away from {}. If its folder was copied, delete the original. If the original starts again, both can serve, and operations can be lost",
-            before.address()
-        );
+        // A marked copy has no vote, and says so.
+        if !is_outdated_copy(config, id) {
+            tracing::warn!(
+                "{id} moves away from {}. If its folder was copied, only one of the two may run in this cluster, or operations can be lost. {SEPARATE_COPY}",
+                before.address()
+            );
+        }
         return Ok(());
     }
-    write_durably(&config.folder_of(id).join(OUTDATED), "")?;
+    mark_as_outdated(config, id)?;
     Err(format!(
         "{id} cannot move: another process of {id} answers at {}. Stop that one first. This copy of its folder is outdated now, and votes \
          only after a leader has admitted it. To avoid that, delete the copy, and move the folder again. {SEPARATE_COPY}",
@@ -350,6 +353,11 @@ pub fn check_edited_address(config: &Arc<ClusterConfig>, node: &Member) -> Resul
         Some(before) if before.address() != node.address() && !runs(config, node.id) => check_left(config, &before),
         _ => Ok(()),
     }
+}
+
+/// Marks the folder of a node as a copy whose original has run since.
+pub(crate) fn mark_as_outdated(config: &ClusterConfig, id: NodeId) -> Result<(), String> {
+    write_durably(&config.folder_of(id).join(OUTDATED), "")
 }
 
 /// Reports whether the folder of a node is marked as a copy whose original has run since.

@@ -64,6 +64,8 @@ pub(crate) struct Wait<'a> {
     pub(crate) members: &'a Configuration,
     /// They include that of the node itself.
     pub(crate) answers: &'a [Answer],
+    /// The nodes that run in another history. The advice about them follows the explanation.
+    pub(crate) strangers: &'a [NodeId],
     pub(crate) is_in_memory: bool,
 }
 
@@ -83,7 +85,11 @@ impl Wait<'_> {
             _ if count >= needed => "An election needs a majority of both the old and the new voters".to_owned(),
             _ => format!("Voters that answer and can vote: {count} of {voters}; an election needs {needed}"),
         };
-        let absent = Vec::from_iter(self.absent().map(|id| id.to_string()));
+        let absent = Vec::from_iter(
+            self.absent()
+                .filter(|id| !self.strangers.contains(id))
+                .map(|id| id.to_string()),
+        );
         let start = (!absent.is_empty()).then(|| {
             format!(
                 "Start {}, or check why {} not answer",
@@ -131,6 +137,7 @@ impl Wait<'_> {
             _ if self.is_in_memory => Some(
                 "The cluster continues by itself when a majority runs. If it does not, restart each node of another history, which discards its log",
             ),
+            _ if self.absent().any(|id| self.strangers.contains(&id)) => Some("Nodes of another history do not count"),
             Reason::NoMajority if !self.hears_data() => None,
             _ if !self.hears_data() => Some("If no node has data any more, stop all nodes and restore a backup"),
             _ if can_elect => Some("Only if their data is lost for good, stop all nodes and run `ftq store recover`"),
@@ -201,16 +208,19 @@ mod tests {
             reason in prop::sample::select(REASONS),
             nodes in prop::collection::vec(any::<Option<(bool, bool)>>(), 1..8),
             is_in_memory: bool,
+            stranger in 1..16_u8,
         ) {
             let ids = Vec::from_iter((1..=nodes.len() as u8).map(NodeId));
             let answer = |(id, node): (&NodeId, &Option<_>)| node.map(|(can_vote, has_entries)| Answer { id: *id, can_vote, may_found: false, has_entries });
             let answers = Vec::from_iter(ids.iter().zip(&nodes).filter_map(answer));
-            let text = Wait { reason, members: &Configuration::of_voters(&ids), answers: &answers, is_in_memory }.explanation();
+            let strangers = &[NodeId(stranger)];
+            let text = Wait { reason, members: &Configuration::of_voters(&ids), answers: &answers, strangers, is_in_memory }.explanation();
             let votes = answers.iter().filter(|answer| answer.can_vote).count();
             prop_assert_eq!(text.is_none(), 2 * votes > ids.len());
             if let Some(text) = text {
                 for (id, node) in ids.iter().zip(&nodes) {
-                    prop_assert_eq!(text.contains(&id.to_string()), node.is_none());
+                    prop_assert_eq!(text.contains(&id.to_string()), node.is_none() && id.0 != stranger);
+                    prop_assert!(!text.contains("recover") || node.is_some() || id.0 != stranger);
                 }
                 let has_data = answers.iter().any(|answer| answer.has_entries);
                 prop_assert!(!text.contains("recover") || (has_data && !is_in_memory));

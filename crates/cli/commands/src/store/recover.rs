@@ -197,7 +197,7 @@ fn plan_text(store: Store<'_>, survey: &Survey, plan: &RecoveryPlan) -> String {
     if survey.source == Source::Nodes && survey.copies.len() >= plan.unread.len() && survey.copies.iter().all(is_unused)
     {
         return text
-            + "No node has run from these folders since their restore or recovery, so you need no further one: start the nodes. \
+            + "No node has run from these folders since their restore or recovery, so you need no further one. It would only choose another epoch. \
             If they have run from other folders, only those have the later operations\n";
     }
     if !plan.unread.is_empty() {

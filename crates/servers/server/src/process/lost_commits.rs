@@ -27,8 +27,9 @@ pub(super) fn committed_before(directory: &Directory, node: &Node) -> LogIndex {
         return committed;
     }
     tracing::warn!(
-        "the data of this node ends with entry {}, but it had committed entry {}. Unless you have put back the folders of all nodes, \
-         it can elect a leader that lacks acknowledged operations. Stop it, move node-{} away, and start it again",
+        "the data of this node ends with entry {}, but it had committed entry {}. If you have put back the folders of all nodes, \
+         do nothing. Otherwise it can elect a leader that lacks acknowledged operations: run `ftq store backup` before you start a \
+         stopped node, then stop this one, move node-{} away, and start it again",
         view.last_index().0,
         committed.0,
         view.id.0

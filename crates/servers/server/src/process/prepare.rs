@@ -1,6 +1,7 @@
 //! Finds out which node a process runs and what an empty disk means for it, and opens its folder and its port.
 
 use std::collections::BTreeSet;
+use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::time::Duration;
@@ -90,11 +91,14 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
             let why = format!("{} cannot listen on {address}: {error}", me.id);
             match system::block_on(admin::running(&book, std::slice::from_ref(&me), ASK_MAX)) {
                 Ok(running) if !running.is_empty() && !is_empty => {
-                    format!("{why}. It runs there from another folder, so this one is a copy. {SEPARATE_COPY}")
-                }
-                _ => why,
-            }
-        })?;
+ format!("{why}. It runs there from another folder. {}", compare_with_twin(&book, &me, state.as_ref()))
+ }
+ Ok(running) if running.is_empty() && error.kind() == ErrorKind::AddrInUse => {
+ format!("{why}. Stop the program or the other cluster that has this port, or change the port in cluster.toml")
+ }
+ _ => why,
+ }
+})?;
     Ok(Prepared {
         book,
         me,
@@ -105,6 +109,27 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
         other_members,
         trace,
     })
+}
+
+/// Returns the advice for a folder whose node runs from another one. Marks this folder if the other has gone on from its state. If the
+/// other is behind, a person has started an old copy, and this folder must keep its vote.
+fn compare_with_twin(book: &AddressBook, me: &Member, state: Option<&State>) -> String {
+    let (own_term, own_last) = state.map_or((0, 0), |state| (state.term.0, state.last_index.0));
+    match system::block_on(async { timeout(ASK_MAX, admin::ask_contact(book, me)).await }) {
+        Ok(Ok(Ok(twin)))
+            if Term(twin.term).epoch() == Term(own_term).epoch()
+                && twin.term >= own_term
+                && twin.last_index > own_last =>
+        {
+            match join::mark_as_outdated(&book.config, me.id) {
+                Ok(()) => format!(
+                    "That one has later entries, so this copy votes only after a leader has admitted it. {SEPARATE_COPY}"
+                ),
+                Err(why) => why,
+            }
+        }
+        _ => format!("If that one is a copy, stop it. {SEPARATE_COPY}"),
+    }
 }
 
 /// Refuses an outdated copy of a folder if nothing would keep it from voting.

@@ -114,6 +114,7 @@ fn explain(directory: &Directory, mut search: Search) {
             Configuration::of_voters(&roster.voters())
         }),
         answers: &answers,
+        strangers: &Vec::from_iter(directory.book.histories.others().into_keys()),
         is_in_memory: directory.book.config.storage == StorageKind::Memory,
     };
     let text = wait.explanation();
